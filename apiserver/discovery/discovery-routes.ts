@@ -7,6 +7,7 @@ import type { RequestContext } from '../request/request-context.ts';
 import { parseAccept, acceptsType } from '../request/accept.ts';
 import { type AggregatedVersion, groupDiscoveryList } from './aggregated.ts';
 import { apiGroup, apiGroupList, apiResourceList, apiVersions, type Served } from './resource-lists.ts';
+import { sendTagged } from './send-tagged.ts';
 
 export interface DiscoveryOptions {
   /** the resources that the server serves now, in the order in which to list them, with preferred versions first */
@@ -42,7 +43,7 @@ export function negotiate(accept: string | undefined, hasAggregated: boolean): F
 interface TaggedBody {
   readonly served: Served;
   readonly body: string;
-  readonly etag: string;
+  readonly tag: string;
 }
 
 /** Returns a function that serializes the aggregated documents, and caches them until the resources change. */
@@ -53,18 +54,11 @@ function aggregatedBodies(): (served: Served, path: '/api' | '/apis', format: Ag
     const known = written.get(key);
     if (known?.served === served) return known;
     const body = JSON.stringify(groupDiscoveryList(served, path, format));
-    const etag = `"${createHash('sha256').update(body).digest('hex').toUpperCase()}"`;
-    const made = { served, body, etag };
+    const tag = createHash('sha256').update(body).digest('hex').toUpperCase();
+    const made = { served, body, tag };
     written.set(key, made);
     return made;
   };
-}
-
-function sendTagged(ctx: RequestContext, contentType: string, { body, etag }: TaggedBody): void {
-  ctx.reply.header('etag', etag);
-  const known = ctx.headers['if-none-match']?.split(',').map((tag) => tag.trim().replace(/^W\//, ''));
-  if (known?.some((tag) => tag === etag || tag === '*')) ctx.reply.send(304, contentType, '');
-  else ctx.reply.send(200, contentType, body);
 }
 
 /** Like Kubernetes, responds with a Status for paths under a built-in API group, and in plain text for other paths. */
@@ -118,7 +112,8 @@ async function answer(
   if (format === undefined) throw newNotAcceptable(['application/json']);
   if (format !== 'plain' && isRoot) {
     const contentType = `application/json;g=apidiscovery.k8s.io;v=${format};as=APIGroupDiscoveryList`;
-    sendTagged(ctx, contentType, bodyOf(options.served(), path, format));
+    const { tag, body } = bodyOf(options.served(), path, format);
+    await sendTagged(ctx, tag, contentType, () => body);
     return;
   }
   ctx.reply.send(200, 'application/json', JSON.stringify(document));

@@ -1,5 +1,6 @@
 import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import { newNotAcceptable } from '../../api/meta/status.ts';
+import { sendTagged } from '../discovery/send-tagged.ts';
 import { parseAccept, acceptsType } from '../request/accept.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { RequestContext } from '../request/request-context.ts';
@@ -70,14 +71,6 @@ function negotiate(ctx: RequestContext, types: readonly string[]): string {
     if (type !== undefined) return type;
   }
   throw newNotAcceptable(types);
-}
-
-async function sendTagged(ctx: RequestContext, tag: string, type: string, body: () => Promise<Body>): Promise<void> {
-  const etag = `"${tag}"`;
-  ctx.reply.header('etag', etag);
-  const isKnown = ctx.headers['if-none-match']?.split(',').some((tag) => tag.trim().replace(/^W\//, '') === etag);
-  if (isKnown) ctx.reply.send(304, type, '');
-  else ctx.reply.send(200, type, await body());
 }
 
 async function sendIndex(options: OpenApiOptions, ctx: RequestContext): Promise<void> {

@@ -157,6 +157,7 @@ void t.test('the index has URLs that clients can cache forever', async (t) => {
   t.match(document.headers['cache-control'], /immutable/);
   t.hasStrict(JSON.parse(document.body), { openapi: '3.0.0' });
   t.equal((await ask(url, { 'if-none-match': document.headers['etag'] ?? '' })).code, 304);
+  t.equal((await ask(url, { 'if-none-match': '*' })).code, 304);
   const stale = await ask('/openapi/v3/apis/apps/v1?hash=OLD');
   t.equal(stale.code, 301);
   t.equal(stale.headers['location'], url);
