@@ -5,7 +5,7 @@ const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, '$1
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
 /** `range` is an address or a CIDR block. */
-function isInRange(host: string, range: string): boolean {
+export function isInRange(host: string, range: string): boolean {
   const [address = '', bits] = range.split('/');
   if (isIP(host) === 0 || isIP(address) === 0) return false;
   const bitsMax = isIP(address) === 6 ? 128 : 32;
@@ -25,6 +25,10 @@ function isExempt(host: string, port: string, entry: string): boolean {
   return domain.startsWith('.') ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
 }
 
+/** `HOST:PORT` means HTTP, as in Go. `socks5h` equals `socks5`, because we always let the proxy resolve host names. */
+export const proxyUrlOf = (text: string): string =>
+  text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
+
 /**
  * Returns the URL of the proxy for `target`, or undefined for a direct connection. It reads `HTTPS_PROXY`, `HTTP_PROXY`
  * and `NO_PROXY` or their lower-case forms, as Go does. Loopback addresses never use a proxy. Throws if the variable is
@@ -39,8 +43,7 @@ export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = p
   const exempt = (environment[nameOf('NO_PROXY')] ?? '').toLowerCase().split(',');
   if (text === '' || host === 'localhost') return undefined;
   if (['127.0.0.0/8', '::1', ...exempt].some((entry) => isExempt(host, port, entry.trim()))) return undefined;
-  // `socks5h` equals `socks5` here, because we always let a SOCKS proxy resolve host names
-  const url = text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
+  const url = proxyUrlOf(text);
   if (/^(https?|socks5):/i.test(url) && URL.canParse(url)) return url;
   // do not print the value, which may contain a password
   throw new Error(`${variable} must be HOST:PORT, or a URL that begins with http://, https:// or socks5://`);
