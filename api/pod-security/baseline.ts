@@ -1,9 +1,9 @@
+import { allContainers } from '../pods/containers.ts';
 import { safeSysctls0, safeSysctls27, safeSysctls29, safeSysctls32, safeSysctls37 } from '../pods/safe-sysctls.ts';
 import type { LifecycleHandler, Probe, SELinuxOptions } from '../types/core-v1.ts';
 import {
   annotationText,
   containerNames,
-  containersOf,
   hasUserNamespace,
   plural,
   quoted,
@@ -21,7 +21,7 @@ const allowedProfiles: ReadonlySet<string> = new Set(['RuntimeDefault', 'Localho
 function appArmor(pod: CheckedPod): Violation | undefined {
   const own = pod.spec.securityContext?.appArmorProfile?.type;
   const isPodBad = own !== undefined && !allowedProfiles.has(own);
-  const bad = containersOf(pod).filter(({ securityContext }) => {
+  const bad = allContainers(pod).filter(({ securityContext }) => {
     const type = securityContext?.appArmorProfile?.type;
     return type !== undefined && !allowedProfiles.has(type);
   });
@@ -55,9 +55,9 @@ const defaultCapabilities: ReadonlySet<string> = new Set(
 );
 
 function capabilities(pod: CheckedPod): Violation | undefined {
-  const added = (container: ReturnType<typeof containersOf>[number]): string[] =>
+  const added = (container: ReturnType<typeof allContainers>[number]): string[] =>
     (container.securityContext?.capabilities?.add ?? []).filter((name) => !defaultCapabilities.has(name));
-  const bad = containersOf(pod).filter((container) => added(container).length > 0);
+  const bad = allContainers(pod).filter((container) => added(container).length > 0);
   if (bad.length === 0) return undefined;
   const names = quoted(sorted(bad.flatMap(added)));
   return {
@@ -79,7 +79,7 @@ function hostPaths({ spec }: CheckedPod): Violation | undefined {
 }
 
 function hostPorts(pod: CheckedPod): Violation | undefined {
-  const bad = containersOf(pod).filter(({ ports }) => ports?.some(({ hostPort }) => hostPort));
+  const bad = allContainers(pod).filter(({ ports }) => ports?.some(({ hostPort }) => hostPort));
   if (bad.length === 0) return undefined;
   const ports = sorted(
     bad.flatMap(({ ports }) => (ports ?? []).flatMap(({ hostPort }) => (hostPort ? [`${hostPort}`] : []))),
@@ -95,7 +95,7 @@ const hostsOf = (handler: Probe | LifecycleHandler | undefined): string[] =>
   [handler?.httpGet?.host, handler?.tcpSocket?.host].filter((host) => host !== undefined && host !== '') as string[];
 
 function probeHosts(pod: CheckedPod): Violation | undefined {
-  const found = containersOf(pod).map((container) => ({
+  const found = allContainers(pod).map((container) => ({
     name: container.name,
     hosts: [
       ...hostsOf(container.livenessProbe),
@@ -116,7 +116,7 @@ function probeHosts(pod: CheckedPod): Violation | undefined {
 }
 
 function privilegedContainers(pod: CheckedPod): Violation | undefined {
-  const bad = containersOf(pod).filter(({ securityContext }) => securityContext?.privileged);
+  const bad = allContainers(pod).filter(({ securityContext }) => securityContext?.privileged);
   if (bad.length === 0) return undefined;
   return {
     reason: 'privileged',
@@ -126,7 +126,7 @@ function privilegedContainers(pod: CheckedPod): Violation | undefined {
 
 export function procMount(pod: CheckedPod): Violation | undefined {
   const masked = (type: string | undefined): boolean => type === undefined || type === 'Default';
-  const bad = containersOf(pod).filter(({ securityContext }) => !masked(securityContext?.procMount));
+  const bad = allContainers(pod).filter(({ securityContext }) => !masked(securityContext?.procMount));
   if (bad.length === 0) return undefined;
   const types = sorted(bad.map(({ securityContext }) => securityContext?.procMount ?? ''));
   return {
@@ -141,7 +141,7 @@ const seccompContainer = 'container.seccomp.security.alpha.kubernetes.io/';
 /** Checks the annotations that set seccomp profiles before Kubernetes 1.19. */
 function seccompAnnotations(pod: CheckedPod): Violation | undefined {
   const annotations = pod.metadata?.annotations ?? {};
-  const keys = [seccompPod, ...containersOf(pod).map(({ name }) => seccompContainer + name)];
+  const keys = [seccompPod, ...allContainers(pod).map(({ name }) => seccompContainer + name)];
   const bad = keys.filter((key) => {
     const value = Object.hasOwn(annotations, key) ? annotations[key] : undefined;
     return value !== undefined && !/^(runtime\/default$|docker\/default$|localhost\/)/.test(value);
@@ -154,7 +154,7 @@ function seccompAnnotations(pod: CheckedPod): Violation | undefined {
 export function badSeccomp(pod: CheckedPod): Violation | undefined {
   const own = pod.spec.securityContext?.seccompProfile?.type;
   const isPodBad = pod.spec.securityContext?.seccompProfile !== undefined && !allowedProfiles.has(own ?? '');
-  const bad = containersOf(pod).filter(({ securityContext }) => {
+  const bad = allContainers(pod).filter(({ securityContext }) => {
     const profile = securityContext?.seccompProfile;
     return profile !== undefined && !allowedProfiles.has(profile.type);
   });
@@ -181,7 +181,7 @@ const seLinux =
     const isBad = (options: SELinuxOptions | undefined): options is SELinuxOptions =>
       options !== undefined && (!types.includes(options.type ?? '') || !!options.user || !!options.role);
     const own = pod.spec.securityContext?.seLinuxOptions;
-    const bad = containersOf(pod).filter(({ securityContext }) => isBad(securityContext?.seLinuxOptions));
+    const bad = allContainers(pod).filter(({ securityContext }) => isBad(securityContext?.seLinuxOptions));
     const all = [own, ...bad.map(({ securityContext }) => securityContext?.seLinuxOptions)].filter(isBad);
     if (all.length === 0) return undefined;
     const badTypes = sorted(all.map(({ type }) => type ?? '').filter((type) => !types.includes(type)));
@@ -207,7 +207,7 @@ const sysctls =
 
 function hostProcess(pod: CheckedPod): Violation | undefined {
   const isPodBad = pod.spec.securityContext?.windowsOptions?.hostProcess === true;
-  const bad = containersOf(pod).filter(({ securityContext }) => securityContext?.windowsOptions?.hostProcess);
+  const bad = allContainers(pod).filter(({ securityContext }) => securityContext?.windowsOptions?.hostProcess);
   if (!isPodBad && bad.length === 0) return undefined;
   const who = setters(
     isPodBad,

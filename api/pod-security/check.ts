@@ -1,5 +1,5 @@
 import { goQuote } from '../meta/go-text.ts';
-import type { Container, EphemeralContainer, PodSpec } from '../types/core-v1.ts';
+import type { PodSpec } from '../types/core-v1.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
 
 /** A pod setting that the Pod Security level forbids. */
@@ -23,14 +23,6 @@ export interface Check {
   /** the baseline check that this one supersedes */
   readonly overrides?: string;
 }
-
-export type AnyContainer = Container | EphemeralContainer;
-
-export const containersOf = ({ spec }: CheckedPod): AnyContainer[] => [
-  ...(spec.initContainers ?? []),
-  ...(spec.containers ?? []),
-  ...(spec.ephemeralContainers ?? []),
-];
 
 /** Returns `"a", "b"` without escaping. */
 export const quoted = (items: readonly string[]): string => items.map((item) => `"${item}"`).join(', ');

@@ -1,8 +1,8 @@
+import { allContainers } from '../pods/containers.ts';
 import type { Volume } from '../types/core-v1.ts';
 import { badSeccomp, procMount } from './baseline.ts';
 import {
   containerNames,
-  containersOf,
   hasUserNamespace,
   isWindows,
   plural,
@@ -26,7 +26,7 @@ const exceptUserNamespaces =
     hasUserNamespace(pod) ? undefined : check(pod);
 
 function escalation(pod: CheckedPod): Violation | undefined {
-  const bad = containersOf(pod).filter(({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false);
+  const bad = allContainers(pod).filter(({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false);
   if (bad.length === 0) return undefined;
   return {
     reason: 'allowPrivilegeEscalation != false',
@@ -35,7 +35,7 @@ function escalation(pod: CheckedPod): Violation | undefined {
 }
 
 function capabilities(pod: CheckedPod): Violation | undefined {
-  const containers = containersOf(pod).map(({ name, securityContext }) => ({
+  const containers = allContainers(pod).map(({ name, securityContext }) => ({
     name,
     dropsAll: securityContext?.capabilities?.drop?.includes('ALL') ?? false,
     added: (securityContext?.capabilities?.add ?? []).filter((added) => added !== 'NET_BIND_SERVICE'),
@@ -105,7 +105,7 @@ function volumes({ spec }: CheckedPod): Violation | undefined {
 function nonRoot(pod: CheckedPod): Violation | undefined {
   const reason = 'runAsNonRoot != true';
   const own = pod.spec.securityContext?.runAsNonRoot;
-  const containers = containersOf(pod).map(({ name, securityContext }) => ({
+  const containers = allContainers(pod).map(({ name, securityContext }) => ({
     name,
     set: securityContext?.runAsNonRoot,
   }));
@@ -120,7 +120,7 @@ function nonRoot(pod: CheckedPod): Violation | undefined {
 
 function rootUser(pod: CheckedPod): Violation | undefined {
   const isPodBad = pod.spec.securityContext?.runAsUser === 0;
-  const bad = containersOf(pod).filter(({ securityContext }) => securityContext?.runAsUser === 0);
+  const bad = allContainers(pod).filter(({ securityContext }) => securityContext?.runAsUser === 0);
   if (!isPodBad && bad.length === 0) return undefined;
   return {
     reason: 'runAsUser=0',
@@ -134,7 +134,7 @@ function rootUser(pod: CheckedPod): Violation | undefined {
 function seccomp(pod: CheckedPod): Violation | undefined {
   const bad = badSeccomp(pod);
   if (bad !== undefined || pod.spec.securityContext?.seccompProfile !== undefined) return bad;
-  const unset = containersOf(pod).filter(({ securityContext }) => securityContext?.seccompProfile === undefined);
+  const unset = allContainers(pod).filter(({ securityContext }) => securityContext?.seccompProfile === undefined);
   if (unset.length === 0) return undefined;
   const who = containerNames(unset.map(({ name }) => name));
   const detail = `pod or ${who} must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost"`;

@@ -6,3 +6,10 @@ export function containersOf(spec: PodSpec, path: string): readonly (readonly [c
     (spec[list] ?? []).map((container, i) => [container, `${path}.${list}[${i}]`] as const),
   );
 }
+
+/** Returns the same containers without their paths. */
+export const allContainers = ({ spec }: { readonly spec?: PodSpec }): Container[] => [
+  ...(spec?.initContainers ?? []),
+  ...(spec?.containers ?? []),
+  ...(spec?.ephemeralContainers ?? []),
+];

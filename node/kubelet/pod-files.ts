@@ -1,5 +1,6 @@
 import { access, chmod, constants, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { allContainers } from '../../api/pods/containers.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { ContainerStatus, Mount } from '../cri/types.ts';
@@ -9,7 +10,6 @@ import { hostsFile } from './containers/hosts-file.ts';
 import { LogLinks } from './containers/log-links.ts';
 import { releaseDevices } from './volumes/loop-device.ts';
 import { unmountBelow } from './volumes/memory-volume.ts';
-import { containersOf } from './plan/mounted-volumes.ts';
 import { readLog } from './server/log-reader.ts';
 
 const terminationMessageBytesMax = 4096;
@@ -86,7 +86,7 @@ export class PodFiles {
 
   /** Returns the messages of ended containers by id. They share a limit, so that the pod's status stays small. */
   async terminationMessages(pod: Pod, ended: readonly ContainerStatus[]): Promise<Map<string, string>> {
-    const all = containersOf(pod);
+    const all = allContainers(pod);
     const messages = new Map<string, string>();
     for (const {
       id,

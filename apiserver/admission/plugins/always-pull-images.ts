@@ -1,21 +1,16 @@
 import { errorText, notSupported } from '../../../api/meta/field-error.ts';
-import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
+import { containersOf } from '../../../api/pods/containers.ts';
+import type { Pod } from '../../../api/types/core-v1.ts';
 import { isFor, refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 
-type AnyContainer = Container | EphemeralContainer;
-
-/** Returns the containers with their field paths, in the order in which errors list them. */
-const containersOf = ({ spec }: Pod): (readonly [path: string, container: AnyContainer])[] =>
-  (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((list) =>
-    (spec?.[list] ?? []).map((container, i) => [`spec.${list}[${i}]`, container] as const),
-  );
+const containersIn = (pod: unknown) => containersOf((pod as Pod).spec ?? { containers: [] }, 'spec');
 
 function appliesTo(request: AdmissionRequest): boolean {
   if (!isFor(request, '', 'pods') || request.subresource !== '' || request.operation === 'DELETE') return false;
   if (request.operation !== 'UPDATE') return true;
-  const before = new Set(containersOf(request.old as unknown as Pod).map(([, { image }]) => image));
-  return containersOf(request.object as unknown as Pod).some(([, { image }]) => !before.has(image));
+  const before = new Set(containersIn(request.old).map(([{ image }]) => image));
+  return containersIn(request.object).some(([{ image }]) => !before.has(image));
 }
 
 /** Forces image pulls, so that no pod uses a cached image without the permission to pull it. */
@@ -25,14 +20,14 @@ export const alwaysPullImages: AdmissionPlugin = {
   mutate(request) {
     if (!appliesTo(request)) return;
     const pod = request.object as unknown as Pod;
-    for (const [, container] of containersOf(pod)) container.imagePullPolicy = 'Always';
+    for (const [container] of containersIn(pod)) container.imagePullPolicy = 'Always';
     for (const { image } of pod.spec?.volumes ?? []) if (image) image.pullPolicy = 'Always';
   },
   validate(request) {
     if (!appliesTo(request)) return;
     const pod = request.object as unknown as Pod;
     const policies = [
-      ...containersOf(pod).map(([path, { imagePullPolicy }]) => [`${path}.imagePullPolicy`, imagePullPolicy] as const),
+      ...containersIn(pod).map(([{ imagePullPolicy }, path]) => [`${path}.imagePullPolicy`, imagePullPolicy] as const),
       ...(pod.spec?.volumes ?? []).flatMap(({ image }, i) =>
         image ? [[`spec.volumes[${i}].image.pullPolicy`, image.pullPolicy] as const] : [],
       ),

@@ -1,12 +1,10 @@
-import type { Container, Pod, Volume } from '../../../api/types/core-v1.ts';
-
-export const containersOf = ({ spec }: Pod): Container[] =>
-  [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
+import { allContainers } from '../../../api/pods/containers.ts';
+import type { Pod, Volume } from '../../../api/types/core-v1.ts';
 
 /** Returns the volumes that at least one container uses. The pod does not wait for unused volumes. */
 export function mountedVolumes(pod: Pod): Volume[] {
   const used = new Set(
-    containersOf(pod).flatMap(({ volumeMounts = [], volumeDevices = [], env = [] }) => [
+    allContainers(pod).flatMap(({ volumeMounts = [], volumeDevices = [], env = [] }) => [
       ...[...volumeMounts, ...volumeDevices].map(({ name }) => name),
       ...env.map(({ valueFrom }) => valueFrom?.fileKeyRef?.volumeName),
     ]),
@@ -16,7 +14,7 @@ export function mountedVolumes(pod: Pod): Volume[] {
 
 /** Returns true if a container mounts the volume for writing. */
 export const isWritten = (pod: Pod, volume: Volume): boolean =>
-  containersOf(pod).some(({ volumeMounts }) =>
+  allContainers(pod).some(({ volumeMounts }) =>
     volumeMounts?.some(({ name, readOnly }) => name === volume.name && !readOnly),
   );
 

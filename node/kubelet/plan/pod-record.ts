@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import { allContainers } from '../../../api/pods/containers.ts';
 import type { Pod, ResourceRequirements } from '../../../api/types/core-v1.ts';
-import { containersOf } from './mounted-volumes.ts';
 import type { BackoffEntry } from './restart-backoff.ts';
 
 /**
@@ -144,8 +144,8 @@ export function noteEdits(record: PodRecord, pod: Pod): void {
   if (record.pod === undefined) return;
   const edits = ({ metadata }: Pod) => [metadata?.labels, metadata?.annotations, metadata?.generation];
   record.isEdited ||= !isDeepStrictEqual(edits(record.pod), edits(pod));
-  const before = containersOf(record.pod);
-  for (const { name, image } of containersOf(pod)) {
+  const before = allContainers(record.pod);
+  for (const { name, image } of allContainers(pod)) {
     if (before.some((each) => each.name === name && each.image === image)) continue;
     for (const known of [record.waiting, record.pulls, record.restarts]) known.delete(name);
   }

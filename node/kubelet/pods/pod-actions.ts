@@ -1,3 +1,4 @@
+import { allContainers } from '../../../api/pods/containers.ts';
 import { linkedAbort } from '../../../base/abort.ts';
 import { containerFieldPath } from '../../../api/pods/pod-references.ts';
 import type { Container, EphemeralContainer, Pod } from '../../../api/types/core-v1.ts';
@@ -24,7 +25,7 @@ import type { EarlierContainer } from '../containers/earlier-containers.ts';
 import { StartError } from '../images/image-puller.ts';
 import { runHook } from '../containers/lifecycle-hooks.ts';
 import type { LocalVolumes } from '../volumes/local-volumes.ts';
-import { containersOf, mountedVolumes } from '../plan/mounted-volumes.ts';
+import { mountedVolumes } from '../plan/mounted-volumes.ts';
 import { newestOf } from '../plan/observed-pod.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, StopAction } from '../plan/actions.ts';
@@ -281,7 +282,7 @@ export class PodActions {
     const { signal } = record.deletion;
     if (pod === undefined || signal.aborted) return;
     const { attempt, sandboxId, round, backsOff } = action;
-    const container = containersOf(pod).find(({ name }) => name === action.container.name) ?? action.container;
+    const container = allContainers(pod).find(({ name }) => name === action.container.name) ?? action.container;
     const sandbox = observed.sandboxes.find(({ id }) => id === sandboxId);
     const podIps = podIpsOf(pod, sandbox, hostIps);
     const event = this.#eventsOf(pod, container.name);
