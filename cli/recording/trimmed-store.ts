@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { inBatches } from '../../base/in-batches.ts';
 import { latin1Of } from '../../base/text/latin1.ts';
 import { open } from 'node:fs/promises';
 import type { KeyValue } from '../../wire/proto/etcd-types.ts';
@@ -91,18 +92,6 @@ function* metaEntries(backup: BackupFile, compacted: number): Generator<BoltEntr
   yield* [...others, ...own].sort((a, b) => Buffer.compare(a.key, b.key));
 }
 
-async function* inBatches(entries: Iterable<BoltEntry>): AsyncGenerator<readonly BoltEntry[]> {
-  let batch: BoltEntry[] = [];
-  for (const entry of entries) {
-    batch.push(entry);
-    if (batch.length < batchEntries) continue;
-    yield batch;
-    batch = [];
-  }
-  if (batch.length > 0) yield batch;
-  await Promise.resolve();
-}
-
 const copied = function* (entries: Iterable<BoltEntry>): Generator<BoltEntry> {
   for (const { key, value } of entries) yield { key: key.slice(), value: value.slice() };
 };
@@ -118,7 +107,7 @@ export async function writeTrimmed(backup: BackupFile, file: string, cut: StoreC
   };
   const buckets = Object.values(bucketName).map((name): BoltBucket => ({
     name,
-    entries: () => inBatches(contentOf(name)),
+    entries: () => inBatches(contentOf(name), batchEntries),
   }));
   const hash = createHash('sha256');
   const handle = await open(file, 'w', 0o600);

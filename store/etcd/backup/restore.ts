@@ -1,3 +1,4 @@
+import { inBatches } from '../../../base/in-batches.ts';
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { createHash } from 'node:crypto';
 import { rm } from 'node:fs/promises';
@@ -106,18 +107,6 @@ function* authOf(backup: BackupFile): Generator<BackendEntry> {
   yield { key: authKey, value: jsonValue(meta) };
 }
 
-async function* inBatches(entries: Iterable<BackendEntry>): AsyncIterable<readonly BackendEntry[]> {
-  let batch: BackendEntry[] = [];
-  for (const entry of entries) {
-    batch.push(entry);
-    if (batch.length < batchEntries) continue;
-    yield batch;
-    batch = [];
-  }
-  yield batch;
-  await Promise.resolve();
-}
-
 /** The identity of a member that is restored from the backup with this checksum. */
 export const restoredIdentity = (
   { memberId, clusterId }: Pick<Bootstrap, 'memberId' | 'clusterId'>,
@@ -155,7 +144,7 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
   }
   const backend = await LevelBackend.open(join(directory, 'store'));
   try {
-    await backend.replace(inBatches(entries()));
+    await backend.replace(inBatches(entries(), batchEntries));
     if (logChanges.length > 0) ({ meta, changes: fromLog } = await applyChanges(backend, logChanges));
     if (fromLog > 0) sha256 = hashWith(sha256, logChanges);
     const identity = restoredIdentity(bootstrap, sha256, options.salt);
