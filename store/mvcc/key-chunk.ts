@@ -58,10 +58,14 @@ export class KeyChunk {
   /** the index of the first key that is not less than `name` */
   lowerBound(name: KeyName): number {
     const prefix = this.#prefix;
-    if (!name.startsWith(prefix)) return name < prefix ? 0 : this.#count;
-    const head = headOf(name, prefix.length);
-    let low = 0;
+    if (commonLength(prefix, name) < prefix.length) return name < prefix ? 0 : this.#count;
+    return this.#search(name, headOf(name, prefix.length));
+  }
+
+  /** `lowerBound` for a name with the common prefix */
+  #search(name: KeyName, head: number): number {
     let high = this.#count;
+    let low = high > 0 && this.#heads[high - 1]! < head ? high : 0; // ascending keys need no search
     while (low < high) {
       const middle = (low + high) >>> 1;
       const found = this.#heads[middle]!;
@@ -74,16 +78,18 @@ export class KeyChunk {
   /** requires that `count` is below `chunkSizeMax` */
   insert(name: KeyName, id: KeyId): void {
     if (this.#count === 0) this.#prefix = name;
-    else if (!name.startsWith(this.#prefix)) this.#setPrefix(name.slice(0, commonLength(this.#prefix, name)));
+    const common = commonLength(this.#prefix, name);
+    if (common < this.#prefix.length) this.#setPrefix(name.slice(0, common));
     if (this.#count === this.#ids.length) this.#resize(Math.min(chunkSizeMax, this.#count * 2));
-    const index = this.lowerBound(name);
+    const head = headOf(name, common);
+    const index = this.#search(name, head);
     if (index < this.#count) {
       this.#ids.copyWithin(index + 1, index, this.#count);
       this.#heads.copyWithin(index + 1, index, this.#count);
     }
     this.#count++;
     this.#ids[index] = id;
-    this.#heads[index] = headOf(name, this.#prefix.length);
+    this.#heads[index] = head;
   }
 
   remove(index: number): void {

@@ -116,7 +116,7 @@ void t.test('KeyTable finds exactly the keys that were added and not removed', (
   const names = Array.from({ length: 5000 }, (_, i) => `a${i}`);
   for (const name of names) table.add(name, put(name));
   t.ok(names.every((name) => log.name(table.newest(table.find(name))) === name));
-  for (const [i, name] of names.entries()) if (i % 3 !== 0) table.remove(table.find(name));
+  for (const [i, name] of names.entries()) if (i % 3 !== 0) table.remove(name);
   t.ok(names.every((name, i) => (table.find(name) === noKey) === (i % 3 !== 0)));
   for (const [i, name] of names.entries()) if (i % 3 === 1) table.add(name, put(name));
   t.ok(names.every((name, i) => (table.find(name) === noKey) === (i % 3 === 2)));

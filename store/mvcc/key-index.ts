@@ -101,7 +101,7 @@ export class KeyIndex implements PositionTracker {
     chunk.remove(slot);
     if (chunk.count === 0) this.#chunks.splice(at, 1);
     if (at === 0 && this.#chunks.length > 0) this.#chunks[0]!.start = '';
-    this.#table.remove(id);
+    this.#table.remove(name);
   }
 
   /** Unlinks an older record from its key. Call it before the record is dropped. */
@@ -185,7 +185,8 @@ export class KeyIndex implements PositionTracker {
   /** the last chunk that starts at or before `name`; otherwise the first one */
   #chunkOf(name: KeyName): number {
     let low = 0;
-    let high = this.#chunks.length;
+    let high = this.#chunks.length - 1;
+    if (high < 0 || this.#chunks[high]!.start <= name) return Math.max(0, high); // the case of ascending keys
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#chunks[middle]!.start <= name) low = middle + 1;

@@ -8,41 +8,35 @@ export type KeyId = number;
 export const noKey: KeyId = -1;
 
 const sizeMin = 16;
+/** the table has two places for each id, so it is at most half full */
+const wordsPerKey = 4;
 
 function hashOf(name: KeyName): number {
   let h = 0x811c9dc5;
   for (let i = 0; i < name.length; i++) h = Math.imul(h ^ name.charCodeAt(i), 0x01000193);
   // mix the high bits into the low ones, which choose the bucket
   h ^= h >>> 15;
-  return Math.imul(h, 0x2c1b3c6d) >>> 0;
-}
-
-/** a copy of `from` with twice the size */
-function grown(from: Uint32Array): Uint32Array<ArrayBuffer> {
-  const to = new Uint32Array(from.length * 2);
-  to.set(from);
-  return to;
+  return Math.imul(h, 0x2c1b3c6d) >>> 2; // 30 bits, so that V8 needs no memory for the number
 }
 
 /**
  * Finds the newest record of a key by its name. The names themselves are in the records. It uses open addressing,
- * so a million keys are just three arrays outside the JavaScript heap:
+ * so a million keys are just two arrays outside the JavaScript heap:
  *
  *     put b, put a, put c; the hash of b ends in 4, those of a and c in 1:
  *
- *     id        0   1   2
- *     newest   @b  @a  @c
- *     hashes   …4  …1  …1        places   0 1 2 3 4 5 6 7
- *                                         . 2 3 . 1 . . .     id + 1; c takes the next free one
+ *     id        0   1   2        place    0  1  2  3  4  5  6  7
+ *     newest   @b  @a  @c        id + 1   .  2  3  .  1  .  .  .     c takes the next free place
+ *                                hash     . …1 …1  . …4  .  .  .
  *
  *     after a is removed, c moves up; otherwise its search would end at the gap
- *                                         . 3 . . 1 . . .
+ *                                id + 1   .  3  .  .  1  .  .  .
  */
 export class KeyTable {
   readonly #log: RecordLog;
-  #places = new Uint32Array(2 * sizeMin);
+  /** two words for each place: id + 1 and the hash. They are adjacent, so a search usually reads one cache line */
+  #places = new Uint32Array(wordsPerKey * sizeMin);
   #newest = new Uint32Array(sizeMin);
-  #hashes = new Uint32Array(sizeMin);
   /** the number of ids so far, including free ones */
   #allocated = 0;
   readonly #free: KeyId[] = [];
@@ -57,13 +51,7 @@ export class KeyTable {
 
   /** -1 if there is no such key */
   find(name: KeyName): KeyId {
-    const hash = hashOf(name);
-    const mask = this.#places.length - 1;
-    for (let place = hash & mask; ; place = (place + 1) & mask) {
-      const id = this.#places[place]! - 1;
-      if (id < 0) return noKey;
-      if (this.#hashes[id] === hash && this.#log.compareKey(this.#newest[id]!, name) === 0) return id;
-    }
+    return this.#places[this.#search(name)]! - 1;
   }
 
   newest(id: KeyId): Position {
@@ -80,38 +68,54 @@ export class KeyTable {
     if (this.#allocated === this.#newest.length && this.#free.length === 0) this.#grow();
     const id = this.#free.pop() ?? this.#allocated++;
     this.#newest[id] = position;
-    this.#hashes[id] = hashOf(name);
-    this.#settle(id);
+    this.#insert(id, hashOf(name));
     return id;
   }
 
-  remove(id: KeyId): void {
+  /** removes a key that is in the table */
+  remove(name: KeyName): void {
     const places = this.#places;
     const mask = places.length - 1;
-    let hole = this.#hashes[id]! & mask;
-    while (places[hole] !== id + 1) hole = (hole + 1) & mask;
+    let hole = this.#search(name);
+    this.#free.push(places[hole]! - 1);
     // move displaced keys up, so that their searches do not end at the gap
-    for (let place = (hole + 1) & mask; places[place] !== 0; place = (place + 1) & mask) {
-      const wanted = this.#hashes[places[place]! - 1]! & mask;
-      if (((place - wanted) & mask) < ((place - hole) & mask)) continue;
-      places[hole] = places[place]!;
-      hole = place;
+    for (let at = (hole + 2) & mask; places[at] !== 0; at = (at + 2) & mask) {
+      const wanted = places[at + 1]! << 1;
+      if (((at - wanted) & mask) < ((at - hole) & mask)) continue;
+      places[hole] = places[at]!;
+      places[hole + 1] = places[at + 1]!;
+      hole = at;
     }
     places[hole] = 0;
-    this.#free.push(id);
   }
 
-  #settle(id: KeyId): void {
-    const mask = this.#places.length - 1;
-    let place = this.#hashes[id]! & mask;
-    while (this.#places[place] !== 0) place = (place + 1) & mask;
-    this.#places[place] = id + 1;
+  /** Returns the offset of the key's place, or of the free place at which its search ends. */
+  #search(name: KeyName): number {
+    const hash = hashOf(name);
+    const places = this.#places;
+    const mask = places.length - 1;
+    for (let at = (hash << 1) & mask; ; at = (at + 2) & mask) {
+      const id = places[at]! - 1;
+      if (id === noKey) return at;
+      if (places[at + 1] === hash && this.#log.compareKey(this.#newest[id]!, name) === 0) return at;
+    }
+  }
+
+  #insert(id: KeyId, hash: number): void {
+    const places = this.#places;
+    const mask = places.length - 1;
+    let at = (hash << 1) & mask;
+    while (places[at] !== 0) at = (at + 2) & mask;
+    places[at] = id + 1;
+    places[at + 1] = hash;
   }
 
   #grow(): void {
-    this.#newest = grown(this.#newest);
-    this.#hashes = grown(this.#hashes);
-    this.#places = new Uint32Array(2 * this.#newest.length);
-    for (let id = 0; id < this.#allocated; id++) this.#settle(id);
+    const newest = this.#newest;
+    const places = this.#places;
+    this.#newest = new Uint32Array(2 * newest.length);
+    this.#newest.set(newest);
+    this.#places = new Uint32Array(2 * places.length);
+    for (let at = 0; at < places.length; at += 2) if (places[at] !== 0) this.#insert(places[at]! - 1, places[at + 1]!);
   }
 }
