@@ -8,7 +8,7 @@ export interface Suite {
   /** true if its tests take the folder with `etcd` as a flag; others search PATH */
   readonly takesBinDir: boolean;
   readonly env?: Readonly<Record<string, string>>;
-  /** a `NAME=value` that our wrapper script `etcd` sets, because etcd's tests do not pass their environment to members */
+  /** a `NAME=value` that our wrapper `etcd` sets, because etcd's tests do not pass their environment to members */
   readonly memberEnv?: string;
   /** tests that cannot pass; docs/internals/store-suites.md gives the reasons */
   readonly known: readonly string[];
