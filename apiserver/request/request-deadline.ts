@@ -30,15 +30,15 @@ export const requestDeadline =
   (timeoutMs: number): Stage =>
   (ctx, next) => {
     if (isLongRunning(ctx.info)) return next();
-    const limitMs = Math.min(askedMs(ctx.query) ?? timeoutMs, timeoutMs);
-    if (limitMs <= 0) return next();
     return new Promise((resolve, reject) => {
-      const running = next();
+      const limitMs = Math.min(askedMs(ctx.query) ?? timeoutMs, timeoutMs);
+      const done = next().then(resolve, reject);
+      if (limitMs <= 0) return;
       const cancel = systemClock.after(limitMs, () => {
         if (ctx.reply.code === switchingProtocols) return; // upgraded connections of extension API servers have no limit
         if (ctx.reply.sent) ctx.reply.cut();
         reject(newTimeout('request did not complete within the allotted timeout'));
       });
-      void running.then(resolve, reject).then(cancel);
+      void done.then(cancel);
     });
   };
