@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -19,6 +19,18 @@ async function unpackCommit(commit: string, folder: string): Promise<void> {
     await run('tar', ['-xf', archive, '-C', folder]);
   } finally {
     rmSync(archive, { force: true });
+  }
+  linkPackages(checkout, folder);
+}
+
+/** Lets `folder` use the packages of `checkout`. Throws if it needs others. */
+export function linkPackages(checkout: string, folder: string): void {
+  const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Record<string, object>;
+  const needed = Object.keys({ ...manifest['dependencies'], ...manifest['devDependencies'] });
+  const missing = needed.filter((name) => !existsSync(join(checkout, 'node_modules', name)));
+  if (missing.length > 0) {
+    const cure = 'Check it out in another folder, run `npm ci` there, and name that folder';
+    throw new Error(`this checkout lacks packages that the commit needs: ${missing.join(', ')}. ${cure}`);
   }
   symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
 }
