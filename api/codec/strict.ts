@@ -42,7 +42,12 @@ interface Place {
 
 const root: Place = { parent: undefined, step: '', struct: undefined };
 const below = (parent: Place, step: Place['step'], struct?: StructSchema): Place => ({ parent, step, struct });
-const stepsTo = (place: Place): Place[] => (place.parent === undefined ? [] : [...stepsTo(place.parent), place]);
+
+function stepsTo(place: Place): Place[] {
+  const steps: Place[] = [];
+  for (let at = place; at.parent !== undefined; at = at.parent) steps.push(at);
+  return steps.reverse();
+}
 
 const noDuplicates: ReadonlyMap<object, ReadonlySet<string>> = new Map();
 
