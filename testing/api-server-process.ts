@@ -28,7 +28,9 @@ export interface KubeApiserverOptions {
   readonly flags?: readonly string[];
 }
 
-/** Also checks the namespaces, because the server reports that it is ready before it has created them. */
+/**
+ * Checks /readyz and the initial namespaces, because the server reports that it is ready before it has created them.
+ */
 async function isReady(rest: RestClient): Promise<boolean> {
   for (const path of ['/readyz', '/api/v1/namespaces/default', '/api/v1/namespaces/kube-system']) {
     const answer = await rest.request('GET', path, { timeoutMs: 5000 }).catch(() => undefined);

@@ -177,7 +177,7 @@ class Cluster implements LocalCluster {
   }
 
   async destroy(): Promise<void> {
-    // to look at what a failed test left: KUORUM_TEST_KEEP=1 node tools/test.mjs e2e/...
+    // to inspect the files of a failed test: KUORUM_TEST_KEEP=1 node tools/test.mjs e2e/...
     if (process.env['KUORUM_TEST_KEEP']) {
       await this.tryRun('down');
       process.stderr.write(`kept: ${this.dataDir}\n`);

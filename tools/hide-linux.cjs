@@ -1,4 +1,5 @@
-// Each Node.js process of like-macos.mjs loads this first. Unmounting /proc would also break ps and Node.js itself.
+// Hides Linux-only paths from node:fs, because unmounting /proc would also break ps and Node.js itself. Each Node.js
+// process of like-macos.mjs loads this file first.
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
 

@@ -27,7 +27,7 @@ say() { echo "peers: $*"; }
 have() { command -v "$1" >/dev/null; }
 
 install_debian() {
-  have apt-get || { say "no apt-get here: without $*"; return; }
+  have apt-get || { say "apt-get is not installed; skipping $*"; return; }
   local missing=() package
   for package in "$@"; do
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q '^install ok' || missing+=("$package")
@@ -167,7 +167,7 @@ GO
 install_runc() {
   local name=runc-${runc_release%.*}
   [ -x "$bin/$name" ] && return
-  have cc || { say "no C compiler here: without $name"; return; }
+  have cc || { say "no C compiler is installed; skipping $name"; return; }
   install_debian libseccomp-dev pkg-config
   say "building $name"
   GOBIN=$work/$name nice -n 19 go install -tags seccomp -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' "github.com/opencontainers/runc@v$runc_release"
@@ -183,7 +183,7 @@ install_metrics_server() {
 # Traefik comes from conda-forge, because Go can build it only from a clone of its repository.
 install_traefik() {
   [ -x "$bin/traefik" ] && return
-  have micromamba || { say "no micromamba here: without traefik"; return; }
+  have micromamba || { say "micromamba is not installed; skipping traefik"; return; }
   micromamba create -qy -p "$work/traefik" -c conda-forge traefik=3.6
   cp "$work/traefik/bin/traefik" "$bin/traefik"
 }
@@ -198,14 +198,14 @@ install_any_kubectl() {
 
 install_node() {
   [ -x "$bin/node-$1" ] && return
-  have micromamba || { say "no micromamba here: without Node.js $1"; return; }
+  have micromamba || { say "micromamba is not installed; skipping Node.js $1"; return; }
   micromamba create -qy -p "$bin/../node-$1" -c conda-forge "nodejs=$1"
   ln -s "../node-$1/bin/node" "$bin/node-$1"
 }
 
 install_prometheus() {
   [ -x "$bin/prometheus" ] && return
-  have micromamba || { say "no micromamba here: without prometheus"; return; }
+  have micromamba || { say "micromamba is not installed; skipping prometheus"; return; }
   micromamba create -qy -p "$work/prometheus" -c conda-forge prometheus=2.34
   cp "$work/prometheus/bin/prometheus" "$bin/prometheus"
 }
@@ -253,7 +253,7 @@ kubernetes_module() {
   )
 }
 
-# The linker's flags that say which version a program is.
+# The linker flags that set a program's version.
 kubernetes_stamp() {
   local minor=${kubernetes_release#*.} version=k8s.io/component-base/version
   echo "-X $version.gitVersion=v$kubernetes_release -X $version.gitMajor=1 -X $version.gitMinor=${minor%.*}"
@@ -326,7 +326,7 @@ for group in "${wanted[@]}"; do
     systems) install_debian mmdebstrap qemu-system-x86 qemu-user-static; install_node 20; install_node 22; install_node 24; install_node 26 ;;
     traefik) install_traefik ;;
     prometheus) install_prometheus ;;
-    *) have go || { say "no go here: without $group"; continue; } ;;&
+    *) have go || { say "go is not installed; skipping $group"; continue; } ;;&
     etcd) install_etcd ;;
     etcd-suites) install_etcd; install_etcd_suites ;;
     storage-suite) install_storage_suite ;;
@@ -342,7 +342,7 @@ for group in "${wanted[@]}"; do
     conformance) install_conformance; install_kubernetes kubeadm kubectl; install_etcd ;;
     hydrophone) install_hydrophone ;;
     kube-* | kubectl | kubelet | kubeadm) install_kubernetes "$group" ;;
-    *) say "what is $group? known: all, ci, ${all[*]}, or a program of Kubernetes such as kube-proxy"; exit 2 ;;
+    *) say "unknown group $group; use all, ci, ${all[*]}, or a program of Kubernetes such as kube-proxy"; exit 2 ;;
   esac
 done
 say "in $bin: $(ls "$bin" | tr '\n' ' ')"

@@ -16,7 +16,7 @@ const {
   evaluate,
 } = runBundle;
 
-/** Runs a short command, and saves the code cache for all that it loaded, if its exit code is `endsWith`. */
+/** Runs a short command. If it exits with `endsWith`, saves the code cache for the code that it loaded. */
 function keepComponents(program, compiled, args, endsWith = 0) {
   // otherwise V8 would drop the bytecode of functions that have not run for a while
   setFlagsFromString('--no-flush-bytecode');

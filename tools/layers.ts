@@ -16,10 +16,10 @@ function roomProblemOf(file: string, target: string): string | undefined {
     if (from.length === 1 || from[0] === to[0]) continue;
     const home = from[0] ?? '';
     const room = to[0] ?? '';
-    if (!order.includes(home)) return `tools/layer-table.ts does not say where ${folder}/${home}/ stands`;
+    if (!order.includes(home)) return `tools/layer-table.ts does not list ${folder}/${home}/`;
     if (to.length === 1) return `${folder}/${home}/ may not import files of ${folder}/ itself (${room})`;
     if (order.indexOf(room) > order.indexOf(home))
-      return `${folder}/${home}/ stands below ${folder}/${room}/ (${target})`;
+      return `${folder}/${home}/ may not import the higher layer ${folder}/${room}/ (${target})`;
   }
   return undefined;
 }
@@ -60,7 +60,7 @@ function documentationProblems(): string[] {
     const shown = documented(`### Inside \`${folder}\``);
     if (shown.join() !== order.join()) {
       problems.push(
-        `docs/internals/folders.md: the rooms of ${folder}/ are ${order.join(', ')}, and it shows ${shown.join(', ')}`,
+        `docs/internals/folders.md: the subfolders of ${folder}/ are ${order.join(', ')}, but the table shows ${shown.join(', ')}`,
       );
     }
   }

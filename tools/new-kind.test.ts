@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import t from 'tap';
 import { addKind } from './new-kind.ts';
 
-/** Everything that an API server and its tests consist of. */
+/** The folders that an API server and its tests need. */
 const folders = ['api', 'apiserver', 'base', 'client', 'testing', 'wire'];
 
 const sourcesIn = (root: string): string[] =>

@@ -162,7 +162,9 @@ export function addKind(apiVersion: string, kind: string, root = '.'): string[] 
     throw new Error(`the type table has no ${kind} in ${apiVersion}; update it first: npx tsx tools/generate-api.ts`);
   }
   if (!info.verbs.includes('get')) {
-    throw new Error(`the server answers ${kind} objects and stores none, so its record is not enough`);
+    throw new Error(
+      `the server answers ${kind} objects without storing them, so this kind needs its own handler, not only a record`,
+    );
   }
   const path = recordPathOf(info);
   const files = new Map([

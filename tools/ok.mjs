@@ -19,7 +19,7 @@ const known = [...Object.keys(commands), 'tests'];
 if (names.some((name) => !known.includes(name))) refuseUsage(`the checks are ${known.join(', ')}`);
 const isWanted = (name) => names.length === 0 || names.includes(name);
 const checks = Object.keys(commands).filter(isWanted);
-// tsc and the linter are Go programs, whose garbage collector takes a good part of their time
+// tsc and the linter are Go programs, whose garbage collector takes much of their time
 const env = { GOGC: '400', ...process.env, PATH: `${resolvePath('node_modules/.bin')}:${process.env.PATH}` };
 
 /** Runs a check, prints its output when it ends, and resolves with true if it passed. */

@@ -16,7 +16,10 @@ export function countsOf(output, exitCode) {
   };
 }
 
-/** Removes what passed, and tap's excerpts of compiled code, so that the cause of a failure is near the file's name. */
+/**
+ * Removes the output of passed tests, and tap's excerpts of compiled code, so that the cause of a failure is near the
+ * file's name.
+ */
 export const withoutPassed = (output) =>
   output
     .replace(/^( +)(?:source|generated):.*\n(?:\1 .*\n|\n)*/gm, '')

@@ -31,7 +31,7 @@ void t.test('countsOf counts a crash as a failure', async (t) => {
   t.strictSame(countsOf('ok 1 - first # time=1ms\n', 1), { passed: 1, failed: 1, skipped: [], measured: [] });
 });
 
-void t.test('withoutPassed keeps only what failed', async (t) => {
+void t.test('withoutPassed keeps only the output of failed or unfinished tests', async (t) => {
   t.equal(withoutPassed(output), output.slice(output.indexOf('# Subtest: broken')));
   t.equal(withoutPassed('# Subtest: hangs\n    ok 1 - an assertion\n'), '# Subtest: hangs\n');
 });

@@ -93,7 +93,7 @@ export const linuxOnly = [
   'node/runtime/hiding/guard-mounts',
 ];
 
-/** These start whole clusters from `dist/`. */
+/** True for tests that start whole clusters from `dist/`. */
 export const isEndToEnd = (file) => file.startsWith('e2e/') || file.endsWith('.e2e.test.ts');
 
 /** Whether an entry of the lists above names `file` or one of its folders. */

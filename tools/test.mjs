@@ -44,7 +44,7 @@ function* testFiles(folder, suites) {
   }
 }
 
-// GOGC: tests start kubectl hundreds of times, and Go's garbage collector takes a good part of its CPU time
+// GOGC: tests start kubectl hundreds of times, and Go's garbage collector takes much of its CPU time
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 
 // NODE_EXTRA_CA_CERTS makes each start of Node.js three times slower, so we unset it.

@@ -38,7 +38,7 @@ const rules: readonly Rule[] = [
   },
   {
     pattern: /\bAbortSignal\.timeout\(/,
-    what: 'may overtake an answer after a stall; use timeoutSignal',
+    what: 'after a stall, this timeout may fire before a received response is read; use timeoutSignal',
     except: (file) => outsideProduct(file) || file.startsWith('library/testkit/'),
   },
   {
@@ -55,7 +55,7 @@ const rules: readonly Rule[] = [
   },
   {
     pattern: /(?<!\.)\b(dialUpgrade|httpsRequest|httpRequest|new (UndiciAgent|Agent))\(/,
-    what: 'connects past apiserver/egress, which knows the addresses that must not be called',
+    what: 'bypasses apiserver/egress, which blocks forbidden addresses',
     except: (file) => isTest(file) || !file.startsWith('apiserver/') || dialsThroughEgress.has(file),
   },
   {
@@ -76,7 +76,7 @@ const rules: readonly Rule[] = [
   },
   {
     pattern: /\b(t|test)\.(same|notSame)\(/,
-    what: "takes '1' for 1; use strictSame or strictNotSame",
+    what: "treats '1' and 1 as equal; use strictSame or strictNotSame",
     except: () => false,
   },
 ];

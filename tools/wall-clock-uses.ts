@@ -3,7 +3,7 @@
  * Only the files and folders here may use it in other ways.
  */
 
-/** These files pass the time on, to be stored, shown, or used as a name. */
+/** These files only store or display the time, or use it in a name. */
 const stamps = [
   'apiserver/audit/audit-record.ts',
   'apiserver/create-',
@@ -128,7 +128,7 @@ const duration = new RegExp(
   String.raw`${reading} \+ |\+ ${reading}|\b(?:const|let) (?:began|begin|start|started|since|deadline|due|until|retryAt)(?:Ms)? = ${reading}`,
 );
 
-/** Returns what is wrong with a line of shipped code, or undefined. */
+/** Returns the problem if a line of shipped code misuses the wall clock; otherwise undefined. */
 export function wallClockProblem(file: string, line: string): string | undefined {
   const rest = line.replace(timestamp, '');
   if (file === 'base/clock.ts' || !anyReading.test(rest)) return undefined;

@@ -201,7 +201,7 @@ void t.test('mistakes in flags and files are reported in one line', async (t) =>
     [[`--cert-file=${folder.at('odd.crt')}`], /--cert-file and --key-file go together/],
     [
       [`--cert-file=${folder.at('odd.crt')}`, `--key-file=${folder.at('odd.key')}`],
-      /odd\.key: the key is not that of the certificate/,
+      /odd\.key: the key does not match the certificate/,
     ],
     [['--config-file', folder.write('etcd.yaml', 'name: x\nheartbeat: 5\n')], /etcd\.yaml: unknown key heartbeat/],
     [['--discovery-srv=example.com'], /--discovery-srv=example\.com is not supported by Kuorum/],

@@ -53,7 +53,7 @@ void t.test('a chunk keeps arbitrary names sorted, before and after a split', (t
     t.strictSame(filled.names(), sorted, `seed ${seed}`);
     t.ok(
       asked.every((name) => filled.chunk.lowerBound(name) === bound(name)),
-      `seed ${seed}: any name finds its place`,
+      `seed ${seed}: lowerBound is right for any name`,
     );
     const at = 1 + random.below(sorted.length - 1);
     const upper = filled.chunk.split(at);

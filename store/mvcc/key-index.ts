@@ -97,7 +97,7 @@ export class KeyIndex implements PositionTracker {
     const at = this.#chunkOf(name);
     const chunk = this.#chunks[at]!;
     const slot = chunk.lowerBound(name);
-    assert(chunk.at(slot) === id, 'a key is in the chunk that its name leads to');
+    assert(chunk.at(slot) === id, 'a key is in the chunk that covers its name');
     chunk.remove(slot);
     if (chunk.count === 0) this.#chunks.splice(at, 1);
     if (at === 0 && this.#chunks.length > 0) this.#chunks[0]!.start = '';
@@ -155,7 +155,7 @@ export class KeyIndex implements PositionTracker {
     const oldestInSegment = log.leapBack(position);
     let at = this.#table.newest(id);
     for (;;) {
-      assert(at !== noPosition, 'a record that is kept, and is not the newest, has one after it');
+      assert(at !== noPosition, 'each stored record of a key, except the newest, has a successor');
       const before = log.previous(at);
       if (before === position) return at;
       const leap = log.leapBack(at);

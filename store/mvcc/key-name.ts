@@ -21,7 +21,7 @@ export interface KeyRange {
   readonly single: boolean;
 }
 
-/** The range that etcd's `key` and `range_end` mean. */
+/** Converts etcd's `key` and `range_end` to a range. */
 export function keyRange(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyRange {
   const start = keyName(key);
   if (rangeEnd === undefined || rangeEnd.length === 0) return { start, end: undefined, single: true };

@@ -16,7 +16,7 @@ function hashOf(name: KeyName): number {
   for (let i = 0; i < name.length; i++) h = Math.imul(h ^ name.charCodeAt(i), 0x01000193);
   // mix the high bits into the low ones, which choose the bucket
   h ^= h >>> 15;
-  return Math.imul(h, 0x2c1b3c6d) >>> 2; // 30 bits, so that V8 needs no memory for the number
+  return Math.imul(h, 0x2c1b3c6d) >>> 2; // 30 bits, so that V8 does not allocate a heap number
 }
 
 /**

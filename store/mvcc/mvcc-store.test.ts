@@ -167,7 +167,7 @@ void t.test('txn: comparisons with each target', (t) => {
   t.end();
 });
 
-void t.test('txn: one revision, whose reads see earlier writes', (t) => {
+void t.test('txn: all writes share one revision, and reads see the earlier writes', (t) => {
   const { store } = make();
   put(store, 'a', '1'); // 2
   const range: RequestOp = { requestRange: { key: zero, rangeEnd: zero } };
@@ -307,7 +307,7 @@ void t.test('the revision does not go down when the newest records are compacted
 });
 
 void t.test(
-  'loads data whose compaction revision has no records, like that of an etcd that was compacted at a deletion',
+  'the store loads data without records at the compaction revision, as etcd leaves it after compacting at a deletion',
   (t) => {
     const compacted = (revision: number, records: readonly LoadedRecord[]): MvccStore => {
       const { store } = make();

@@ -160,7 +160,7 @@ export class MvccStore {
   }
 
   /**
-   * Cleans up after a compaction, about `budget` changes at a time, so that it never blocks other work for long.
+   * Cleans up after a compaction, about `budget` changes at a time, so that it blocks other work only briefly.
    * Only keys that changed up to the compaction revision can have old records, and the history names these keys.
    */
   compactStep(budget: number): void {

@@ -48,7 +48,7 @@ void t.test('the example drawn in record-segment.ts behaves as described', (t) =
   t.end();
 });
 
-/** A key, and where its records are, oldest first. */
+/** A key and the positions of its records, oldest first. */
 class Held {
   readonly positions: Position[] = [];
   readonly #log: RecordLog;
@@ -73,7 +73,7 @@ class Held {
     const next = this.positions[place + 1];
     if (next !== undefined) this.#log.setPrevious(next, to);
   }
-  /** oldest first, as the log knows them */
+  /** the positions found by following the log's links, oldest first */
   get chain(): Position[] {
     const chain: Position[] = [];
     for (let at = this.positions.at(-1) ?? noPosition; at !== noPosition; at = this.#log.previous(at)) chain.push(at);

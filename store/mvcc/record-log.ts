@@ -205,7 +205,10 @@ export class RecordLog {
     let scanned = 0;
     for (const segment of this.#sparse) {
       for (; segment.live > 0 && scanned < budget; scanned++) {
-        assert(segment.moved < segment.count, 'a segment has no more live records than records');
+        assert(
+          segment.moved < segment.count,
+          'every live record of a segment is in a slot that repacking has not scanned yet',
+        );
         const from = (segment.id << slotBits) | segment.moved++;
         if (this.isDropped(from)) continue;
         keeper.moved(from, this.#appendSettled(this.read(from), this.previous(from)));

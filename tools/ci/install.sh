@@ -1,5 +1,5 @@
 #!/bin/bash
-# install.sh FOLDER PREFIX: installs PREFIX/bin/kuorum from the package in FOLDER, which it builds if there is none.
+# install.sh FOLDER PREFIX: installs PREFIX/bin/kuorum from the package in FOLDER. Builds the package if it is missing.
 set -euo pipefail
 mkdir -p "$1"
 folder=$(cd "$1" && pwd)

@@ -196,7 +196,7 @@ each('send returns false while the client does not read, and drained resolves wh
 });
 
 each(
-  'a call that ends on the client side aborts the signal and ends the requests, however it ends',
+  'a cancelled call or a closed connection aborts the signal of the handler and ends its requests',
   async (t, kind) => {
     let seen: (what: string) => void = () => {};
     const watching = stream('/t.T/Watch', async (s) => {
@@ -314,7 +314,7 @@ each(
   },
 );
 
-each('a port in use is refused by name; a unix socket is served', async (t, kind) => {
+each('the error for a port in use names the URL; a unix socket is served', async (t, kind) => {
   const server = await serve(t, kind, []);
   const url = `http://127.0.0.1:${server.ports[0]}`;
   await t.rejects(servers[kind]({ urls: [url], methods: [] }), {

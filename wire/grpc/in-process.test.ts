@@ -111,7 +111,7 @@ void t.test('a handler with much output does not block others', async (t) => {
   t.ok(turns > 10, `${turns} turns`);
 });
 
-void t.test('large messages of several calls arrive in different turns', async (t) => {
+void t.test('large messages of several calls arrive in different event loop turns', async (t) => {
   const { port, close } = await opened();
   const large = bytes('x'.repeat(65_536));
   const arrivedIn: number[] = [];
@@ -128,7 +128,7 @@ void t.test('large messages of several calls arrive in different turns', async (
   await close();
 });
 
-void t.test('open calls end with the server or their caller, and later ones are refused', async (t) => {
+void t.test('open calls end when the server or their caller closes, and later calls are refused', async (t) => {
   const { port, close } = await opened();
   const one = port.connect(caller);
   const other = port.connect(caller);
@@ -136,10 +136,13 @@ void t.test('open calls end with the server or their caller, and later ones are 
   const heardByOther = listener();
   one.stream('/Shout', {}, heardByOne);
   other.stream('/Shout', {}, heardByOther);
-  const waiting = t.rejects(one.unary('/Wait', bytes(''), 60_000), { code: grpcCode.unavailable, message: /was cut/ });
+  const waiting = t.rejects(one.unary('/Wait', bytes(''), 60_000), {
+    code: grpcCode.unavailable,
+    message: /was aborted/,
+  });
   one.close();
   await Promise.all([waiting, heardByOne.over]);
-  t.strictSame(heardByOne.heard, ['end: the call was cut']);
+  t.strictSame(heardByOne.heard, ['end: the call was aborted']);
   t.strictSame(heardByOther.heard, []);
   await close();
   await heardByOther.over;

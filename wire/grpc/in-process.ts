@@ -34,7 +34,7 @@ const errorOf = (error: unknown): GrpcError =>
     ? error
     : new GrpcError(grpcCode.unknown, error instanceof Error ? error.message : String(error));
 
-const cut = (): GrpcError => new GrpcError(grpcCode.unavailable, 'the call was cut');
+const cut = (): GrpcError => new GrpcError(grpcCode.unavailable, 'the call was aborted');
 const refused = (): GrpcError =>
   new GrpcError(grpcCode.unavailable, 'ECONNREFUSED: the server in this process is closed');
 

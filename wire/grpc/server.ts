@@ -27,7 +27,7 @@ export const grpcCode = {
 } as const;
 export type GrpcCode = (typeof grpcCode)[keyof typeof grpcCode];
 
-/** Handlers throw it. The client gets `message` unchanged. */
+/** An error with a gRPC status, thrown by handlers. The client gets `message` unchanged. */
 export class GrpcError extends Error {
   override name = 'GrpcError';
   readonly code: GrpcCode;

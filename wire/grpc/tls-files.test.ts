@@ -138,7 +138,7 @@ for (const [name, serve] of [
       const third = await authority.tlsFor('third');
       files.write('tls.crt', third.cert);
       await eventually('an error is logged', async () => (await shown(port, own)) === 'first' && errors.length === 1);
-      t.match(errors[0], /keeping the previous ones.*the key is not that of the certificate/);
+      t.match(errors[0], /keeping the previous ones.*the key does not match the certificate/);
       files.write('tls.crt', 'no certificate');
       await eventually('an error is logged', async () => (await shown(port, own)) === 'first' && errors.length === 2);
       files.pair(third);
@@ -222,7 +222,7 @@ void t.test('files from openssl are readable: an RSA certificate and a CRL in DE
     openssl('ca', ...at, '-gencrl', '-out', files.path('list.pem'));
     openssl('crl', '-in', files.path('list.pem'), '-outform', 'DER', '-out', files.path('list.der'));
   } catch {
-    t.pass('openssl is not here');
+    t.pass('openssl is not installed');
     return;
   }
   const serialNumber = new x509.X509Certificate(execFileSync('cat', [cert]).toString()).serialNumber;
@@ -233,13 +233,13 @@ void t.test('files from openssl are readable: an RSA certificate and a CRL in DE
   }
 });
 
-void t.test('unusable files are refused by name at the start', async (t) => {
+void t.test('unusable files are refused at the start, and the error names them', async (t) => {
   const files = new Files(t);
   const one = await (await TestCa.make('CN=a')).tlsFor('a');
   const two = await (await TestCa.make('CN=b')).tlsFor('b');
   const { cert, key } = files.pair({ cert: one.cert, key: two.key });
   await t.rejects(tlsFromFiles({ cert, key }, silentLog), {
-    message: /tls\.crt with the key .*tls\.key: the key is not/,
+    message: /tls\.crt with the key .*tls\.key: the key does not match/,
   });
   await t.rejects(tlsFromFiles({ cert, key: files.path('none') }, silentLog), { message: /ENOENT.*none/ });
 });

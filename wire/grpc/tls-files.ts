@@ -30,7 +30,7 @@ interface Loaded {
 /** Throws if the certificate is unreadable, or if the key does not match it. */
 export function checkPair(cert: string, key: string): X509Certificate {
   const certificate = new X509Certificate(cert);
-  if (!certificate.checkPrivateKey(createPrivateKey(key))) throw new Error('the key is not that of the certificate');
+  if (!certificate.checkPrivateKey(createPrivateKey(key))) throw new Error('the key does not match the certificate');
   return certificate;
 }
 
@@ -50,7 +50,7 @@ function whyNotAllowed(certificate: PeerCertificate, allowed: TlsAllowed): strin
   }
   if (hostnames.length === 0) return undefined;
   const fits = hostnames.some((host) => checkServerIdentity(host, certificate) === undefined);
-  return fits ? undefined : `the certificate is for none of ${hostnames.join(', ')}`;
+  return fits ? undefined : `the certificate is not valid for any of ${hostnames.join(', ')}`;
 }
 
 /**

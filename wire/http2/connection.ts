@@ -183,7 +183,7 @@ export class Connection<Stream extends ServedStream, Head> {
     if (this.#ended) return;
     const { type, streamId } = frame;
     if (this.#block !== undefined && (type !== frameType.continuation || streamId !== this.#block.streamId)) {
-      throw protocolError('a header block must be finished before anything else');
+      throw protocolError('another frame interrupts a header block');
     }
     if (!this.#settingsSeen && type !== frameType.settings) throw protocolError('the first frame must be SETTINGS');
     const handle = this.#handlers[type];
@@ -205,7 +205,7 @@ export class Connection<Stream extends ServedStream, Head> {
     (frame) => this.#onReset(frame),
     (frame) => this.#onSettings(frame),
     () => {
-      throw protocolError('nobody asked for a push');
+      throw protocolError('unexpected PUSH_PROMISE');
     },
     (frame) => this.#onPing(frame),
     (frame) => this.#onGoAway(frame),
@@ -225,8 +225,9 @@ export class Connection<Stream extends ServedStream, Head> {
   }
 
   #onPriority({ streamId, payload }: Frame): void {
-    if (streamId === 0) throw protocolError('PRIORITY needs a stream');
-    if (payload.length !== 5) throw new StreamError(streamId, errorCode.frameSizeError, 'PRIORITY has five bytes');
+    if (streamId === 0) throw protocolError('PRIORITY on stream 0');
+    if (payload.length !== 5)
+      throw new StreamError(streamId, errorCode.frameSizeError, 'PRIORITY must have five bytes');
     if ((payload.readUInt32BE(0) & 0x7fffffff) === streamId) {
       throw new StreamError(streamId, errorCode.protocolError, 'a stream depends on itself');
     }
@@ -234,8 +235,8 @@ export class Connection<Stream extends ServedStream, Head> {
   }
 
   #onReset({ streamId, payload }: Frame): void {
-    if (streamId === 0 || streamId > this.#lastStreamId) throw protocolError('RST_STREAM of a stream that is not open');
-    if (payload.length !== 4) throw new ConnectionError(errorCode.frameSizeError, 'RST_STREAM has four bytes');
+    if (streamId === 0 || streamId > this.#lastStreamId) throw protocolError('RST_STREAM on a stream that is not open');
+    if (payload.length !== 4) throw new ConnectionError(errorCode.frameSizeError, 'RST_STREAM must have four bytes');
     const stream = this.#streams.get(streamId);
     if (stream === undefined) return;
     this.#streams.drop(stream, payload.readUInt32BE(0));
@@ -256,8 +257,8 @@ export class Connection<Stream extends ServedStream, Head> {
   }
 
   #onPing({ streamId, flags, payload }: Frame): void {
-    if (streamId !== 0) throw protocolError('PING belongs to the connection');
-    if (payload.length !== 8) throw new ConnectionError(errorCode.frameSizeError, 'PING has eight bytes');
+    if (streamId !== 0) throw protocolError('PING must use stream 0');
+    if (payload.length !== 8) throw new ConnectionError(errorCode.frameSizeError, 'PING must have eight bytes');
     if ((flags & frameFlag.ack) !== 0) return;
     // grpc-go sends a ping after each response to estimate the bandwidth, so such pings do not count as a flood
     if (!this.#writer.tookAnswers()) this.#count('ping');
@@ -265,19 +266,20 @@ export class Connection<Stream extends ServedStream, Head> {
   }
 
   #onGoAway({ streamId, payload }: Frame): void {
-    if (streamId !== 0) throw protocolError('GOAWAY belongs to the connection');
-    if (payload.length < 8) throw new ConnectionError(errorCode.frameSizeError, 'GOAWAY has at least eight bytes');
+    if (streamId !== 0) throw protocolError('GOAWAY must use stream 0');
+    if (payload.length < 8)
+      throw new ConnectionError(errorCode.frameSizeError, 'GOAWAY must have at least eight bytes');
     this.#options.onGoAway?.(payload.readUInt32BE(0) & 0x7fffffff);
   }
 
   #onWindowUpdate({ streamId, payload }: Frame): void {
-    if (payload.length !== 4) throw new ConnectionError(errorCode.frameSizeError, 'WINDOW_UPDATE has four bytes');
-    if (streamId > this.#lastStreamId) throw protocolError('WINDOW_UPDATE of a stream that was not opened');
+    if (payload.length !== 4) throw new ConnectionError(errorCode.frameSizeError, 'WINDOW_UPDATE must have four bytes');
+    if (streamId > this.#lastStreamId) throw protocolError('WINDOW_UPDATE on a stream that was not opened');
     const bytes = payload.readUInt32BE(0) & 0x7fffffff;
     const stream = this.#streams.get(streamId);
     if (bytes === 0) {
-      if (streamId === 0) throw protocolError('WINDOW_UPDATE by nothing');
-      throw new StreamError(streamId, errorCode.protocolError, 'WINDOW_UPDATE by nothing');
+      if (streamId === 0) throw protocolError('WINDOW_UPDATE with an increment of 0');
+      throw new StreamError(streamId, errorCode.protocolError, 'WINDOW_UPDATE with an increment of 0');
     }
     if (streamId === 0) this.#writer.windows.grow(undefined, bytes);
     else if (stream !== undefined) this.#writer.windows.grow(stream, bytes);
@@ -285,13 +287,13 @@ export class Connection<Stream extends ServedStream, Head> {
 
   #onData(frame: Frame): void {
     const { streamId, flags, payload } = frame;
-    if (streamId === 0) throw protocolError('DATA needs a stream');
+    if (streamId === 0) throw protocolError('DATA on stream 0');
     const end = (flags & frameFlag.endStream) !== 0;
     const data = unpadded(frame);
     if (payload.length === 0 && !end) this.#count('empty');
     this.#received += payload.length;
     if (this.#received > connectionWindow) {
-      throw new ConnectionError(errorCode.flowControlError, 'more DATA than the connection has room for');
+      throw new ConnectionError(errorCode.flowControlError, 'DATA exceeds the flow-control window of the connection');
     }
     // Replenish the connection's window without waiting for readers, because other limits bound the buffered data,
     // per stream and in total.
@@ -310,7 +312,7 @@ export class Connection<Stream extends ServedStream, Head> {
 
   #onHeaders(frame: Frame): void {
     const { streamId, flags } = frame;
-    if (streamId === 0 || streamId % 2 === 0) throw protocolError('a client opens streams with odd numbers');
+    if (streamId === 0 || streamId % 2 === 0) throw protocolError('HEADERS must use an odd stream ID');
     let payload = unpadded(frame);
     if ((flags & frameFlag.priority) !== 0) {
       if (payload.length < 5) throw new ConnectionError(errorCode.frameSizeError, 'HEADERS is too short');
@@ -324,7 +326,7 @@ export class Connection<Stream extends ServedStream, Head> {
 
   #onContinuation({ streamId, flags, payload }: Frame): void {
     const block = this.#block;
-    if (block === undefined) throw protocolError('CONTINUATION of nothing');
+    if (block === undefined) throw protocolError('CONTINUATION without preceding HEADERS');
     const { headerListBytesMax } = this.#options;
     block.parts.push(payload);
     block.bytes += payload.length;

@@ -12,7 +12,7 @@ const request = (path: string, token = 'abc'): HeaderField[] => [
   ['x-seen', path],
 ];
 
-void t.test('a server reads what was encoded, however many fields the table has seen', async (t) => {
+void t.test('encoded fields decode unchanged, even after the table is full', async (t) => {
   const table = new FieldTable();
   const decoder = new HpackDecoder(64 * 1024);
   const sizes: number[] = [];

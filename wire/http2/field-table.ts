@@ -8,7 +8,7 @@ const shared: ReadonlySet<string> = new Set([':authority', 'accept', 'authorizat
 
 /**
  * Encodes the fields of requests.
- * Those that most requests share go to the peer's table, and take one byte from then on.
+ * Fields that most requests share are added to the peer's dynamic table, and then take one byte each.
  */
 export class FieldTable {
   /** maps a field's name and value to its entry number, counted in the order of insertion */

@@ -20,7 +20,7 @@ const dataFrame = (bytes: number, streamId = 1): Frame => ({
   payload: Buffer.alloc(bytes, `stream ${streamId}`),
 });
 
-void t.test('each frame is read with its last byte, wherever the chunks end', async (t) => {
+void t.test('each frame is delivered as soon as its last byte arrives, wherever the chunks end', async (t) => {
   const sizes = [0, 0, 1, 8, 9, 10, 300, defaultFrameBytes];
   const chunkSizes = [0, 1, 2, 9, 23, 24, 25, 500, 20_000, 65_536];
   const failedSeeds: number[] = [];
@@ -57,7 +57,7 @@ void t.test('only a frame that spans two chunks is copied', async (t) => {
   t.strictSame(isView, [false, true, true]);
 });
 
-void t.test('a wrong preface and a frame above the limit are refused, also byte by byte', async (t) => {
+void t.test('a wrong preface and a frame above the limit are refused, even if they arrive byte by byte', async (t) => {
   const readBytes = (reader: FrameReader, bytes: Buffer) => () => {
     for (const byte of bytes) reader.read(Buffer.of(byte), () => {});
   };

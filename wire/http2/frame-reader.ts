@@ -5,7 +5,7 @@ const nothing = Buffer.alloc(0);
 
 /** Splits received data into frames. Buffers at most one incomplete frame. */
 export class FrameReader {
-  /** the start of the preface, of a frame's header or of a frame */
+  /** the received part of an incomplete preface, frame header or frame */
   #rest: Buffer = nothing;
   /** the length at which `#rest` is complete */
   #neededBytes = 0;
@@ -44,7 +44,7 @@ export class FrameReader {
     while (bytes.length - at >= frameHeaderBytes) {
       const length = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!;
       if (length > defaultFrameBytes) {
-        const text = `a frame of ${length} bytes: more than the ${defaultFrameBytes} that were announced`;
+        const text = `a frame of ${length} bytes: more than the announced limit of ${defaultFrameBytes}`;
         throw new ConnectionError(errorCode.frameSizeError, text);
       }
       const end = at + frameHeaderBytes + length;

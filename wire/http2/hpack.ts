@@ -66,7 +66,7 @@ export class HpackDecoder {
     while (this.#at < block.length) {
       const first = block[this.#at]!;
       if ((first & 0xe0) === 0x20) {
-        if (fields.length > 0) throw broken('a table size update must stand before the first field');
+        if (fields.length > 0) throw broken('a table size update must come before the first field');
         this.#resize(this.#integer(5));
         continue;
       }
@@ -160,7 +160,7 @@ const staticEntries: readonly (TableEntry | undefined)[] = [
 /** name and value */
 export type HeaderField = readonly [name: string, value: string];
 
-// We build blocks as text with one character per byte, and convert it to bytes once.
+// We build each block as a string with one character per byte, and convert it to bytes once.
 
 /**
  * Encodes a field as a literal that is not added to the table, without Huffman. For constant blocks and unique values.

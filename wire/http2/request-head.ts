@@ -27,7 +27,8 @@ export function requestHead(streamId: number, fields: HeaderFields): RequestHead
     const value = fields[i + 1]!;
     if (name.charCodeAt(0) === 58) {
       const at = pseudoFields.indexOf(name);
-      if (regularSeen || at < 0 || pseudo[at] !== undefined) throw malformed(`${name} may not be here`);
+      if (regularSeen || at < 0 || pseudo[at] !== undefined)
+        throw malformed(`the pseudo-header ${name} is unknown, repeated or misplaced`);
       pseudo[at] = value;
       continue;
     }
@@ -62,7 +63,9 @@ function fieldProblem(name: string, value: string): string | undefined {
 /** Throws StreamError if trailers contain forbidden fields. */
 export function checkTrailers(streamId: number, fields: HeaderFields): void {
   for (let i = 0; i < fields.length; i += 2) {
-    const problem = fields[i]!.startsWith(':') ? 'a pseudo-field' : fieldProblem(fields[i]!, fields[i + 1]!);
+    const problem = fields[i]!.startsWith(':')
+      ? 'a pseudo-header in trailers'
+      : fieldProblem(fields[i]!, fields[i + 1]!);
     if (problem !== undefined) throw new StreamError(streamId, errorCode.protocolError, problem);
   }
 }

@@ -21,7 +21,7 @@ export const announced = (server: Announced): readonly (readonly [id: number, va
  * Reads the settings that affect how we send to a peer; undefined for an acknowledgement. Throws if they are invalid.
  */
 export function checkedSettings(streamId: number, flags: number, payload: Buffer) {
-  if (streamId !== 0) throw protocolError('SETTINGS belong to the connection');
+  if (streamId !== 0) throw protocolError('SETTINGS must use stream 0');
   const isAck = (flags & frameFlag.ack) !== 0;
   if (payload.length % 6 !== 0 || (isAck && payload.length > 0)) {
     throw new ConnectionError(errorCode.frameSizeError, 'SETTINGS has a wrong length');
@@ -31,7 +31,7 @@ export function checkedSettings(streamId: number, flags: number, payload: Buffer
   for (let at = 0; at < payload.length; at += 6) {
     const id = payload.readUInt16BE(at);
     const value = payload.readUInt32BE(at + 2);
-    if (id === setting.enablePush && value > 1) throw protocolError('SETTINGS_ENABLE_PUSH is 0 or 1');
+    if (id === setting.enablePush && value > 1) throw protocolError('SETTINGS_ENABLE_PUSH must be 0 or 1');
     if (id === setting.maxFrameSize && (value < defaultFrameBytes || value > 0xffffff)) {
       throw protocolError('SETTINGS_MAX_FRAME_SIZE is out of range');
     }

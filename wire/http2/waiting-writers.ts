@@ -1,4 +1,4 @@
-/** Writers that wait until a buffer has room again. */
+/** Writers that wait for a buffer to drain. */
 export class WaitingWriters {
   #resume: (() => void)[] = [];
 

@@ -17,7 +17,7 @@ export interface ProtoFiles {
   /** full names, sorted */
   readonly services: readonly string[];
   byName(name: string): ProtoFile | undefined;
-  /** the file that declares a package's service, method, message, field, enum or enum value; by its full name */
+  /** the file that declares `symbol`, the full name of a service, method, message, field, enum or enum value */
   declaring(symbol: string): ProtoFile | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Writes a message, as load.ts decodes it, as JSON in the way etcd's gateway does: fields by their proto names and in
- * their order, without those that have their default, bytes in base64, 64-bit integers as strings, enums by name.
+ * Converts a message from load.ts to JSON, like etcd's gateway. Fields have their proto names and order, and
+ * default values are omitted. Bytes are base64, 64-bit integers are strings, and enums are names.
  */
 import protobuf from 'protobufjs';
 import { protoNameOf } from './from-json.ts';

@@ -211,7 +211,10 @@ export class WireReader {
   }
 }
 
-/** Write the fields from last to first. One writer is reused for all messages, so `finish` returns a copy. */
+/**
+ * Encodes a message back to front, so write its fields from last to first. One writer is reused for all messages, so
+ * `finish` returns a copy.
+ */
 export class WireWriter {
   #buffer: Buffer = Buffer.allocUnsafeSlow(8192);
   #memory = this.#buffer.buffer;
@@ -224,7 +227,7 @@ export class WireWriter {
     this.#pos = this.#capacity;
   }
 
-  /** Returns a copy of the message. Small results come from Node.js' buffer pool, so do not keep them for long. */
+  /** Returns a copy of the message. Small results come from Node.js' buffer pool, so keep them only briefly. */
   finish(): Uint8Array {
     const size = this.#capacity - this.#pos;
     const out = Buffer.allocUnsafe(size);

@@ -54,7 +54,7 @@ void t.test('a member with a changed store refuses to start', async (t) => {
   cluster.change(2, { corruptionCheck: { ...quiet, initial: true } });
   await cluster.startMember(2);
   await cluster.stopMember(2);
-  t.pass('with its own data it starts');
+  t.pass('the member starts while its data is intact');
   await damage(cluster, 2, 0x58);
   await t.rejects(cluster.startMember(2), { message: new RegExp(`member ${id} \\(m2\\) found data inconsistency`) });
 });
@@ -96,7 +96,7 @@ void t.test('running members detect a damaged member: alarm, status, refused wri
       () => true,
       () => false,
     );
-  await eventually('it is removed, as soon as the others are known to be healthy', removed, 60_000);
+  await eventually('the damaged member is removed once the others count as healthy', removed, 60_000);
   await cluster.stopMember(2).catch(() => {});
   await client.call('Maintenance/Alarm', { action: 2, memberID: BigInt(`0x${id}`), alarm: 2 });
   await put('k/1', 'x');

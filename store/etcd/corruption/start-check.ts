@@ -25,7 +25,7 @@ async function ask(callPeer: CallPeer, urls: readonly string[], request: HashReq
   for (const url of urls) {
     try {
       const answer = (await callPeer(url, hashPath, request, askTimeoutMs)) as HashAnswer;
-      return answer.scheme === hashScheme ? answer : 'it makes hashes in another way';
+      return answer.scheme === hashScheme ? answer : 'it uses a different hash algorithm';
     } catch (error) {
       trouble = messageOf(error);
     }
@@ -58,13 +58,13 @@ export async function checkAtStart(parts: StartCheckParts): Promise<void> {
   if (verdict.kind === 'odd' && !verdict.members.includes(memberId)) {
     options.log.error(
       { members: verdict.members, revision },
-      'the data of some members differs from the majority, to which this member belongs',
+      'the data of some members differs from the majority; this member agrees with the majority',
     );
     return;
   }
   throw new DataInconsistencyError(
-    `member ${memberId} (${options.name}) found data inconsistency with peers: what ${options.dataDir} holds at revision ${revision} ` +
-      'is not what they hold. Remove this member and add a new one in its place, or restore the cluster from a backup; ' +
-      '--feature-gates=InitialCorruptCheck=false starts it all the same',
+    `member ${memberId} (${options.name}) found data inconsistency with peers: the data in ${options.dataDir} at revision ${revision} ` +
+      'differs from theirs. Remove this member and add a new one in its place, or restore the cluster from a backup; ' +
+      '--feature-gates=InitialCorruptCheck=false skips this check',
   );
 }

@@ -111,7 +111,7 @@ export class Lessor {
       // check again, because clients may have renewed some
       await Promise.allSettled(this.#expired().map((lease) => this.#revoke(lease, term)));
     } catch (error) {
-      this.#options.log.debug({ err: error }, 'could not confirm leadership; expired leases wait');
+      this.#options.log.debug({ err: error }, 'could not confirm leadership; expired leases are not revoked yet');
     } finally {
       this.#checking = false;
     }

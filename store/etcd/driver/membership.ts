@@ -12,7 +12,7 @@ export class MemberRemovedError extends Error {
   override name = 'MemberRemovedError';
   constructor(id: string, dataDir: string) {
     super(
-      `the member has been permanently removed from the cluster: member ${id} will not be let in again. ` +
+      `the member has been permanently removed from the cluster: member ${id} cannot rejoin. ` +
         `Delete ${dataDir}, and add a new member in its place`,
     );
   }

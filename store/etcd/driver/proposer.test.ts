@@ -129,7 +129,7 @@ void t.test('an overtaken request counts as lost and is retried, but a slow one 
   t.strictSame(sequences(), [2, 3]);
   proposer.repeated(5n, { sequence: 1, proposal: 6 });
   await turn();
-  t.strictSame(sequences(), [5], 'a retry arrived before the earlier proposal 5, so 5 is retried');
+  t.strictSame(sequences(), [5], 'proposal 6, a duplicate, overtook proposal 5, so 5 is retried');
   for (const sequence of [2, 3, 5]) proposer.applied(5n, arrived(sequence), [{ result: {} }]);
   t.strictSame(new Set(await Promise.all(answers)), new Set(['ok']));
 });

@@ -68,7 +68,7 @@ function overHttp1(path: string): Exchange {
   return { request, response, destroy: () => request.destroy() };
 }
 
-/** Reads lines as they come, while the body continues. */
+/** Reads response lines as they arrive, while the request body stays open. */
 class Conversation {
   readonly #exchange: Exchange;
   readonly #lines: AsyncIterator<string>;
@@ -139,7 +139,7 @@ void t.test('a disconnect and grpc-timeout end a call', async (t) => {
   const request = httpRequest(`${url}/v3/lock/lock`, { method: 'POST', agent: false });
   request.on('error', () => {});
   request.end(JSON.stringify({ name: base64('g') }));
-  await eventually('it waits', async () => (await inLine('g')) === 2);
+  await eventually('the second request waits for the lock', async () => (await inLine('g')) === 2);
   request.destroy();
   await eventually('it has left the queue', async () => (await inLine('g')) === 1);
 

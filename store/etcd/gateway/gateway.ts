@@ -83,8 +83,8 @@ class Route {
 
   /**
    * Passes the body's first JSON value to `take`, and ignores the text after it. It still reads the whole body, up to a
-   * limit, because some clients send everything before they read the response. If the body ends before a value is known
-   * to be complete, it returns that text instead.
+   * limit, because some clients send everything before they read the response. If the body ends without a complete
+   * value, it returns the unfinished text instead.
    */
   async #each({ parts }: HttpRequest, take: (text: string) => void): Promise<string | undefined> {
     const splitter = new JsonSplitter(this.#bytesMax);

@@ -102,7 +102,8 @@ void t.test('each member renews leases, and returns their remaining time', async
   }
   const [ID] = leases;
   await clients[follower]!.call('Lease/LeaseRevoke', { ID });
-  for (const client of clients) t.match(await client.keepAlive(ID), { ID, TTL: 0 }, 'none succeeds after a revoke');
+  for (const client of clients)
+    t.match(await client.keepAlive(ID), { ID, TTL: 0 }, 'a revoked lease cannot be renewed');
   t.equal(await left(ID), -1);
 });
 

@@ -42,7 +42,7 @@ void t.test('entriesForNewCluster leaves one member', (t) => {
     '7@9 remove b',
     '8@9 remove c',
   ]);
-  t.throws(() => steps(survivor('x', { voters: ['a'] }, [5, 2])), /not among the members that its own log names/);
+  t.throws(() => steps(survivor('x', { voters: ['a'] }, [5, 2])), /not among the members in its own log/);
   t.end();
 });
 

@@ -24,7 +24,7 @@ export function entriesForNewCluster(survivor: Survivor, term: number, session: 
   const { memberId, confState, members, log } = survivor;
   const known = [...confState.voters, ...confState.votersOutgoing, ...confState.learners, ...confState.learnersNext];
   if (!known.includes(memberId) && !members.has(memberId)) {
-    throw new Error(`${survivor.dataDir}: member ${memberId} is not among the members that its own log names`);
+    throw new Error(`${survivor.dataDir}: member ${memberId} is not among the members in its own log`);
   }
   const steps: ConfChange[] = confState.votersOutgoing.length > 0 ? [leaveJoint] : [];
   for (const [i, change] of changesTo(memberId, confState).entries()) {

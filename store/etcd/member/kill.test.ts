@@ -49,7 +49,7 @@ async function leaderOf(clients: readonly TestClient[], except = -1): Promise<nu
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-void t.test('after kill -9 of the leader and then of all, each acknowledged write exists exactly once', async (t) => {
+void t.test('after kill -9 of the leader and then of all members, each acknowledged write exists once', async (t) => {
   const { options, remove } = await reserveOptions(3);
   const processes = new Processes(options);
   const clients = options.map((o) => new TestClient(o.listenClientUrls[0]!));
@@ -95,5 +95,5 @@ void t.test('after kill -9 of the leader and then of all, each acknowledged writ
     await client.call('KV/Range', { key: zero }); // brings the member up to date
     hashes.add((await client.call<HashKVResponse>('Maintenance/HashKV', { revision })).hash);
   }
-  t.equal(hashes.size, 1, 'all members are the same');
+  t.equal(hashes.size, 1, 'all members have the same hash');
 });

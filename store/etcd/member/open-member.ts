@@ -172,7 +172,7 @@ class Member implements EtcdMember {
 
   async transferLeadership(to?: string): Promise<void> {
     const { node } = this.#started;
-    if (node.status().role !== 'leader') throw new Error(`member ${this.id} does not lead`);
+    if (node.status().role !== 'leader') throw new Error(`member ${this.id} is not the leader`);
     await node.transferLeadership(to ?? '', this.#requestTimeoutMs);
   }
 

@@ -43,7 +43,7 @@ async function readStore(dataDir: string): Promise<{ identity: Identity; state: 
   const backend = await LevelBackend.open(storeDir(dataDir));
   try {
     const value = await backend.get(identityKey);
-    if (value === undefined) throw new Error(`${storeDir(dataDir)} does not say whose it is: no member ever ran on it`);
+    if (value === undefined) throw new Error(`${storeDir(dataDir)} has no member ID: no member ever ran on it`);
     const identity = parseJson<Identity>(value);
     if ((await backend.get(removedKey)) !== undefined) {
       throw new Error(`member ${identity.memberId} was removed from its cluster`);
@@ -65,8 +65,10 @@ export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor>
   const offline = await readOfflineLog(raftDir(dataDir), { nodeId: memberId, clusterId }, log);
   const { mark, entries, hardState, lastIndex, confState } = offline;
   if (state.appliedIndex < mark.index && mark.kind !== 'boot') {
-    const where = `the store holds entries up to ${state.appliedIndex}, the log begins behind ${mark.index}`;
-    throw new Error(`${dataDir} was stopped while it restored a snapshot (${where}): start it once, or use another`);
+    const where = `the store holds entries up to ${state.appliedIndex}, the log begins after ${mark.index}`;
+    throw new Error(
+      `${dataDir} was stopped while it restored a snapshot (${where}): start it once, or use another member`,
+    );
   }
   const commit = Math.min(Math.max(hardState.commit, state.appliedIndex), lastIndex);
   for (const entry of entries) if (entry.index <= commit) applyEntry(state, entry);

@@ -76,8 +76,8 @@ export interface EtcdMemberOptions {
   /** without it, history stays until a client compacts */
   readonly autoCompaction?: AutoCompaction | undefined;
   /**
-   * when members compare their data. With `initial`, a member also compares before it serves clients. By default, all
-   * these checks are enabled
+   * the schedule on which members compare their data. With `initial`, a member also compares before it serves clients.
+   * By default, all these checks are enabled
    */
   readonly corruptionCheck?: CorruptionCheckTimes & { readonly initial: boolean };
   /** limits of a client's connection */

@@ -124,7 +124,7 @@ async function checkFound(
   throw new Error(
     `${options.dataDir} holds data of cluster ${found.clusterId}, and the flags describe cluster ${bootstrap.clusterId}: ` +
       'use the data directory of this cluster, an empty one, the initial cluster that it was made with, ' +
-      'or --initial-cluster-state existing where the membership has changed since',
+      'or --initial-cluster-state existing if the membership has changed since then',
   );
 }
 
@@ -203,7 +203,7 @@ function checkNeverRan(infos: readonly ClusterInfo[], memberId: string, { name, 
   if (!ran) return;
   throw new DataLostError(
     `member ${memberId} has already been bootstrapped: ${name} was part of this cluster, and its data is not in ${dataDir}. ` +
-      'Bring the data back, or remove the member and add a new one in its place',
+      'Restore the data, or remove the member and add a new one in its place',
   );
 }
 

@@ -36,9 +36,9 @@ async function foreignClusterIds(
 
 /**
  * A member's data from before a restore still matches its flags, but the restored peers refuse the member, so it would
- * wait forever for a leader. So until there is a leader, this function asks the peers for their cluster ID. It fails
- * the member if too few of them share its ID to form a quorum. A new member without data keeps waiting, because its
- * peers may be replaced next. Returns a function that stops the checks.
+ * wait forever for a leader. Until there is a leader, this function asks the peers for their cluster ID. It fails the
+ * member if too few of them share its ID to form a quorum. A new member without data keeps waiting, because its peers
+ * may be replaced next. Returns a function that stops the checks.
  */
 export function failOnClusterIdMismatch(
   context: MemberContext,
@@ -53,7 +53,7 @@ export function failOnClusterIdMismatch(
     stop();
     if (!arrival.isDone && restoredFor === undefined)
       return log.warn({ other }, 'the peers belong to another cluster; waiting for members of this one');
-    const advice = 'bring back the data that belongs here, or put a new member in its place';
+    const advice = 'use data of the same cluster as the peers, or replace this member';
     fail(
       new Error(
         `${dataDir} holds data of cluster ${idToHex(clusterId)}, and its peers are of cluster ${other}: ${advice}`,

@@ -11,7 +11,7 @@ export const rangeAnswerCodec = orEncoded<Loose<RangeResponse>>(codec);
 
 /** ranges with at most this many keys are answered in one step, without slicing */
 const firstSliceKeys = 250;
-/** the approximate amount that we read and encode in a few milliseconds */
+/** the approximate size of a slice; we read and encode it in a few milliseconds */
 const sliceBytes = 2 * 1024 * 1024;
 
 /** True if the response can be built in slices: sorted by key and without a small limit. */

@@ -50,9 +50,9 @@ function faultOf({ node, machine, membership }: MemberContext, change: MemberCha
 }
 
 /**
- * Refuses a change that is unsafe in the cluster's newest state. Reading that state needs a quorum. If none answers
- * within half an election timeout, this member's own state is enough to refuse the change, because a refusal is more
- * helpful than a timeout.
+ * Refuses a change that is unsafe in the cluster's newest state. Reading that state needs a quorum. If no quorum
+ * answers within half an election timeout, this member's own state is enough to refuse the change, because a refusal is
+ * more helpful than a timeout.
  */
 async function checkSafeNow(context: MemberContext, wanted: MemberChange): Promise<void> {
   const fresh = context.barrier.wait();

@@ -28,6 +28,6 @@ export async function downgrade(context: MemberContext, request: DowngradeReques
   if (Number(target[1]) !== major || Number(target[2]) !== minor - 1) throw etcdError('downgrade-version');
   throw new GrpcError(
     grpcCode.unimplemented,
-    `etcdserver: Kuorum's data has no form for version ${request.version}: a cluster cannot be downgraded`,
+    `etcdserver: Kuorum has no data format for version ${request.version}: a cluster cannot be downgraded`,
   );
 }

@@ -1,6 +1,6 @@
 import type { MessageCodec } from '../../../wire/grpc/server.ts';
 
-/** A response that is already encoded, so that the codec passes its bytes through. */
+/** A response that is already encoded. The codec passes its bytes through. */
 export class EncodedMessage {
   readonly bytes: Uint8Array;
   constructor(bytes: Uint8Array) {

@@ -3,8 +3,8 @@ import { reconfigFault } from './reconfig-check.ts';
 import type { MemberChange } from '../state-machine/member-change.ts';
 
 /**
- * `A3` this member; `B3` started and connected for a long time; `B2` just connected; `B1` started, not connected; `B0`
- * never started; a lowercase letter is a learner
+ * Builds a cluster view from a short notation: `A3` this member; `B3` started and connected for a long time; `B2` just
+ * connected; `B1` started, not connected; `B0` never started; a lowercase letter is a learner
  */
 function view(text: string) {
   const parts = text.split(' ').map((part) => [part[0]!.toLowerCase(), part[0]!, Number(part[1])] as const);
@@ -36,7 +36,7 @@ const cases: readonly [string, string, MemberChange, string | undefined][] = [
   ['a learner while one of four is down', 'A3 B3 C3 D1', learner, undefined],
   ['a voter while one of five is down', 'A3 B3 C3 D3 E1', voter, undefined],
   ['a learner while two of five are down', 'A3 B3 C3 D1 E1', learner, 'unhealthy-cluster'],
-  ['a learner while one came back a moment ago', 'A3 B3 C2', learner, 'unhealthy-cluster'],
+  ['a learner just after a voter has reconnected', 'A3 B3 C2', learner, 'unhealthy-cluster'],
   ['a learner while another learner is down', 'A3 B3 c1', learner, undefined],
   ['a learner while a voter never started', 'A3 B3 C0', learner, 'unhealthy-cluster'],
   ['removal of the last voter', 'A3', remove('a'), 'not-enough-started'],
@@ -48,7 +48,7 @@ const cases: readonly [string, string, MemberChange, string | undefined][] = [
   ['self-removal among three healthy voters', 'A3 B3 C3', remove('a'), undefined],
   ['removal of one of two healthy voters', 'A3 B3', remove('b'), undefined],
   ['removal of the only started voter of three', 'A3 B0 C0', remove('a'), 'not-enough-started'],
-  ['removal of a learner, whatever the others do', 'A3 B1 C1 d3', remove('d'), undefined],
+  ['removal of a learner, even while most voters are down', 'A3 B1 C1 d3', remove('d'), undefined],
   ['removal of an unknown member', 'A3 B3 C3', remove('x'), undefined],
   ['promotion in a cluster of one', 'A3 b3', promote('b'), undefined],
   ['promotion with two healthy voters', 'A3 B3 c3', promote('c'), undefined],

@@ -7,7 +7,7 @@ import { streaming } from './service.ts';
 
 type Answer = Loose<ServerReflectionResponse>;
 
-/** created on demand, because most members never need it */
+/** built on demand, because most members never get a reflection request */
 let files: Promise<ProtoFiles> | undefined;
 const protoFiles = (): Promise<ProtoFiles> =>
   (files ??= import('../../../wire/proto/descriptors.ts').then(({ describeProtos }) => describeProtos(etcdProto)));
@@ -44,8 +44,9 @@ class Conversation {
         ? notFound(`unknown type ${allExtensionNumbersOfType}`)
         : { allExtensionNumbersResponse: { baseTypeName: allExtensionNumbersOfType } };
     }
-    if (fileContainingExtension !== undefined) return notFound(`${fileContainingExtension.containingType} has none`);
-    return { errorResponse: { errorCode: grpcCode.invalidArgument, errorMessage: 'no question' } };
+    if (fileContainingExtension !== undefined)
+      return notFound(`${fileContainingExtension.containingType} has no extensions`);
+    return { errorResponse: { errorCode: grpcCode.invalidArgument, errorMessage: 'the reflection request is empty' } };
   }
 
   #file(file: ProtoFile | undefined, asked: string): Answer {

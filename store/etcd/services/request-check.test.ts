@@ -53,7 +53,7 @@ void t.test('checkTxn checks operations, keys and overlaps like etcd', (t) => {
   t.end();
 });
 
-void t.test('checkTxn looks up each put once for each level, however many deletes there are', (t) => {
+void t.test('checkTxn looks up each put once per nesting level, regardless of the number of deletes', (t) => {
   const nested = (n: number): object =>
     txn(Array.from({ length: 42 }, (_, i) => txn(Array.from({ length: 40 }, (_, j) => both(n, i, j)))));
   const both = (n: number, i: number, j: number): object => (n % 2 ? put(`p${n}/${i}/${j}`) : del(`d${n}/${i}/${j}`));

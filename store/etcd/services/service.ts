@@ -11,7 +11,10 @@ export const needsLeader = (call: { metadata(name: string): string | undefined }
 /** a stream that requires a leader ends after this many election timeouts without one, as in etcd */
 const leaderlessElections = 3;
 
-/** Waits for `work`. Rejects if the client requires a leader and there is none for too long, so that it can move. */
+/**
+ * Waits for `work`. Rejects if the client requires a leader and there is none for too long, so that the client can
+ * switch to another member.
+ */
 export function unlessLeaderLost(
   { clock, limits, node }: MemberContext,
   call: CallContext,

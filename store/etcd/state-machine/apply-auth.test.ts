@@ -89,7 +89,7 @@ void t.test('revoking a permission also affects a command that is in flight', as
   await machine.stop();
 });
 
-void t.test('administration, compaction and alarms check for root when they are applied, too', async (t) => {
+void t.test('admin commands, compactions and alarms are checked for the root role when they are applied', async (t) => {
   const opened = await open();
   const { machine, apply } = opened;
   populate(opened);

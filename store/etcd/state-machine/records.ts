@@ -1,5 +1,5 @@
 /**
- * The records in the backend. The first letter of a key is the record's kind, and keys of values sort by revision. A
+ * The records in the backend. The first letter of a key is the record's kind, and the `r` records sort by revision. A
  * new kind, like a new command in the log, must increase `storeFormatVersion` (data-version.ts), so that older programs
  * refuse the data instead of ignoring records.
  *

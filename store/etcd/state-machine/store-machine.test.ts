@@ -178,7 +178,7 @@ void t.test('a NOSPACE alarm of any member makes the store refuse puts, but not 
   await machine.stop();
 });
 
-void t.test('a snapshot has the state at the time it was opened, and makes members equal', async (t) => {
+void t.test('a snapshot has the state at the time it was opened, and gives its receiver the same state', async (t) => {
   const { machine, apply } = await open();
   for (let i = 1; i <= 9; i++) apply(i, put(String(i)));
   apply(10, { compact: { revision: 4 } });
@@ -202,20 +202,23 @@ void t.test('a snapshot has the state at the time it was opened, and makes membe
   await other.machine.stop();
 });
 
-void t.test('a snapshot has its own index, even if the last entries did not change the store', async (t) => {
-  const { machine, apply } = await open();
-  apply(1, put('a'));
-  const { chunks } = await machine.openSnapshot();
-  const backend = new MemoryBackend();
-  const other = await open(backend);
-  await other.machine.restore({ index: 3, term: 2, confState: {} as never }, chunks);
-  t.strictSame([other.machine.state.appliedIndex, other.machine.durableIndex], [3, 3]);
-  await machine.stop();
-  await other.machine.stop();
-  const again = await open(backend);
-  t.strictSame([again.machine.durableIndex, keys(again.machine)], [3, 'a'], 'also after a restart');
-  await again.machine.stop();
-});
+void t.test(
+  'a restored store takes the index of the snapshot, even if the last entries did not change the store',
+  async (t) => {
+    const { machine, apply } = await open();
+    apply(1, put('a'));
+    const { chunks } = await machine.openSnapshot();
+    const backend = new MemoryBackend();
+    const other = await open(backend);
+    await other.machine.restore({ index: 3, term: 2, confState: {} as never }, chunks);
+    t.strictSame([other.machine.state.appliedIndex, other.machine.durableIndex], [3, 3]);
+    await machine.stop();
+    await other.machine.stop();
+    const again = await open(backend);
+    t.strictSame([again.machine.durableIndex, keys(again.machine)], [3, 'a'], 'also after a restart');
+    await again.machine.stop();
+  },
+);
 
 void t.test('a snapshot whose data is ahead of its index is refused, and the store stays unchanged', async (t) => {
   const { machine, apply } = await open();

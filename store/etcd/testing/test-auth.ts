@@ -1,4 +1,4 @@
-/** For tests: authenticated clients, and the responses of any method. */
+/** For tests: helpers that set up authentication and call any method. */
 import * as grpc from '@grpc/grpc-js';
 import { systemClock } from '../../../base/clock.ts';
 import type { AuthenticateResponse } from '../../../wire/proto/etcd-auth-types.ts';

@@ -134,7 +134,7 @@ export class TestCluster {
       const same = new Set(found.map((d) => `${d.revision}/${d.appliedIndex}/${d.compactRevision}`));
       if (same.size === 1) return found;
     }
-    throw new Error(`the members did not come together in ${timeoutMs} ms`);
+    throw new Error(`the members did not converge in ${timeoutMs} ms`);
   }
 
   async stop(): Promise<void> {

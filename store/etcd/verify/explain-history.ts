@@ -34,7 +34,7 @@ interface Attempt extends Explanation {
   readonly doubts: number;
 }
 
-/** the maximum number of doubts for an acceptable start. It is high, because one damaged block may cause many faults */
+/** the highest `Attempt.doubts` of an acceptable start. It is high, because one damaged block may cause many faults */
 const doubtsAccepted = 64;
 /**
  * the number of anchors to try: enough to find the correct start even if a value is damaged, or a

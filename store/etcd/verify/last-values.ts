@@ -75,7 +75,7 @@ export function compareLastValues(mvcc: MvccStore, writes: readonly Write[], old
       const is =
         found === undefined
           ? 'is not in the store'
-          : `has another value in the store, of revision ${found.modRevision}`;
+          : `has another value in the store, at revision ${found.modRevision}`;
       faults.push(`${JSON.stringify(name)}, which entry ${certainIndex} of the log puts, ${is}`);
     }
   }

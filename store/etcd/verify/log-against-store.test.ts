@@ -110,7 +110,7 @@ void t.test('log against store: transactions’ values are compared, and a wrong
   t.match(sound.text, /entries 7 to 21 compared by the last values of 8 keys, 11 revisions one by one/);
   await member.damage(14);
   t.hasStrict((await member.compare(5)).faults, [
-    { what: '"o4", which entry 16 of the log puts, has another value in the store, of revision 14' },
+    { what: '"o4", which entry 16 of the log puts, has another value in the store, at revision 14' },
   ]);
 });
 
@@ -157,7 +157,7 @@ void t.test('log against store: the result says so if there is nothing to compar
   t.match(await member.compare(2), {
     compared: false,
     faults: { length: 0 },
-    text: /no entries that are applied to compare/,
+    text: /no applied entries to compare/,
   });
 });
 

@@ -25,7 +25,7 @@ function sweep(mvcc: MvccStore): void {
 }
 
 /**
- * True if the log has all entries from the start. That can be so even after a snapshot, because the log keeps entries
+ * True if the log has all entries from the start. This is possible even after a snapshot, because the log keeps entries
  * for slow followers.
  */
 const isComplete = ({ mark }: OfflineLog, { joined, restoredFor }: Identity): boolean =>
@@ -43,19 +43,18 @@ const commitText = (mvcc: MvccStore, revision: number): string => {
 function* differences(stored: StoreState, replayed: StoreState): Generator<string> {
   const { revision, compactRevision } = stored.mvcc;
   if (revision !== replayed.mvcc.revision) {
-    yield `the store is at revision ${revision}, by the log it should be at ${replayed.mvcc.revision}`;
+    yield `the store is at revision ${revision}, but the log puts it at ${replayed.mvcc.revision}`;
   }
   if (compactRevision !== replayed.mvcc.compactRevision) {
-    yield `the store is compacted at ${compactRevision}, by the log it should be at ${replayed.mvcc.compactRevision}`;
+    yield `the store is compacted at ${compactRevision}, but the log compacts it at ${replayed.mvcc.compactRevision}`;
   }
   const until = Math.min(revision, replayed.mvcc.revision);
   for (let r = Math.max(2, compactRevision); r <= until; r++) {
-    if (commitText(stored.mvcc, r) !== commitText(replayed.mvcc, r)) yield `revision ${r} is not what the log says`;
+    if (commitText(stored.mvcc, r) !== commitText(replayed.mvcc, r)) yield `revision ${r} does not match the log`;
   }
-  if (stored.mvcc.hash().hash !== replayed.mvcc.hash().hash) yield 'the values that were kept are not those of the log';
-  if (leaseTexts(stored.mvcc).join() !== leaseTexts(replayed.mvcc).join()) yield 'the leases are not those of the log';
-  if ([...stored.alarms].sort().join() !== [...replayed.alarms].sort().join())
-    yield 'the alarms are not those of the log';
+  if (stored.mvcc.hash().hash !== replayed.mvcc.hash().hash) yield 'the stored values do not match the log';
+  if (leaseTexts(stored.mvcc).join() !== leaseTexts(replayed.mvcc).join()) yield 'the leases do not match the log';
+  if ([...stored.alarms].sort().join() !== [...replayed.alarms].sort().join()) yield 'the alarms do not match the log';
 }
 
 async function compareAll(directory: string, stored: StoreState, applied: readonly Entry[]): Promise<Comparison> {
@@ -80,7 +79,7 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
   const explainer = new HistoryExplainer(stored.mvcc, writes);
   const history = explainer.explain();
   if (history === undefined && !explainer.gaveUp)
-    add('its revisions since the compaction are not what the entries of the log write');
+    add('its revisions since the compaction do not match the entries of the log');
   const values = compareLastValues(stored.mvcc, writes, history?.skipped ?? 0);
   for (const what of [...values.faults, ...(history?.faults ?? [])]) add(what);
   const keys = new Set([...values.keys, ...(history?.keys ?? [])]).size;
@@ -89,12 +88,11 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
   const begins = 'the log begins later than the store: ';
   const found = faults.list(directory);
   if (found.length > 0 && findConsistentInterpretation(stored.mvcc, writes) !== 'impossible') {
-    const text = `${begins}entries ${first} to ${last} are too few, or too much alike, to tell which revisions they made`;
+    const text = `${begins}entries ${first} to ${last} are too few, or too similar, to tell which revisions they created`;
     return { text, faults: [], compared: false };
   }
   if (keys === 0 && found.length === 0) {
-    const span =
-      first === undefined ? 'it has no entries that are applied' : `entries ${first} to ${last} left nothing`;
+    const span = first === undefined ? 'it has no applied entries' : `entries ${first} to ${last} left nothing`;
     return { text: `${begins}${span} to compare`, faults: [], compared: false };
   }
   const revisions = history === undefined ? '' : `, ${history.revisions} revisions one by one`;

@@ -59,7 +59,7 @@ export class RecordCheck {
   finish(leases: ReadonlySet<bigint>): Fault[] {
     const { revision, compactRevision } = this.#meta;
     const last = Math.max(this.#revision, compactRevision, 1);
-    if (last !== revision) this.#fault(`the store is at revision ${revision}, its last record of ${last}`);
+    if (last !== revision) this.#fault(`the store is at revision ${revision}, but its last record is at ${last}`);
     for (const [name, { version, lease }] of this.#last) {
       if (version > 0 && lease !== 0n && !leases.has(lease)) {
         this.#fault(`${JSON.stringify(name)} is attached to lease ${lease}, which does not exist`);
@@ -74,7 +74,7 @@ export class RecordCheck {
 
   #checkPlace({ key, modRevision, sub }: LoadedRecord, revision: number): void {
     const { compactRevision } = this.#meta;
-    if (modRevision !== revision) this.#fault(`the record of revision ${revision} says that it is of ${modRevision}`);
+    if (modRevision !== revision) this.#fault(`the record of revision ${revision} has mod revision ${modRevision}`);
     if (key.length === 0) this.#fault(`the record of revision ${revision} has no key`);
     // up to the compaction, only some records remain.
     // At the compaction revision itself, etcd may have dropped a deletion
@@ -94,8 +94,7 @@ export class RecordCheck {
     this.#last.set(name, { createRevision, version, lease });
     const fault = (what: string): void => this.#fault(`${printable(key)} at revision ${modRevision} ${what}`);
     if (version === 0) {
-      if (before === undefined && modRevision > this.#meta.compactRevision)
-        fault('is deleted without having been there');
+      if (before === undefined && modRevision > this.#meta.compactRevision) fault('is deleted, but did not exist');
       return;
     }
     const goesOn = before !== undefined && before.version > 0;
@@ -104,6 +103,6 @@ export class RecordCheck {
     }
     const created = goesOn ? before.createRevision : version === 1 ? modRevision : createRevision;
     if (createRevision !== created || createRevision > modRevision)
-      fault(`says that it was created at ${createRevision}`);
+      fault(`has the wrong create revision ${createRevision}`);
   }
 }

@@ -77,7 +77,7 @@ void t.test('verifying an intact member reads every part and changes nothing', a
   t.strictSame(faults, []);
   const text = lines.join('\n');
   t.match(text, /^written by kuorum \d/);
-  t.match(text, /^log: 1 segments, entries 2 to \d+ \(behind 1\), last of term \d+/m);
+  t.match(text, /^log: 1 segments, entries 2 to \d+ \(after 1\), last of term \d+/m);
   t.match(text, /^store: revision 87, compacted at 22, 19 keys in \d+ records, 2 leases, 1 members/m);
   t.match(text, /^log against store: all \d+ entries replayed and compared$/m);
   t.strictSame(listing(dataDir), before);
@@ -149,7 +149,7 @@ void t.test('verify finds intact records that contradict each other', async (t) 
     [
       'the newest revision is missing',
       (b) => b.write([{ key: recordKey({ modRevision: 87, sub: 0 }), value: undefined }]),
-      /the store is at revision 87, its last record of 86/,
+      /the store is at revision 87, but its last record is at 86/,
     ],
     [
       'a record in the wrong place',
@@ -157,7 +157,7 @@ void t.test('verify finds intact records that contradict each other', async (t) 
         const value = await b.get(recordKey({ modRevision: 60, sub: 0 }));
         await b.write([{ key: recordKey({ modRevision: 61, sub: 0 }), value }]);
       },
-      /the record of revision 61 says that it is of 60/,
+      /the record of revision 61 has mod revision 60/,
     ],
     [
       'a value that is not a record',
@@ -196,12 +196,12 @@ void t.test('verify finds a store that contradicts the log', async (t) => {
     await backend.write([{ key, value }]);
   });
   t.match(await faultsOf(copy), [
-    { file: join(copy, 'store'), what: 'revision 87 is not what the log says' },
-    { what: /the values/ },
+    { file: join(copy, 'store'), what: 'revision 87 does not match the log' },
+    { what: /the stored values/ },
   ]);
   const behind = copyOf(dataDir);
   await changeStore(behind, (backend) => backend.write([{ key: indexKey, value: jsonValue(30) }]));
-  t.match(await faultsOf(behind), [{ what: /^the store is at revision 87, by the log it should be at \d\d?$/ }]);
+  t.match(await faultsOf(behind), [{ what: /^the store is at revision 87, but the log puts it at \d\d?$/ }]);
 });
 
 void t.test('verify compares the last puts of a truncated log', async (t) => {
@@ -219,7 +219,7 @@ void t.test('verify compares the last puts of a truncated log', async (t) => {
     await backend.write([{ key, value }]);
   });
   t.match(await faultsOf(copy), [
-    { what: /"p9", which entry \d+ of the log puts, has another value in the store, of revision 87/ },
+    { what: /"p9", which entry \d+ of the log puts, has another value in the store, at revision 87/ },
   ]);
 });
 

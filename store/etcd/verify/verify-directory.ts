@@ -49,7 +49,7 @@ function raftLines({ metadata, log, segments, snapshots, notes }: RaftReport): s
     const { entries, hardState, lastIndex, lastTerm, mark } = log;
     const span = entries.length === 0 ? 'no entries' : `entries ${entries[0]!.index} to ${lastIndex}`;
     lines.push(
-      `log: ${segments} segments, ${span} (behind ${mark.logStart.index}), last of term ${lastTerm}, ` +
+      `log: ${segments} segments, ${span} (after ${mark.logStart.index}), last of term ${lastTerm}, ` +
         `known to be committed up to ${hardState.commit}; every checksum read`,
     );
   }
@@ -65,7 +65,10 @@ function* crossCheckFaults(directory: string, raft: RaftReport, store: StoreRepo
   if (metadata !== undefined && identity !== undefined) {
     const { memberId, clusterId } = identity;
     if (metadata.nodeId !== memberId || metadata.clusterId !== clusterId) {
-      yield { file: directory, what: `the store is of member ${memberId} of cluster ${clusterId}, the log of another` };
+      yield {
+        file: directory,
+        what: `the store belongs to member ${memberId} of cluster ${clusterId}, but the log to another member`,
+      };
     }
   }
   if (log === undefined || state === undefined) return;
@@ -76,7 +79,7 @@ function* crossCheckFaults(directory: string, raft: RaftReport, store: StoreRepo
   }
   const inFile = raft.snapshots.some(({ meta }) => meta.index === mark.index);
   if (state.appliedIndex < mark.index && mark.kind !== 'boot' && !inFile) {
-    const what = `entries up to ${state.appliedIndex} are applied, but the log begins behind ${mark.index}, and no snapshot file has what is between`;
+    const what = `entries up to ${state.appliedIndex} are applied, but the log begins after ${mark.index}, and no snapshot file fills the gap`;
     yield { file: join(directory, 'store'), what };
   }
 }
@@ -97,7 +100,7 @@ async function verifyMember(directory: string): Promise<VerifyReport> {
     const fresh = restoredFor !== undefined && joined === undefined && (store.state?.appliedIndex ?? 0) <= 1;
     const faults = fresh ? store.faults : [...store.faults, { file: raftDir, what: 'it is missing' }];
     const { identity, state } = store;
-    lines.push(...store.lines, ...(fresh ? ['made of a backup, and not started yet: it has no log'] : []));
+    lines.push(...store.lines, ...(fresh ? ['restored from a backup, and not started yet: it has no log'] : []));
     return { directory, lines, faults, identity, state };
   }
   const raft = await checkRaft(raftDir, checkImage);

@@ -72,7 +72,7 @@ async function checkContent(directory: string, backend: Backend): Promise<StoreR
     `store: revision ${mvcc.revision}, ${compacted}${mvcc.keyCount} keys in ${records} records, ${mvcc.leases.size} leases, ` +
       `${members.size} members; entries up to ${appliedIndex} applied`,
   ];
-  const missingIdentity = identity === undefined ? [{ file: directory, what: 'it does not say whose it is' }] : [];
+  const missingIdentity = identity === undefined ? [{ file: directory, what: 'the store has no member ID' }] : [];
   return { lines, faults: [...missingIdentity, ...faults], identity, removed, state };
 }
 

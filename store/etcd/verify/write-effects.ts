@@ -60,14 +60,14 @@ export function differenceFrom(
   revision: number,
 ): string | undefined {
   if (!changesSameKeys(mvcc, revision, expected)) {
-    return `revision ${revision} is not what entry ${index} of the log writes`;
+    return `revision ${revision} does not match entry ${index} of the log`;
   }
   const changes = mvcc.changesAt(revision);
   for (const [i, { name, value, lease }] of expected.entries()) {
     const { kv } = changes[i]!.event;
     if (value === undefined || (sameBytes(kv.value, value) && kv.lease === lease)) continue;
     const what = sameBytes(kv.value, value) ? 'lease' : 'value';
-    return `${JSON.stringify(name)}, which entry ${index} of the log puts, has another ${what} in the store, of revision ${revision}`;
+    return `${JSON.stringify(name)}, which entry ${index} of the log puts, has another ${what} in the store, at revision ${revision}`;
   }
   return undefined;
 }

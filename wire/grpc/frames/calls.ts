@@ -145,7 +145,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
   receive(call: Call, data: Buffer, frameBytes: number, end: boolean): void {
     call.receiveWindow -= frameBytes;
     if (call.receiveWindow < 0) {
-      throw new StreamError(call.id, errorCode.flowControlError, 'more DATA than the stream has room for');
+      throw new StreamError(call.id, errorCode.flowControlError, 'DATA exceeds the flow-control window of the stream');
     }
     call.bytesToCome -= data.length;
     if (call.bytesToCome < 0) throw wrongLength(call);
@@ -219,7 +219,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
 
   open(id: number, head: CallHead, headers: HeaderFields, endStream: boolean): void {
     if (this.#calls.size >= this.#options.maxConcurrentCalls || this.#isClogged()) {
-      throw new StreamError(id, errorCode.refusedStream, 'too many calls, or too much that the client does not take');
+      throw new StreamError(id, errorCode.refusedStream, 'too many calls, or the client does not read its responses');
     }
     if (!head.isGrpc) {
       this.#begin(id, plainMethod(this.#options, head, headers), head, headers, endStream);
@@ -267,4 +267,4 @@ function unknownMethod(methods: ReadonlyMap<string, Method>, path: string): stri
 }
 
 const wrongLength = ({ id }: Call): StreamError =>
-  new StreamError(id, errorCode.protocolError, 'the body is not as long as content-length says');
+  new StreamError(id, errorCode.protocolError, 'the body length differs from content-length');

@@ -172,7 +172,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   }
 
   open(): never {
-    throw protocolError('a server opens no streams');
+    throw protocolError('a server must not open streams');
   }
 
   receive(call: ClientCall, data: Buffer, frameBytes: number, endStream: boolean): void {
@@ -191,14 +191,14 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     const { code, message } = block.head(call.id);
     if (code !== grpcCode.ok) this.#end(call, new CallError(code, message));
     else if (this.#assemblers.get(call)?.end() === false) {
-      this.#end(call, new CallError(grpcCode.internal, 'the server broke off within a message'));
+      this.#end(call, new CallError(grpcCode.internal, 'the server ended the call in the middle of a message'));
     } else this.#end(call, undefined);
   }
 
   drop(call: ClientCall, code: number): void {
     this.#forget(call);
     const status = code === errorCode.cancel ? grpcCode.cancelled : grpcCode.unavailable;
-    const text = `the call was reset, with code ${code} of HTTP/2`;
+    const text = `the call was reset with HTTP/2 error code ${code}`;
     call.listener.ended(new CallError(status, text, code === errorCode.refusedStream));
   }
 

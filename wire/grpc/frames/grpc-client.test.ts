@@ -281,7 +281,7 @@ function echoByNode(stream: ServerHttp2Stream): void {
 }
 
 void t.test(
-  'servers that limit streams get more connections, and a server that goes away finishes its calls',
+  'the client opens more connections if a server limits streams, and calls in progress finish after a GOAWAY',
   async (t) => {
     const server = createHttp2Server({ settings: { maxConcurrentStreams: 2 } });
     let connections = 0;

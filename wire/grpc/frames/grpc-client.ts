@@ -37,7 +37,7 @@ class UnaryAnswer implements StreamListener {
   ended(error: GrpcError | undefined): void {
     if (error !== undefined) this.#reject(error);
     else if (this.#answer !== undefined) this.#resolve(this.#answer);
-    else this.#reject(new CallError(grpcCode.internal, 'the server answered nothing'));
+    else this.#reject(new CallError(grpcCode.internal, 'the server ended the call without a response message'));
   }
 }
 

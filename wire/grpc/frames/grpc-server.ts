@@ -22,7 +22,7 @@ const checkIntervalMsMax = 2_000;
 const silenceMsDefault = 2 * 60 * 60 * 1000;
 const answerMsDefault = 20_000;
 
-/** How long the last responses may take when the server closes. */
+/** How long a closing server waits for its buffered responses to be sent. */
 const lastBytesMs = 500;
 
 const defaultMaxRequestBytes = 4 * 1024 * 1024;

@@ -24,7 +24,7 @@ export interface GrpcStreamTarget {
 
 export interface GrpcStreamEvents {
   onMessage(message: Uint8Array): void;
-  /** called when there is room again after `send` returned false */
+  /** called when the stream is writable again after `send` returned false */
   onDrain?(): void;
   /** the last event. Not called if this side closes the stream */
   onEnd(code: GrpcCode, message: string): void;
