@@ -290,7 +290,7 @@ void t.test('a data directory of another cluster is refused', async (t) => {
   refused(
     t,
     raft,
-    /replica-1\/raft\/.*\.wal belongs to cluster [0-9a-f]{16}, but this member is of cluster/,
+    /replica-1\/raft\/.*\.wal belongs to cluster [0-9a-f]{16}, but this member belongs to cluster/,
     'the log alone',
   );
   t.comment(raft.stderr);

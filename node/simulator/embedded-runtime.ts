@@ -41,7 +41,7 @@ export interface RuntimeEvent {
 
 export interface EmbeddedRuntimeOptions {
   readonly statePath: string;
-  /** the range of pods' addresses, which may come later through UpdateRuntimeConfig */
+  /** the address range for pods; UpdateRuntimeConfig can also set it later */
   readonly podCidr?: string;
   readonly clock: Clock;
   readonly log: Log;

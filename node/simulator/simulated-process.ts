@@ -41,7 +41,9 @@ export const asksForSimulation = (annotations: Readonly<Record<string, string>> 
   );
 /** The kubelet sets this annotation to 'true' on containers that must end before others continue. */
 export const runsToCompletionAnnotation = 'kuorum.dev/runs-to-completion';
-/** An internal setting: a program that exits does so at once. Unlike `after=0s`, it does not end a server. */
+/**
+ * An internal setting: a program that would exit later exits at once. Unlike with `after=0s`, a server keeps running.
+ */
 export const instantSetting = 'instant';
 
 export const exitCodeSigterm = 143;

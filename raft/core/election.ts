@@ -17,7 +17,7 @@ const reasonOfContext = (context: string | undefined): string => context ?? 'ele
 /** Campaigns, unless that would be useless or unsafe. Returns whether it did. */
 export function maybeCampaign(raft: Raft, reason: string, transfer = false): boolean {
   if (raft.role === 'leader' || !raft.isPromotable || hasUnappliedConfChange(raft)) return false;
-  // A new campaign would have to write a new vote to disk, so with a slow disk no election would ever finish.
+  // Wait until our vote is on disk. A new campaign needs another write, so on a slow disk no election would finish.
   if (!transfer && raft.isSavingVote) return false;
   if (!transfer && raft.stalls.abstains) return false;
   raft.campaignReason = reason;
@@ -78,8 +78,7 @@ function countPreVote(raft: Raft, from: NodeId, granted: boolean): void {
   const result = raft.tracker.recordPreVote(from, granted);
   if (result === 'lost') lose(raft);
   if (result !== 'won') return;
-  if (hasUnappliedConfChange(raft))
-    becomeFollower(raft, raft.term, '', 'a configuration change is to be applied first');
+  if (hasUnappliedConfChange(raft)) becomeFollower(raft, raft.term, '', 'a configuration change must be applied first');
   else campaign(raft, 'election');
 }
 

@@ -107,9 +107,9 @@ export function tickLeader(raft: Raft): void {
 }
 
 /**
- * Counts a tick for each follower that lacks entries. A follower is "starved" if it has long answered heartbeats but
- * received no appends. One with a slow disk does receive appends, so it is not starved. Returns true if the starved
- * followers form a quorum, so that they could elect a leader by themselves.
+ * Counts a tick for each follower that lacks entries. A follower is "starved" if for a long time it has answered
+ * heartbeats but received no appends. A follower with a slow disk does receive appends, so it is not starved. Returns
+ * true if the starved followers form a quorum, so that they could elect a leader by themselves.
  */
 function starvesQuorum({ id: own, tracker, log, stalls }: Raft): boolean {
   const isStarved = (peer: Progress | undefined): boolean => (peer?.starvedTicks ?? 0) >= stalls.starvedTicksMax;

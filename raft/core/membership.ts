@@ -22,7 +22,7 @@ export function applyConfChange(raft: Raft, change: ConfChange): ConfState {
   else if (raft.role !== 'follower' && !raft.tracker.isVoter(raft.id)) {
     // A candidate that is no longer a voter gives up. Otherwise it could win the election, and lead a group in
     // which it can do nothing.
-    becomeFollower(raft, raft.term, '', 'no voter any more');
+    becomeFollower(raft, raft.term, '', 'no longer a voter');
   }
   return confStateOf(configuration);
 }

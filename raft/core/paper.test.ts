@@ -88,7 +88,7 @@ void t.test('5.1: a request of an older term is refused', (t) => {
   t.end();
 });
 
-void t.test('5.2: a member starts as a follower, and campaigns without a leader', (t) => {
+void t.test('5.2: a member starts as a follower, and campaigns if it hears from no leader', (t) => {
   const subject = new Subject({ term: 1 });
   t.equal(subject.node.status().role, 'follower');
   for (let i = 0; i < 9; i++) subject.node.tick();
@@ -110,7 +110,7 @@ void t.test('5.2: a leader sends heartbeats to each follower', (t) => {
   t.end();
 });
 
-void t.test('5.2: a member votes once in each term, also after a restart', (t) => {
+void t.test('5.2: a member votes once in each term, even after a restart', (t) => {
   const subject = new Subject();
   t.strictSame(text(subject.receive('vote', '2', 1, { index: 0, logTerm: 0 })), ['1->2 vote-resp t1']);
   t.strictSame(

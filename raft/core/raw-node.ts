@@ -206,9 +206,9 @@ export class RawNode implements RawNodeApi {
     return {
       softState: softStateChanged ? softState : undefined,
       hardState: sameHardState(hardState, before) ? undefined : hardState,
-      // A change of only the commit index needs no fsync, because a restarted member learns the index again. The commit
-      // of a configuration change does need one: by the time we restart, all members that could tell us of it may have
-      // been removed.
+      // A change of only the commit index needs no fsync, because a restarted member learns the index again. Committing
+      // a configuration change does need an fsync: by the time we restart, all members that could send us that commit
+      // index may have been removed.
       mustSync:
         entries.length > 0 ||
         snapshot !== undefined ||

@@ -60,7 +60,7 @@ void t.test('heartbeatAhead: an idle leader sends its heartbeat early, and a bus
   for (let tick = 0; tick < 6; tick++) node.tick();
   t.ok(sendsAhead());
   group.settle();
-  t.notOk(sendsAhead(), 'the last one was just sent');
+  t.notOk(sendsAhead(), 'no early heartbeat right after the previous one');
   t.strictSame(heartbeatTicks(group, 20), [10, 20], 'the early heartbeat restarts the interval');
   group.cut.add('1>3').add('3>1');
   node.propose(Uint8Array.of(1));

@@ -81,5 +81,5 @@ export function becomeLeader(raft: Raft): void {
   // change.
   raft.pendingConfIndex = raft.log.lastIndex;
   const appended = appendAsLeader(raft, [{ type: 'normal', data: emptyData }]);
-  assert(appended, 'the empty entry of a new term is free of bounds');
+  assert(appended, 'no size limit applies to the empty entry of a new term');
 }

@@ -43,7 +43,7 @@ function replay(text: string): string {
 for (const name of readdirSync(folder)
   .filter((file) => file.endsWith('.txt'))
   .sort()) {
-  void t.test(`scenario ${name} happens as written`, (t) => {
+  void t.test(`scenario ${name} produces its recorded output`, (t) => {
     const file = new URL(name, folder);
     const expected = readFileSync(file, 'utf8');
     const actual = replay(expected);

@@ -26,7 +26,7 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** Must be on disk before a message that depends on it is sent. */
+/** State that must be on disk before a message that depends on it is sent. */
 export interface HardState {
   readonly term: Term;
   readonly vote: NodeId;
@@ -200,7 +200,7 @@ export interface RaftConfig {
   readonly disableConfChangeValidation?: boolean;
   /**
    * The leader sends a new commit index with its next entries, or when the driver calls `tellCommit`. Under load this
-   * saves half of the messages. Followers hear at once of their own proposals and of configuration changes.
+   * saves half of the messages. The commit of a forwarded proposal or a configuration change is still sent at once.
    */
   readonly lazyCommit?: boolean;
 }

@@ -51,7 +51,7 @@ const cases: readonly Case[] = [
 const of = (node: ToyNode): readonly LeaderRecord[] => node.member.status().recentLeaderChanges;
 
 for (const { name, reason, own, happens } of cases) {
-  void t.test(`when ${name}, a leader is replaced, and all running members report the reason`, async (t) => {
+  void t.test(`a leader is replaced when ${name}, and all running members report the reason`, async (t) => {
     const group = await startGroup(t, 3, { electionMs });
     const leader = await group.leader();
     await group.write(leader, 'before');

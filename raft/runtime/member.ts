@@ -278,7 +278,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     this.#wakeIfReady();
   }
 
-  /** Most ticks and heartbeats create no work and need no turn, so an idle member sleeps. */
+  /** Requests a turn only if there is work. Most ticks and heartbeats create none, so an idle member sleeps. */
   #wakeIfReady(): void {
     if (this.#stopping) return;
     this.#leadership.countFiner();

@@ -38,7 +38,7 @@ function holdDisks(group: ToyGroup, isSelected: (id: NodeId) => boolean): { held
 
 const once = (values: readonly string[]): boolean => new Set(values).size === values.length;
 
-void t.test('a failed fsync ends the member with advice, and the others continue', async (t) => {
+void t.test('a failed fsync stops the member with an actionable error, and the others continue', async (t) => {
   const group = await startGroup(t, 3);
   const leader = await group.leader();
   await group.write(leader, 'before');
@@ -77,7 +77,7 @@ void t.test('a slow disk delays writes, but neither heartbeats nor reads: the le
   t.ok(leader.member.status().fsyncMaxMs >= 0);
 });
 
-void t.test('a leader with a hanging disk commits through the others', async (t) => {
+void t.test('a leader with a hanging disk commits entries that are on the disks of the followers', async (t) => {
   const group = await startGroup(t, 3);
   const leader = await group.leader();
   await group.write(leader, 'before');
@@ -147,7 +147,7 @@ void t.test('a failed restore ends the member, and the next start tries again', 
   await group.agreeOn('value 59');
 });
 
-void t.test('a damaged snapshot is refused, with its file name, if it is needed', async (t) => {
+void t.test('a member that needs a damaged snapshot does not start, and the error names the file', async (t) => {
   const { group, id } = await withLaggard(t);
   group.duringRestore = () => Promise.reject(new Error('stop here'));
   const late = await group.open(id);

@@ -24,7 +24,7 @@ void t.test('a group of five works with two members down', async (t) => {
   t.strictSame(group.follower().machine.values, ['five', 'three']);
 });
 
-void t.test('a single member leads at once, also after a restart', async (t) => {
+void t.test('a single member leads at once, even after a restart', async (t) => {
   const group = await startGroup(t, 1);
   const only = await group.leader();
   for (let i = 0; i < 20; i++) await group.write(only, `value ${i}`);
@@ -65,7 +65,7 @@ void t.test('repeated kills of the leader lose no acknowledged write', async (t)
   }
 });
 
-void t.test('after a kill of all members, all acknowledged writes are there', async (t) => {
+void t.test('killing all members loses no acknowledged write', async (t) => {
   const group = await startGroup(t, 3);
   await group.write(await group.leader(), 'before');
   const ids = [...group.live.keys()];

@@ -31,7 +31,7 @@ export interface ReadBarrierHost {
  *     collecting --startRound--> round --onReadState(index)--> confirmed --applied >= index--> resolved
  *
  * There is one round at a time. We repeat it with a new context if the leader changes or no answer
- * comes. An answer to any of its contexts is valid, because all callers arrived before the first one.
+ * comes. An answer to any of its contexts is valid, because all callers arrived before the first request was sent.
  */
 export class ReadBarrier {
   readonly #host: ReadBarrierHost;
@@ -56,7 +56,7 @@ export class ReadBarrier {
 
   wait(timeoutMs: number): Promise<LogIndex> {
     if (this.#count >= waitersMax) {
-      return Promise.reject(new RaftUnavailableError('too-many', `more than ${waitersMax} reads wait already`));
+      return Promise.reject(new RaftUnavailableError('too-many', `more than ${waitersMax} reads are already waiting`));
     }
     this.#count++;
     const deadlineMs = Math.ceil(this.#host.nowMs() + timeoutMs);

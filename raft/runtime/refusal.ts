@@ -6,12 +6,12 @@ type Kind = RaftUnavailableError['kind'];
 /** The core's refusals as error kinds for clients, with a message. None of these requests was proposed. */
 const refusals: Readonly<Record<Refusal, [kind: Kind, why: string]>> = {
   'no-leader': ['no-leader', 'there is no leader now'],
-  'not-leader': ['no-leader', 'this member does not lead, and passes nothing on'],
+  'not-leader': ['no-leader', 'this member is not the leader, and does not forward proposals'],
   'not-member': ['no-leader', 'the leader was removed from the cluster, and another is about to take over'],
   transferring: ['no-leader', 'leadership is being handed over'],
   'too-much-uncommitted': [
     'too-many',
-    'too much is proposed and not committed yet: the disks of a majority do not keep up',
+    'too many proposals are uncommitted, because the disks of a majority cannot keep up',
   ],
   'change-pending': ['too-many', 'an earlier configuration change is not applied yet'],
   'unsafe-change': [
@@ -19,8 +19,8 @@ const refusals: Readonly<Record<Refusal, [kind: Kind, why: string]>> = {
     'it would leave the cluster without voters, or must pass through a joint configuration',
   ],
   'not-a-voter': ['no-leader', 'leadership can be handed to voters only'],
-  'too-many-reads': ['too-many', 'too many reads wait already'],
-  'refused-to-forget': ['no-leader', 'a leader does not forget itself'],
+  'too-many-reads': ['too-many', 'too many reads are already waiting'],
+  'refused-to-forget': ['no-leader', 'only a follower can forget its leader'],
 };
 
 export function refusedError(what: string, refusal: Refusal): RaftUnavailableError {

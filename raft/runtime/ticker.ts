@@ -24,7 +24,7 @@ export function idleHeartbeatMs(electionMs: number): number | undefined {
 export interface TickerOptions {
   readonly clock: Clock;
   readonly tickMs: number;
-  /** if the timer fires this much too late, the process was suspended */
+  /** if the timer fires at least this late, the process was suspended */
   readonly pauseMs: number;
   readonly tick: () => void;
   readonly onPause: (ms: number) => void;

@@ -105,7 +105,7 @@ export interface NodeStatus extends RaftStatus {
   readonly recentLeaderChanges: readonly LeaderRecord[];
   /** the number of leaders seen since the start */
   readonly leaderChanges: number;
-  /** the number of leaders by the kind of the reason; there are few kinds */
+  /** the number of leaders seen, by the kind of reason; there are only a few kinds */
   readonly leaderChangesByReason: ReadonlyMap<string, number>;
   /** the longest time between two heartbeats of one leader that this member heard as a follower */
   readonly heartbeatGapMaxMs: number;

@@ -16,7 +16,7 @@ void t.test('every deliberate bug applies to the current code', (t) => {
       for (const file of new Set(edits.map((edit) => edit.file))) {
         const before = readFileSync(join(root, file), 'utf8');
         const after = patchedSource(before, edits, file);
-        if (after === before) throw new Error(`${file} is as it was`);
+        if (after === before) throw new Error(`the edits do not change ${file}`);
         transformSync(after, { loader: 'ts', sourcefile: file });
       }
     }, name);

@@ -4,7 +4,7 @@ import type { Bug } from './bug.ts';
 export const coreBugs: readonly Bug[] = [
   {
     name: 'impatient-candidate',
-    what: 'members start a new election before a slow vote is on disk, and each quick retry refills its own limit',
+    what: 'members start a new election before a slow vote is on disk, and each quick retry resets the retry limit',
     edits: [
       { file: 'raft/core/election.ts', find: 'if (isPreVote && raft.isSavingVote) return;', replace: '' },
       { file: 'raft/core/election.ts', find: ' && !raft.tracker.hasVoted(raft.id)) return;', replace: ') return;' },

@@ -277,7 +277,7 @@ export class FaultEnv {
     this.retire(place);
     this.stats.add('removed members ended');
     if (this.leaving.has(place)) return;
-    const text = `${name} takes itself for removed, and nobody asked for that: ${error.message}`;
+    const text = `${name} reports that it was removed, but no removal was requested: ${error.message}`;
     this.sim.fail({ kind: 'check', timeMs: this.sim.nowMs, place, error: new Error(text, { cause: error }) });
   }
 
@@ -286,7 +286,7 @@ export class FaultEnv {
     this.stats.add('damage refused by name');
     this.sim.trace('nemesis', () => `${name} stays down: ${error.message}`);
     if (this.rotten.has(place)) return;
-    const text = `${name} finds damage, and nothing was damaged: ${error.message}`;
+    const text = `${name} reports damage, but no fault damaged its disk: ${error.message}`;
     this.sim.fail({ kind: 'check', timeMs: this.sim.nowMs, place, error: new Error(text, { cause: error }) });
   }
 }

@@ -179,7 +179,7 @@ const restartInARow: Fault = (env, { pick, atMs, untilMs }) => {
   return nothing;
 };
 
-/** Flips a bit on the disk of a member that is down. It spares a majority, which must keep its data. */
+/** Flips a bit on the disk of a member that is down. It never damages more than a minority of members. */
 function bitFlip(match: RegExp): Fault {
   return (env, { pick }) => {
     const minority = Math.floor((env.voters.length - 1) / 2);

@@ -115,7 +115,7 @@ export function checkMembersRespond(parts: LivenessParts, members: readonly SimM
     parts,
     limitMs,
     () => open.size === 0,
-    () => `nobody answers ${[...open].join(', ')}: ${describeAll(parts)}`,
+    () => `no response to ${[...open].join(', ')}: ${describeAll(parts)}`,
   );
 }
 
@@ -131,13 +131,13 @@ export function checkLiveness(parts: LivenessParts): boolean {
       parts,
       bounds.leaderMs,
       () => sim.cluster.leader() !== undefined,
-      () => `nobody leads: ${describeAll(parts)}`,
+      () => `there is no leader: ${describeAll(parts)}`,
     ) &&
     reaches(
       parts,
       bounds.membershipMs,
       () => !env.membershipBusy && settles(parts),
-      () => `nobody says who is a member: ${describeAll(parts)}`,
+      () => `no member returns the member list: ${describeAll(parts)}`,
     ) &&
     reaches(
       parts,
@@ -206,14 +206,14 @@ export function checkConvergence(parts: LivenessParts): boolean {
     bounds.convergeMs,
     () => waiting().length === 0,
     () =>
-      `proposals stay without an answer: ${waiting()
+      `proposals are still pending on: ${waiting()
         .map(({ name }) => name)
         .join(', ')}`,
   );
   if (!answered) return false;
   const hashes = env.members.map(({ place }) => sim.cluster.stateOf(place)?.hash);
   if (new Set(hashes).size > 1) {
-    const text = `members applied the same and hold something else: ${hashes.join(', ')}`;
+    const text = `members have the same applied index but different hashes: ${hashes.join(', ')}`;
     sim.fail({ kind: 'check', timeMs: sim.nowMs, error: new Error(text) });
     return false;
   }
@@ -229,7 +229,7 @@ export function checkConvergence(parts: LivenessParts): boolean {
     () => {
       const behind = watchers.filter((watcher) => !watcher.isCurrent(revision));
       const list = behind.map((watcher) => `${watcher.name} (${watcher.describe()})`).join('; ');
-      return `watches have not been told of revision ${revision}: ${list}`;
+      return `watches have not reached revision ${revision}: ${list}`;
     },
   );
 }

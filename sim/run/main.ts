@@ -32,7 +32,7 @@ function reportFailure(result: RunResult, options: RunOptions): void {
     print(`  ${kind} at ${(timeMs / 1000).toFixed(6)} s:`);
     for (const line of text.split('\n').slice(0, textLinesMax)) print(`    ${line}`);
   }
-  print(`  faults: ${happened.length}${happened.length > 20 ? ', the last of them' : ''}`);
+  print(`  faults: ${happened.length}${happened.length > 20 ? ', of which the last 20 are' : ''}`);
   for (const fault of happened.slice(-20)) print(`    ${describeFault(fault)}`);
   print(`  replay: ${replayCommand(seed, options)}`);
 }
@@ -42,14 +42,14 @@ function shrinkFailure(result: RunResult, options: RunOptions): void {
     runsMax: shrinkRunsMax,
     run: (seed, smaller) => runSeed(drawConfig(seed, smaller)),
   });
-  print(`\nafter ${shrunk.runs} runs, the smallest that fails in the same way:`);
+  print(`\nafter ${shrunk.runs} runs, this is the smallest run that fails in the same way:`);
   reportFailure(shrunk.result, shrunk.options);
   const lines: string[] = [];
   runSeed(drawConfig(result.seed, shrunk.options), (timeUs, who, what) => {
     if (isInformative(who, what)) lines.push(traceLine(timeUs, who, what));
   });
   const shown = lines.slice(-traceLinesMax);
-  print(`\nits end (${shown.length} of ${lines.length} lines, without what members send each other):`);
+  print(`\nthe end of its trace (${shown.length} of ${lines.length} lines, without messages between members):`);
   for (const line of shown) print(line.slice(0, traceWidthMax));
 }
 

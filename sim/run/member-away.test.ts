@@ -25,7 +25,7 @@ function joins(sim: Simulator): void {
   env.retired.add(2);
   addMember(env);
   const promoted = (): boolean => sim.cluster.members[3]?.status?.confState.voters.length === 4;
-  if (!sim.runUntil(() => promoted() && !env.membershipBusy, 20_000)) throw new Error('nobody joined');
+  if (!sim.runUntil(() => promoted() && !env.membershipBusy, 20_000)) throw new Error('no new member joined');
 }
 
 void t.test('a member catches up from a leader that joined during its absence', (t) =>

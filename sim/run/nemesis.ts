@@ -37,7 +37,7 @@ export class Nemesis {
     const { sim, stats } = this.#env;
     const end = faults[planned.fault](this.#env, planned);
     if (end === undefined) {
-      sim.trace('nemesis', () => `${describeFault(planned)}: nothing to hit`);
+      sim.trace('nemesis', () => `${describeFault(planned)}: no target`);
       return;
     }
     sim.trace('nemesis', () => `${describeFault(planned)} begins`);

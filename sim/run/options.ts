@@ -26,20 +26,20 @@ export const usage = `Runs whole clusters in simulated time, each from one seed.
 
   npm run sim -- [options]
 
-  --seeds N       how many seeds (100)
-  --from K        the first of them (1)
-  --seed S        this one only
-  --seconds T     simulated seconds a seed, three quarters of them with faults (${defaultSeconds})
-  --members N     of the cluster (drawn from the seed)
-  --clients N     clients (drawn from the seed)
-  --jobs N        processes (1)
-  --trace         print every step; for one seed
+  --seeds N       the number of seeds (100)
+  --from K        the first seed (1)
+  --seed S        run only this seed
+  --seconds T     simulated seconds per seed, three quarters of them with faults (${defaultSeconds})
+  --members N     the number of members (drawn from the seed)
+  --clients N     the number of clients (drawn from the seed)
+  --jobs N        the number of processes (1)
+  --trace         print every step of one seed
   --shrink        look for a smaller run that fails in the same way
-  --only 1,4,7    of the faults of the schedule only these, or none
+  --only 1,4,7    inject only these faults of the schedule; "none" injects none
   --until T       the faults end after T simulated seconds
   --failures N    stop after N seeds with violations (10)
-  --json          one line of JSON a seed
-  --summary FILE  writes version, seeds, simulated and CPU seconds and violations there, as JSON
+  --json          print one line of JSON per seed
+  --summary FILE  write version, seeds, simulated and CPU seconds and violations to FILE, as JSON
 `;
 
 /** Throws an error with a message for the user if an option is invalid. */
@@ -98,5 +98,5 @@ function number(
   if (text === undefined) return undefined;
   const value = Number(text);
   if (text !== '' && Number.isFinite(value) && value >= least && (!whole || Number.isInteger(value))) return value;
-  throw new Error(`${name} wants ${whole ? 'a whole number' : 'a number'} of at least ${least}, not '${text}'`);
+  throw new Error(`${name} must be ${whole ? 'a whole number' : 'a number'} of at least ${least}, not '${text}'`);
 }

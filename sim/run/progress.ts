@@ -47,14 +47,14 @@ export class Progress {
     const speed = Math.round(this.#simMs / 1000 / seconds);
     return (
       `${this.#seeds} of ${this.#options.seeds} seeds, ${rate}/s, ` +
-      `${speed} simulated seconds a second, ${this.failed.length} with violations`
+      `${speed} simulated seconds per second, ${this.failed.length} with violations`
     );
   }
 
   /** Returns a line with the CPU time, which depends less on the machine's load than the elapsed time does. */
   cpuLine(): string {
     const cpuS = this.#cpuS();
-    return `${Math.round(this.#simMs / 1000 / cpuS)} simulated seconds a second of CPU time (${cpuS.toFixed(1)} s)`;
+    return `${Math.round(this.#simMs / 1000 / cpuS)} simulated seconds per second of CPU time (${cpuS.toFixed(1)} s)`;
   }
 
   ended(): string {

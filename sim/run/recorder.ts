@@ -140,7 +140,7 @@ export class Recorder {
     const known = this.#hashes[revision];
     if (known === undefined) {
       if (revision !== this.lastRevision + 1) {
-        const text = `the first to apply revision ${revision} has no ${this.lastRevision + 1} before it`;
+        const text = `revision ${revision} is applied before any member has applied revision ${this.lastRevision + 1}`;
         this.#onDivergence(place, new DivergenceError(text));
         return;
       }
@@ -152,7 +152,7 @@ export class Recorder {
         ...(leaseEnd !== undefined && { leaseEnd: String(leaseEnd) }),
       });
     } else if (known !== hash) {
-      this.#onDivergence(place, new DivergenceError(`revision ${revision} has other events than on another member`));
+      this.#onDivergence(place, new DivergenceError(`revision ${revision} has different events on two members`));
     }
   }
 }

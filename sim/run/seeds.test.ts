@@ -53,5 +53,5 @@ void t.test('the exit code is 0 for success and 2 for wrong options', async (t) 
   t.equal((await sim('--help')).code, 0);
   const { code, output } = await sim('--seeds', 'x');
   t.equal(code, 2);
-  t.match(output, /sim: --seeds wants a whole number/);
+  t.match(output, /sim: --seeds must be a whole number/);
 });

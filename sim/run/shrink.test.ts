@@ -66,10 +66,10 @@ void t.test('a replay command repeats its run', (t) => {
 
 void t.test('the error for an invalid option names it', (t) => {
   for (const [argv, text] of [
-    [['--seeds', 'many'], /--seeds wants a whole number/],
-    [['--seeds', '0'], /--seeds wants a whole number of at least 1/],
-    [['--until', ''], /--until wants a number/],
-    [['--only', '1,x'], /--only wants a whole number/],
+    [['--seeds', 'many'], /--seeds must be a whole number/],
+    [['--seeds', '0'], /--seeds must be a whole number of at least 1/],
+    [['--until', ''], /--until must be a number/],
+    [['--only', '1,x'], /--only must be a whole number/],
     [['--sedes', '3'], /Unknown option '--sedes'/],
   ] as const) {
     t.throws(() => parseOptions(argv), { message: text }, argv.join(' '));

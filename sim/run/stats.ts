@@ -56,13 +56,15 @@ function table(title: string, rows: readonly [string, number][]): string[] {
   return [title, ...lines, ''];
 }
 
-/** Returns the coverage of a run: all faults (also those that never happened), operations and their consequences. */
+/**
+ * Returns the coverage of a run: all faults (including those that never happened), operations and their consequences.
+ */
 export function coverageTable(counts: Counts, faultNames: readonly string[]): string {
   const faults = faultNames.map((name): [string, number] => [name, counts[`fault ${name}`] ?? 0]);
   return [
     ...table('faults', faults),
     ...table('operations', section(counts, 'operation')),
     ...table('outcomes', section(counts, 'outcome')),
-    ...table('in all', plain(counts)),
+    ...table('totals', plain(counts)),
   ].join('\n');
 }

@@ -80,7 +80,7 @@ export class WatcherClient {
     this.#stream?.setReading(true);
   }
 
-  /** Requests a progress notification. `isCurrent` then tells whether the stream has reached `revision`. */
+  /** Requests a progress notification, which `isCurrent` needs to see how far the stream has advanced. */
   askProgress(): void {
     this.#stream?.send({ progressRequest: {} });
   }
@@ -139,7 +139,7 @@ export class WatcherClient {
       const stream = this.#client.stream<object, WireWatchResponse>(place, 'Watch/Watch', {
         onMessage: (response) => this.#onResponse(response),
         onEnd: (error) => {
-          sim.trace(this.name, () => `stream to ${name} ended: ${error?.message ?? 'well'}`);
+          sim.trace(this.name, () => `stream to ${name} ended: ${error?.message ?? 'no error'}`);
           end();
         },
       });

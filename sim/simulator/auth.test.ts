@@ -95,7 +95,7 @@ async function workload(sim: Simulator, told: Told, over: () => boolean): Promis
       told.permitted++;
       if (key === 'x') told.problems.push(`${method} of x by client ${n}`);
       if (!right && state.epoch === epoch)
-        told.problems.push(`${method} of k at ${sim.nowMs}, after the right was gone`);
+        told.problems.push(`${method} of k at ${sim.nowMs}, after the permission was revoked`);
     }
   };
   const users = [1, 2].map(use);

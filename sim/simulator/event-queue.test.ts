@@ -35,7 +35,7 @@ void t.test('step does not run an event after the time limit, and advances the t
   t.end();
 });
 
-void t.test('many events are sorted', (t) => {
+void t.test('2,000 events run in time order', (t) => {
   const queue = new EventQueue();
   const times: number[] = [];
   for (let i = 0; i < 2000; i++) queue.plan((i * 7919) % 1009, undefined, () => void times.push(queue.timeUs));

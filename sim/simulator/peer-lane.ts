@@ -96,7 +96,7 @@ export class PeerLane {
     this.#disconnect();
   }
 
-  /** Called if the peer's process has ended, while its machine still answers. */
+  /** Called if the peer's process has ended but its machine is still up. */
   targetEnded(target: SimTransport): void {
     const link = this.#link;
     if (link?.target !== target) return;

@@ -116,7 +116,7 @@ void t.test('each fault of the disk ends when it is reset', async (t) => {
 });
 
 void t.test(
-  'a dead process gets no results; requests of a paused one complete, and it learns of them later',
+  'the sync of a paused process completes on disk, but the process gets no result if it then ends',
   async (t) => {
     const { queue, disk, life, files, run } = machine();
     await run(files.mkdir('/d'));

@@ -98,7 +98,7 @@ export class SimFile {
 
   /**
    * Called if a sync fails. The system then marks the pages as clean and never writes them again, so a later sync does
-   * not cover them (as Linux does since "fsyncgate"). The durable content is left as after a crash.
+   * not cover them (as Linux does since "fsyncgate"). As in a crash, a random part of these changes becomes durable.
    */
   syncFailed(mark: number, random: Random, from = 0): void {
     survive(this.#durable, this.#take(mark, from), 'scattered', random);

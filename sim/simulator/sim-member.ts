@@ -141,7 +141,7 @@ export class ClusterMember implements SimMember {
 
   wipe(): void {
     if (this.life !== 'down')
-      throw new Error(`${this.name} is ${this.life}: only the disk of one that is down can be wiped`);
+      throw new Error(`${this.name} is ${this.life}: a disk can be wiped only while its member is down`);
     this.disk.wipe();
     this.#store.wipe();
     this.#sim.invariants?.restarted(this.id, true);
@@ -164,7 +164,7 @@ export class ClusterMember implements SimMember {
   /** Called if the process exits because of a fatal error. */
   #failed(process: ProcessLifetime, error: Error): void {
     if (this.#process !== process) return;
-    this.#sim.note(this.name, () => `ends itself: ${error.message}`);
+    this.#sim.note(this.name, () => `exits with an error: ${error.message}`);
     const expected = this.disk.mayFail || error instanceof MemberRemovedError;
     this.#end(false);
     this.life = 'failed';

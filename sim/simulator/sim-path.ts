@@ -17,7 +17,7 @@ export const healthyLink: LinkFaults = {
 const retransmitMs = 200;
 const retransmissionsMax = 5;
 const resetAtHealing = 0.3;
-/** The minimum time, and the most random extra time, before HTTP/2's keep-alive closes a silent connection. */
+/** HTTP/2's keep-alive closes a silent connection after the first time plus a random share of the second. */
 const keepAliveMs = [5_000, 3_000] as const;
 
 /** A connection on a path. */

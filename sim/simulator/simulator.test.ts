@@ -67,7 +67,7 @@ void t.test('three members serve writes and a watch, and keep writes after a pow
   });
 });
 
-void t.test('the others continue after the leader’s death, and it catches up later', async (t) => {
+void t.test('the cluster keeps working after its leader is killed, and that member catches up later', async (t) => {
   await inMacroTask(() => {
     const sim = started(2);
     const { cluster } = sim;
@@ -152,7 +152,7 @@ void t.test('a member that lags far behind gets a snapshot', async (t) => {
 });
 
 void t.test(
-  'the same seed gives the same trace, byte for byte, also in another process, and another seed gives another trace',
+  'the same seed gives the same trace, byte for byte, even in another process, and another seed gives another trace',
   async (t) => {
     const here = await inMacroTask(() => [hashOfRun(11), hashOfRun(11), hashOfRun(12)]);
     t.equal(here[0], here[1]);

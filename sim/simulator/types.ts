@@ -58,7 +58,7 @@ export interface Decorators {
   platform?(platform: MemberPlatform, place: Place): MemberPlatform;
 }
 
-/** A line of the trace: time in microseconds, who ('world', 'n1', 'c3', 'n1>n2'), what. */
+/** Receives a line of the trace: the time in microseconds, the source ('world', 'n1', 'c3', 'n1>n2') and the text. */
 export type TraceSink = (timeUs: number, who: string, what: string) => void;
 
 export interface Simulator {
@@ -224,7 +224,7 @@ export interface SimDiskControl {
 export type Endpoint = Place | string;
 
 export interface LinkFaults {
-  /** the shortest latency of a frame. Most take up to about the mean, and a few far longer */
+  /** the shortest latency of a frame. A random delay with the mean `latencyMeanMs` is added, occasionally a long one */
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
   /**

@@ -88,9 +88,9 @@ class WalHarness {
 
   #check(found: readonly Entry[]): void {
     const last = found.at(-1)?.index ?? 1;
-    if (last < this.durable) this.#problem = `entry ${this.durable} was acknowledged, and the log ends at ${last}`;
+    if (last < this.durable) this.#problem = `entry ${this.durable} was acknowledged, but the log ends at ${last}`;
     for (const { index, data } of found) {
-      if (data.some((byte) => byte !== index % 251)) this.#problem = `entry ${index} has another content`;
+      if (data.some((byte) => byte !== index % 251)) this.#problem = `entry ${index} has the wrong content`;
     }
   }
 }

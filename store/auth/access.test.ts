@@ -52,7 +52,7 @@ const operations: readonly [name: string, op: RequestOp, allowed: boolean][] = [
   ['puts with a lease whose keys it may write', put('w', { lease: 1n }), true],
   ['puts with a lease that holds a key it may not write', put('w', { lease: 2n }), false],
   ['puts with a lease that has no keys', put('w', { lease: 3n }), true],
-  ['puts with a lease that is not there', put('w', { lease: 9n }), true],
+  ['puts with a lease that does not exist', put('w', { lease: 9n }), true],
   ['deletes a writable key', remove('w'), true],
   ['deletes a read-only key', remove('r'), false],
   ['deletes a write-only key with prevKv', remove('w', { prevKv: true }), false],
@@ -77,7 +77,7 @@ for (const [name, op, allowed] of operations) {
     check(t, 'alone', () => single(access, op));
     check(t, 'in the branch taken', () => access.txn(txn([op])));
     check(t, 'in the other branch', () => access.txn(txn([], [op])));
-    t.doesNotThrow(() => setUp('root').txn(txn([op])), 'root may');
+    t.doesNotThrow(() => setUp('root').txn(txn([op])), 'root is permitted');
     t.end();
   });
   void t.test(`CVE-2026-33343: in nested transactions a user ${name}: ${allowed ? 'permitted' : 'denied'}`, (t) => {

@@ -43,7 +43,7 @@ const cases: readonly Case[] = [
   ['deleting an unknown user', true, (s) => s.userDelete('x'), 'user-not-found'],
   ['a password for an unknown user', true, (s) => s.userChangePassword('x', secret), 'user-not-found'],
   ['an unknown role for an unknown user', true, (s) => s.userGrantRole('x', 'y'), 'user-not-found'],
-  ['a role that is not there', true, (s) => s.userGrantRole('u', 'y'), 'role-not-found'],
+  ['granting an unknown role', true, (s) => s.userGrantRole('u', 'y'), 'role-not-found'],
   ['granting the root role, which need not exist', true, (s) => s.userGrantRole('u', 'root'), 'done'],
   [
     'revoking the root role from root while enabled',
@@ -57,7 +57,7 @@ const cases: readonly Case[] = [
   ['a role without a name', true, (s) => s.roleAdd(''), 'role-empty'],
   ['adding a role twice', true, (s) => s.roleAdd('r'), 'role-exists'],
   ['deleting the role root while enabled', true, (s) => s.roleDelete('root'), 'invalid-auth-management'],
-  ['deleting a role that is not there', true, (s) => s.roleDelete('y'), 'role-not-found'],
+  ['deleting an unknown role', true, (s) => s.roleDelete('y'), 'role-not-found'],
   ['granting nothing', true, (s) => s.roleGrantPermission('y', undefined), 'permission-not-given'],
   ['granting to an unknown role', true, (s) => s.roleGrantPermission('y', permission(0, 'a')), 'role-not-found'],
   ['granting an empty key', true, (s) => s.roleGrantPermission('y', permission(0, '')), 'invalid-auth-management'],

@@ -33,7 +33,7 @@ for (const { name, granted, covered, not } of cases) {
     }
     for (const text of not.split(' ').filter(Boolean)) {
       const { key, rangeEnd } = rangeOf(text);
-      t.notOk(ranges.cover(key, rangeEnd), `${JSON.stringify(text)} is not`);
+      t.notOk(ranges.cover(key, rangeEnd), `${JSON.stringify(text)} is not covered`);
     }
     t.end();
   });

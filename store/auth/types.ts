@@ -5,7 +5,7 @@ export const permissionType = { read: 0, write: 1, readWrite: 2 } as const;
 export interface Permission {
   readonly permType: number;
   readonly key: Uint8Array;
-  /** empty means the key alone, a zero byte all keys from `key` on, otherwise the range is [key, rangeEnd) */
+  /** If empty, only `key` is covered. A zero byte covers all keys from `key` on. Otherwise: [key, rangeEnd). */
   readonly rangeEnd: Uint8Array;
 }
 
@@ -29,7 +29,7 @@ export interface User {
 export interface AuthInfo {
   /** '' without authentication */
   readonly user: string;
-  /** the auth store's revision at the authentication; 0 without one */
+  /** the auth store's revision when the user authenticated; 0 without authentication */
   readonly revision: number;
 }
 export const nobody: AuthInfo = { user: '', revision: 0 };

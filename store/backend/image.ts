@@ -55,12 +55,12 @@ export async function* decodeImage(chunks: AsyncIterable<Uint8Array>): AsyncIter
   let ended = false;
   let count = 0;
   for await (const chunk of chunks) {
-    if (ended) throw damaged('there is more behind its end');
+    if (ended) throw damaged('data follows its end marker');
     rest = Buffer.concat([rest, chunk]);
     let at = 0;
     if (!begun) {
       if (rest.length < magic.length) continue;
-      if (!rest.subarray(0, magic.length).equals(magic)) throw damaged('it is of another kind or a newer format');
+      if (!rest.subarray(0, magic.length).equals(magic)) throw damaged('its format is unknown, or too new');
       begun = true;
       at = magic.length;
     }
@@ -83,7 +83,7 @@ export async function* decodeImage(chunks: AsyncIterable<Uint8Array>): AsyncIter
     }
     if (batch.length > 0) yield batch;
     rest = rest.subarray(at);
-    if (ended && rest.length > 0) throw damaged('there is more behind its end');
+    if (ended && rest.length > 0) throw damaged('data follows its end marker');
   }
   if (!ended) throw damaged('it ends early');
 }

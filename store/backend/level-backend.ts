@@ -100,7 +100,7 @@ async function openDb(location: string): Promise<Db> {
     const found = await db.get(formatKey);
     if (found === undefined) await db.put(formatKey, new Uint8Array([formatVersion]));
     else if (found[0]! > formatVersion) {
-      const text = `the store ${location} has format ${found[0]}, and this program reads up to ${formatVersion}: use a newer one`;
+      const text = `the store ${location} has format ${found[0]}, but this program reads only up to ${formatVersion}: use a newer version`;
       throw new BackendError('newer-format', text);
     }
   } catch (error) {
@@ -250,8 +250,8 @@ export class LevelBackend implements Backend {
 
   /**
    * LevelDB closes a log without syncing it. After a power failure, the end of that log could be missing although the
-   * next log exists. Data would then be lost, while the stored applied index still claims that it is there. So we close
-   * each log ourselves, right after a sync.
+   * next log exists. The stored applied index would then cover lost data. So we close each log ourselves, right after a
+   * sync.
    */
   async #write(ops: readonly WriteOp[]): Promise<void> {
     if (this.#logBytes > logBytesMax) {

@@ -120,7 +120,7 @@ void t.test('repeated writes of a key reach the backend once for each batch, wit
   await writer.flush();
   t.strictSame(backend.batches, ['r0 r1 r2 r0 s index']);
   t.strictSame(await backend.get(b('s')), b('3'));
-  t.equal(await backend.get(b('r0')), undefined, 'a record that is dropped again in its batch is gone');
+  t.equal(await backend.get(b('r0')), undefined, 'a record that is written and deleted in one batch is absent');
   writer.stageLatest({ key: b('s'), value: undefined });
   void writer.commit(9);
   await writer.flush();

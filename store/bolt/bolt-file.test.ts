@@ -52,7 +52,7 @@ function readAll(file: string): Record<string, [string, Buffer][]> {
 
 const big = Buffer.alloc(2000, 'x');
 
-void t.test('the file drawn in format.ts: seven pages, a tree of two levels and an inline bucket', async (t) => {
+void t.test('the example in format.ts has seven pages, a tree of two levels and an inline bucket', async (t) => {
   const content = {
     key: [['a', big] as const, ['b', big] as const, ['c', big] as const],
     meta: [['m', Buffer.from('abc')] as const],
@@ -74,7 +74,7 @@ void t.test('fnv1a64 matches its authors’ test vectors', (t) => {
 });
 
 void t.test(
-  'written files can be read: no entries, many, long keys, values over many pages, several levels',
+  'files can be read back with empty buckets, many long keys, values over many pages, and deep trees',
   async (t) => {
     const random = seededRandom(7);
     const names = new Set<string>();
@@ -93,7 +93,7 @@ void t.test(
   },
 );
 
-void t.test('entries in a wrong order or number are refused', async (t) => {
+void t.test('the writer refuses entries that are out of order or differ from the plan', async (t) => {
   const value = Buffer.from('v');
   await t.rejects(
     write({
@@ -102,7 +102,7 @@ void t.test('entries in a wrong order or number are refused', async (t) => {
         ['a', value],
       ],
     }),
-    /rising order/,
+    /ascending order/,
   );
   const plan = await planBolt(bucketsOf({ key: [['a', big]] }));
   const other = {
@@ -117,7 +117,7 @@ void t.test('entries in a wrong order or number are refused', async (t) => {
   };
   await t.rejects(async () => {
     for await (const chunk of writeBolt(other)) void chunk;
-  }, /that the plan was made of/);
+  }, /same as when the layout was planned/);
 });
 
 void t.test('a flipped bit is reported with its offset, or changes at most one entry', async (t) => {

@@ -49,7 +49,7 @@ export class BoltFile {
     if (pageCount * pageBytes > source.bytes) {
       throw source.damaged(source.bytes, `it is cut off here: it should have ${pageCount * pageBytes} bytes`);
     }
-    if (root >= pageCount) throw source.damaged(0, 'the root of the database is outside of it');
+    if (root >= pageCount) throw source.damaged(0, 'the root page lies outside the database');
   }
 
   get file(): string {
@@ -118,14 +118,14 @@ export class BoltFile {
 
   #buckets(): LeafElement[] {
     const buckets = [...this.#leaves(this.#meta.root, top)].flat();
-    if (!buckets.every(isBucket)) throw this.#source.damaged(0, 'an entry beside the buckets');
+    if (!buckets.every(isBucket)) throw this.#source.damaged(0, 'the root tree has an entry that is not a bucket');
     return buckets;
   }
 
   *#bucketLeaves({ key, value }: LeafElement): Generator<LeafElement[], void, undefined> {
     const name = Buffer.from(key).toString();
     const header = Buffer.from(value.buffer, value.byteOffset, value.length);
-    if (header.length < bucketHeaderBytes) throw this.#source.damaged(0, `the bucket ${name} has no head`);
+    if (header.length < bucketHeaderBytes) throw this.#source.damaged(0, `the bucket ${name} has no header`);
     const root = Number(header.readBigUInt64LE(0));
     const leaves = root === 0 ? [this.#inline(header.subarray(bucketHeaderBytes), name)] : this.#leaves(root, top);
     for (const leaf of leaves) {
@@ -150,7 +150,7 @@ export class BoltFile {
   *#leaves(id: number, place: Place): Generator<LeafElement[], void, undefined> {
     const page = this.#page(id);
     const offset = id * this.#meta.pageBytes;
-    if (place.depth > depthMax) throw this.#source.damaged(offset, 'a tree that is too deep: it runs in a circle');
+    if (place.depth > depthMax) throw this.#source.damaged(offset, 'the tree is too deep, so it must contain a cycle');
     if (page.flags === pageFlag.leaf) {
       const elements = this.#within(page, leafElements);
       this.#checkOrder(offset, elements, place);
@@ -170,11 +170,11 @@ export class BoltFile {
     let previous = from;
     for (const [i, { key }] of elements.entries()) {
       const order = previous === undefined ? -1 : Buffer.compare(previous, key);
-      if (order > 0 || (order === 0 && i > 0)) throw this.#source.damaged(offset, 'keys do not rise');
+      if (order > 0 || (order === 0 && i > 0)) throw this.#source.damaged(offset, 'keys are not in ascending order');
       previous = key;
     }
     if (below !== undefined && previous !== undefined && Buffer.compare(previous, below) >= 0) {
-      throw this.#source.damaged(offset, 'a key belongs behind its page');
+      throw this.#source.damaged(offset, 'a key is above the key range of its page');
     }
   }
 
@@ -214,7 +214,7 @@ function readMeta(source: PageSource): BoltMeta {
   // the second meta page's offset is the page size; if the first is damaged, assume the usual page size
   const pageBytes = typeof first === 'string' ? 4096 : first.pageBytes;
   if (pageBytes < 1024 || pageBytes > pageBytesMax || (pageBytes & (pageBytes - 1)) !== 0) {
-    throw source.damaged(0, `pages of ${pageBytes} bytes`);
+    throw source.damaged(0, `the page size of ${pageBytes} bytes is invalid`);
   }
   const hasSecond = source.bytes >= pageBytes + metaHeadBytes;
   const second = hasSecond ? decodeMetaPage(source.read(pageBytes, metaHeadBytes)) : 'it ends before its second page';

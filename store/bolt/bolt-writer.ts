@@ -132,7 +132,7 @@ export async function* writeBolt(plan: BoltPlan): AsyncGenerator<Uint8Array, voi
   for (;;) {
     const { done, value } = await trees.next();
     if (done === true) {
-      assert(value === plan.root, 'the entries are those that the plan was made of');
+      assert(value === plan.root, 'the entries are the same as when the layout was planned');
       break;
     }
     bytes += value.length;

@@ -91,8 +91,8 @@ export function decodeMetaPage(page: Buffer): BoltMeta | string {
   const body = page.subarray(pageHeaderBytes, pageHeaderBytes + metaBytes);
   if (body.readUInt32LE(0) !== magic) return 'this is not a bbolt database';
   const version = body.readUInt32LE(4);
-  if (version !== formatVersion) return `bbolt's format ${version}, and only ${formatVersion} is known`;
-  if (fnv1a64(body.subarray(0, 56)) !== body.readBigUInt64LE(56)) return 'its head does not match its checksum';
+  if (version !== formatVersion) return `it has bbolt format ${version}, but only ${formatVersion} is supported`;
+  if (fnv1a64(body.subarray(0, 56)) !== body.readBigUInt64LE(56)) return 'its meta page does not match its checksum';
   const freelist = body.readBigUInt64LE(32);
   return {
     pageBytes: body.readUInt32LE(8),

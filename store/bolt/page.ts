@@ -67,7 +67,7 @@ export function branchElements(page: ReadPage): BranchElement[] {
 /** Returns the numbers of the free pages. */
 export function freelistPages(page: ReadPage): number[] {
   const { bytes, flags, count } = page;
-  if (flags !== pageFlag.freelist) throw new PageFault(8, 'this should be the freelist');
+  if (flags !== pageFlag.freelist) throw new PageFault(8, 'the freelist page has the wrong type');
   const counted = count === freelistCountMax;
   const first = pageHeaderBytes + (counted ? 8 : 0);
   const total = counted ? Number(slice(bytes, 10, pageHeaderBytes, 8).readBigUInt64LE(0)) : count;

@@ -87,7 +87,7 @@ export class TreeWriter {
   add(key: Uint8Array, value: Uint8Array, flags = 0): void {
     assert(key.length > 0 && key.length <= keyBytesMax, 'a key has 1 to 32,768 bytes');
     assert(value.length <= valueBytesMax, 'a value has less than 2 GiB');
-    assert(this.#last === undefined || Buffer.compare(this.#last, key) < 0, 'keys come in rising order');
+    assert(this.#last === undefined || Buffer.compare(this.#last, key) < 0, 'keys are added in ascending order');
     this.#last = key;
     const element: LeafElement = { flags, key, value };
     const bytes = leafBytes(element);

@@ -117,7 +117,7 @@ void t.test('maybeCommit ignores entries of earlier terms (section 5.4.2)', (t) 
   t.end();
 });
 
-void t.test('handOutCommitted returns only durable entries, and no more than the limit until they are applied', (t) => {
+void t.test('handOutCommitted returns only durable entries, and stays within the limit on unapplied bytes', (t) => {
   const storage = new MemoryStorage();
   storage.append(ofTerms([1, 1, 1]));
   const log = new RaftLog(storage, 0, 0, 60);

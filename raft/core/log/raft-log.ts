@@ -199,7 +199,7 @@ export class RaftLog {
     this.unstable.restore(snapshot);
   }
 
-  /** Whether a committed entry that is not yet applied satisfies `matches`. Read in pages, to keep memory bounded. */
+  /** True if a committed but unapplied entry satisfies `matches`. Reads the log in pages, to keep memory bounded. */
   someUnapplied(matches: (entry: Entry) => boolean, pageBytes: number): boolean {
     let low = Math.max(this.applied + 1, this.firstIndex);
     while (low <= this.committed) {

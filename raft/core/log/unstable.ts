@@ -17,9 +17,9 @@ interface Write {
  *
  * Invariants: entries[i].index === offset + i; offset <= handedOutTo <= offset + entries.length.
  *
- * The A-B-A race: 6@1 is handed out, overwritten by 6@2, and that by 6@1 again, while the disk has finished only the
- * first write. Its acknowledgement matches the current entry, yet the pending write of 6@2 will overwrite that entry.
- * So each write remembers how much of it is still valid, and acknowledgements consume writes in their order.
+ * The A-B-A race: 6@1 is handed out, overwritten by 6@2, and then by 6@1 again, while the disk has finished only the
+ * first write. That write's acknowledgement matches the current entry, yet the pending write of 6@2 will overwrite that
+ * entry. So each write remembers how much of it is still valid, and acknowledgements consume writes in their order.
  */
 export class Unstable {
   offset: LogIndex;

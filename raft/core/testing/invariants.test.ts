@@ -138,7 +138,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'an acknowledgement of entries that are not there',
+    'an acknowledgement of entries that the follower lacks',
     'log matching',
     ({ checks, one }) => {
       one.matches = { 2: 2 };
@@ -270,9 +270,9 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
       checks.observe(two);
     },
   ],
-  ['an entry applied that is not committed', 'state-machine safety', ({ checks }) => checks.applied('2', entry(2, 1))],
+  ['an applied entry that is not committed', 'state-machine safety', ({ checks }) => checks.applied('2', entry(2, 1))],
   [
-    'an entry applied that is not on the member’s disk',
+    'an applied entry that is not on the member’s disk',
     'state-machine safety',
     ({ checks, one, two }) => {
       two.log = [...one.log];
@@ -284,7 +284,11 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
       checks.applied('2', entry(2, 1, 'b'));
     },
   ],
-  ['another entry applied', 'state-machine safety', ({ checks }) => checks.applied('2', entry(1, 1, 'x'))],
+  [
+    'an applied entry that differs from the committed one',
+    'state-machine safety',
+    ({ checks }) => checks.applied('2', entry(1, 1, 'x')),
+  ],
   [
     'an entry applied twice',
     'state-machine safety',

@@ -103,7 +103,7 @@ export class RaftInvariants {
       member.appliedEntry = entry.index;
       const { durableIndex } = member.view;
       if (entry.index > durableIndex && durableIndex > 0) {
-        const text = `${id} applies ${nameOf(entry)}, and its own disk has the log up to ${durableIndex}`;
+        const text = `${id} applies ${nameOf(entry)}, but its own disk has the log only up to ${durableIndex}`;
         throw new InvariantViolation('state-machine safety', text);
       }
     }
@@ -112,7 +112,7 @@ export class RaftInvariants {
       throw new InvariantViolation('state-machine safety', `${id} applies ${nameOf(entry)}, which no leader committed`);
     }
     if (known.term !== entry.term || !isContentOf(entry, known)) {
-      const text = `${id} applies ${nameOf(entry)} where entry ${entry.index} of term ${known.term} is committed`;
+      const text = `${id} applies ${nameOf(entry)}, but entry ${entry.index} of term ${known.term} is committed`;
       throw new InvariantViolation('state-machine safety', text);
     }
   }
@@ -161,7 +161,7 @@ export class RaftInvariants {
     if (role === 'candidate' || role === 'leader') return;
     throw new InvariantViolation(
       'terms begin with a candidacy',
-      `${id} is ${role} of term ${term}, which nobody began`,
+      `${id} is ${role} of term ${term}, in which no member campaigned`,
     );
   }
 
@@ -169,7 +169,7 @@ export class RaftInvariants {
   #checkKeepsVote({ id, term, vote }: MemberView): void {
     const lastVote = this.#lastVotes.get(id);
     if (lastVote === undefined || term > lastVote.term || (term === lastVote.term && vote === lastVote.to)) return;
-    const text = `${id} starts in term ${term} with a vote for ${vote || 'nobody'}, and had voted for ${lastVote.to} in term ${lastVote.term}`;
+    const text = `${id} starts in term ${term} with a vote for ${vote || 'nobody'}, but had voted for ${lastVote.to} in term ${lastVote.term}`;
     throw new InvariantViolation('one vote a term', text);
   }
 
@@ -178,7 +178,7 @@ export class RaftInvariants {
     if (view.commit < member.commit) throwRegression(view, 'commit index', member.commit, view.commit);
     if (view.applied < member.applied) throwRegression(view, 'applied index', member.applied, view.applied);
     if (view.applied > view.commit || view.commit > view.lastIndex) {
-      const text = `${view.id} has applied ${view.applied} of ${view.commit} committed, and its log ends at ${view.lastIndex}`;
+      const text = `${view.id} has applied index ${view.applied}, commit index ${view.commit} and last index ${view.lastIndex}, which are out of order`;
       throw new InvariantViolation('state-machine safety', text);
     }
     if (view.term === member.term && member.vote !== '' && view.vote !== member.vote) {
@@ -205,7 +205,7 @@ export class RaftInvariants {
       throw new InvariantViolation('leader append-only', text);
     }
     if (kept < member.commit) {
-      const text = `${view.id} drops entry ${kept + 1}, and had committed up to ${member.commit}`;
+      const text = `${view.id} drops entry ${kept + 1}, but had committed up to ${member.commit}`;
       throw new InvariantViolation('committed is never lost', text);
     }
     if (kept < member.durableBeforeRestart) {
@@ -232,7 +232,7 @@ export class RaftInvariants {
     }
     const isSame = isContentOf(entry, known);
     if (!isSame || known.previousTerm !== previousTerm) {
-      const what = isSame ? `after term ${previousTerm}, not ${known.previousTerm}` : 'with another content';
+      const what = isSame ? `after term ${previousTerm}, not ${known.previousTerm}` : 'with different content';
       throw new InvariantViolation('log matching', `${view.id} holds ${nameOf(entry)} ${what}`);
     }
     return known;
@@ -254,7 +254,7 @@ export class RaftInvariants {
     } else if (!areMembers(known.members, view)) {
       const seen = textOfMembers(view);
       const expected = textOfMembers(known.members);
-      const text = `${view.id} takes part in ${seen} at ${view.applied}, where ${expected} is in force since ${known.index}`;
+      const text = `${view.id} has the configuration ${seen} at index ${view.applied}, but ${expected} has been in force since index ${known.index}`;
       throw new InvariantViolation('state-machine safety', text);
     }
   }
@@ -265,7 +265,7 @@ export class RaftInvariants {
   #checkCandidate(view: MemberView): void {
     for (let i = view.applied + 1; i <= view.commit; i++) {
       if (view.entryAt(i)?.type !== 'conf-change') continue;
-      const text = `${view.id} campaigns in term ${view.term}, and has not applied the committed configuration change ${i}`;
+      const text = `${view.id} campaigns in term ${view.term}, but has not applied the committed configuration change ${i}`;
       throw new InvariantViolation('election safety', text);
     }
   }
@@ -284,7 +284,7 @@ export class RaftInvariants {
       const term = view.termAt(match);
       const isKnown = term !== undefined && match >= holder.firstIndex;
       if (match <= holder.lastIndex && (!isKnown || holder.termAt(match) === term)) continue;
-      const text = `${view.id} leads term ${view.term} and counts ${holder.id} as holding entry ${match} of term ${term}, which it does not`;
+      const text = `${view.id} leads term ${view.term} and counts ${holder.id} as holding entry ${match} of term ${term}, but ${holder.id} lacks it`;
       throw new InvariantViolation('log matching', text);
     }
   }
@@ -328,7 +328,7 @@ export class RaftInvariants {
       } else if (known === undefined) {
         throw new InvariantViolation('state-machine safety', `${view.id} commits ${i}, which no leader committed`);
       } else if (known !== undefined && known !== record) {
-        const text = `${view.id} commits entry ${i} of term ${record.term}, but that of term ${known.term} is committed`;
+        const text = `${view.id} commits entry ${i} of term ${record.term}, but the committed entry has term ${known.term}`;
         throw new InvariantViolation('state-machine safety', text);
       }
     }
@@ -345,7 +345,7 @@ export class RaftInvariants {
     const term = view.termAt(index);
     const known = this.#committed[index]?.term;
     if (known === term || (known === undefined && index <= this.maxCommitted)) return;
-    const text = `the log of ${view.id} begins after entry ${index} of term ${term}, but that of term ${known ?? 'no leader'} is committed`;
+    const text = `the log of ${view.id} begins after entry ${index} of term ${term}, but the committed entry has term ${known ?? '(none)'}`;
     throw new InvariantViolation('state-machine safety', text);
   }
 
@@ -366,7 +366,7 @@ export class RaftInvariants {
     const { commit } = view;
     const term = view.termAt(commit);
     if (term !== view.term) {
-      const text = `${view.id} commits entry ${commit} of term ${term} by counting in term ${view.term} (section 5.4.2)`;
+      const text = `${view.id} commits entry ${commit} of term ${term} by counting replicas in term ${view.term} (section 5.4.2)`;
       throw new InvariantViolation('leader completeness', text);
     }
     const holds = (id: NodeId): boolean => {

@@ -2,7 +2,7 @@ import type { Entry, LogIndex, NodeId, Role, Term } from '../types.ts';
 
 /**
  * The state of a member for the checks, such as `RawNode.inspection`. It must be live, because the checks keep it and
- * read it again when another member commits. A test that knows the disk better than the member can set `durableIndex`.
+ * read it again when another member commits. A test that simulates the disk can supply the real `durableIndex`.
  */
 export interface MemberView {
   readonly id: NodeId;

@@ -14,7 +14,9 @@ type Command = (scenario: Scenario, call: Call) => void;
 
 const settleRoundsMax = 200;
 
-/** Runs a group by text commands, and answers each with the members' actions; see raft/testdata/README.md. */
+/**
+ * Drives a group with text commands, and returns the members' actions for each command; see raft/testdata/README.md.
+ */
 export class Scenario {
   readonly members = new Map<NodeId, TestMember>();
   network: Message[] = [];

@@ -12,7 +12,7 @@ async function tempDir(t: { teardown(fn: () => unknown): unknown }): Promise<str
   return dir;
 }
 
-void t.test('a second process for a data directory gets an error that names the first', async (t) => {
+void t.test('locking a data directory that is in use fails with an error that names the holder', async (t) => {
   const dir = await tempDir(t);
   const lock = await lockDataDir(dir);
   await t.rejects(lockDataDir(dir), {
@@ -22,7 +22,7 @@ void t.test('a second process for a data directory gets an error that names the 
   });
   await lock.release();
   await (await lockDataDir(dir)).release();
-  t.strictSame(await readdir(dir), [], 'nothing stays behind');
+  t.strictSame(await readdir(dir), [], 'no file is left');
 });
 
 const noSuchPid = 2 ** 22 - 1;

@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { RawNodeApi } from '../../core/types.ts';
 import { ApplyWatch } from './apply-watch.ts';
 
-void t.test('a leader hands over if its state machine hangs for some election timeouts', (t) => {
+void t.test('a leader hands over if its state machine hangs for several election timeouts', (t) => {
   let nowMs = 0;
   const applying = { applied: 7, isHeldUp: false };
   const handed: string[] = [];

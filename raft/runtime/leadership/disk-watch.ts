@@ -21,7 +21,7 @@ export class DiskWatch {
   readonly #host: Host;
   readonly #handOver: (to: NodeId, reason: string) => void;
   #notBeforeMs = 0;
-  /** since when a majority has had more entries on disk than this member */
+  /** the time since which a majority has had more entries on disk than this member */
   #behindSinceMs: number | undefined;
   #hasWarned = false;
   /** the last member that was asked to take over */

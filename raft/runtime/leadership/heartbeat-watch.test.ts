@@ -5,7 +5,7 @@ import type { Log } from '../../../base/log.ts';
 import type { Message } from '../../core/types.ts';
 import { HeartbeatWatch } from './heartbeat-watch.ts';
 
-void t.test('warns of a heartbeat that is late, and not of the intervals of an idle leader', (t) => {
+void t.test('HeartbeatWatch warns of a late heartbeat, but not of the longer intervals of an idle leader', (t) => {
   let nowMs = 0;
   const warnings: object[] = [];
   const log = { ...silentLog, warn: (fields: object) => void warnings.push(fields) } as unknown as Log;

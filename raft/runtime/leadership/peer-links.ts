@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { NodeId } from '../../core/types.ts';
 
-/** The ticks after an election by which every live peer has responded to the new leader. */
+/** Within this many ticks after an election, every live peer has responded to the new leader. */
 const settledTicks = 8;
 
 /**

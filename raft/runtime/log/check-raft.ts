@@ -61,7 +61,11 @@ async function metadataOf(dir: string): Promise<WalMetadata> {
   const metadata =
     typeof record === 'string' || record.type !== recordType.metadata ? undefined : decodeJson(record.payload);
   if (metadata === undefined)
-    throw new CorruptFileError(first.file, segmentHeaderBytes, 'the log does not say whose it is');
+    throw new CorruptFileError(
+      first.file,
+      segmentHeaderBytes,
+      'the metadata record that identifies the member is missing or damaged',
+    );
   return metadata as WalMetadata;
 }
 
@@ -74,17 +78,18 @@ function* orderFaults(
   let { index, term } = mark.logStart;
   for (const entry of entries) {
     if (entry.index !== index + 1) yield fault(`entry ${entry.index} follows entry ${index}`);
-    if (entry.term < term) yield fault(`entry ${entry.index} is of term ${entry.term}, the one before it of ${term}`);
+    if (entry.term < term)
+      yield fault(`entry ${entry.index} has term ${entry.term}, but the entry before it has term ${term}`);
     ({ index, term } = entry);
   }
   if (hardState.term < lastTerm) {
     yield fault(`the member is at term ${hardState.term}, but its log has entries of term ${lastTerm}`);
   }
   if (hardState.commit > lastIndex) {
-    yield fault(`${hardState.commit} entries are said to be committed, but the log ends at ${lastIndex}`);
+    yield fault(`the commit index is ${hardState.commit}, but the log ends at ${lastIndex}`);
   }
   if (mark.logStart.index > mark.index)
-    yield fault(`the log begins behind ${mark.logStart.index}, its mark is ${mark.index}`);
+    yield fault(`the log begins after entry ${mark.logStart.index}, but its snapshot mark is at ${mark.index}`);
 }
 
 async function checkSnapshots(dir: string, checkImage: CheckImage): Promise<Pick<RaftReport, 'snapshots' | 'faults'>> {
@@ -96,7 +101,8 @@ async function checkSnapshots(dir: string, checkImage: CheckImage): Promise<Pick
     const file = store.file(index);
     try {
       const { meta, chunks } = await store.load(index);
-      if (meta.index !== index) faults.push({ file, offset: 0, what: `it is of index ${meta.index}` });
+      if (meta.index !== index)
+        faults.push({ file, offset: 0, what: `the file contains the snapshot at index ${meta.index}` });
       let bytes = 0;
       await checkImage(
         (async function* () {

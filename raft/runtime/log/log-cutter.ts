@@ -10,7 +10,7 @@ import type { Wal } from '../wal/wal.ts';
 const logBytesMax = 64 * 1024 * 1024;
 /** the memory limit while a follower receives a snapshot and will need the entries after it */
 const neededBytesMax = 512 * 1024 * 1024;
-/** Entries expire after one to two of these periods, because followers rarely lag by more than one. */
+/** Entries expire after one to two of these periods, because followers rarely lag by more than one period. */
 const freshMs = 20_000;
 /**
  * The log keeps its newest entries up to this size, even if they have expired. It drops expired entries only once it is
@@ -31,7 +31,7 @@ export interface CutterParts {
 }
 
 /**
- * Cuts the log up to entries that the state machine holds durably:
+ * Compacts ("cuts") the log. It drops only entries that the state machine holds durably:
  *
  *     logStart ... mark ......... durable .. applied ... last
  *              \___ kept for slow followers ___/

@@ -94,7 +94,7 @@ async function restoreMachine(
     throw new CorruptFileError(
       dataDir,
       0,
-      `the state machine holds entries up to ${durable}, but the log begins behind ${mark.index} and there is no ` +
+      `the state machine holds entries up to ${durable}, but the log begins after ${mark.index} and there is no ` +
         `snapshot file ${snapshots.file(mark.index)}: the state was lost or replaced by an older copy`,
     );
   }

@@ -114,7 +114,7 @@ export class SnapshotExchange {
       // covers the no-ops after it.
       const index = image.index >= given ? Math.max(image.index, applied) : image.index;
       const term = index === applied ? appliedTerm : this.#host.termAt(index);
-      if (term === undefined) throw new Error(`the image is of entry ${index}, which the log does not reach any more`);
+      if (term === undefined) throw new Error(`the snapshot ends at entry ${index}, which is no longer in the log`);
       const snapshot = { index, term, confState: this.#host.confStateAt(index) };
       this.#cancelFollowUps.get(offer.to)?.();
       this.#imageIndexes.set(offer.to, index);

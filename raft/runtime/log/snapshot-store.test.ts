@@ -25,7 +25,7 @@ async function contentOf(store: SnapshotStore, index: number): Promise<string> {
   return Buffer.concat(parts).toString();
 }
 
-void t.test('a snapshot file returns its content', async (t) => {
+void t.test('load returns the content that save stored', async (t) => {
   const { store } = await openStore(t);
   await store.save(metaAt(7), chunksOf('one, ', '', 'two, ', 'three'));
   await store.save(metaAt(9), chunksOf());
@@ -54,7 +54,7 @@ void t.test('snapshots that the state machine has persisted, and leftovers of a 
   t.strictSame(await readdir(dir), ['000000000000012c.snap']);
 });
 
-void t.test('each flipped byte and each truncation is refused with file and offset', async (t) => {
+void t.test('a snapshot with any flipped byte or truncation is refused, naming file and offset', async (t) => {
   const { store } = await openStore(t);
   const file = await store.save(metaAt(7), chunksOf('first chunk', 'second chunk'));
   const whole = await readFile(file);

@@ -181,7 +181,7 @@ async function readMeta(handle: DiskFile, file: string): Promise<{ meta: Snapsho
     throw new CorruptFileError(
       file,
       8,
-      `format version ${found}, but this program knows up to ${version}: it is older`,
+      `format version ${found}, but this program is older and supports only versions up to ${version}`,
     );
   }
   const length = prefix.readUInt32LE(12);
@@ -206,7 +206,7 @@ async function* readChunks(disk: Disk, file: string, start: number): AsyncGenera
       if (length === 0) {
         const end = await readAt(handle, file, offset + chunkHeaderBytes, 8);
         const whole = header.readUInt32LE(4) === crc && Number(end.readBigUInt64LE()) === total;
-        if (!whole) throw new CorruptFileError(file, offset, 'the chunks do not match the checksum over all');
+        if (!whole) throw new CorruptFileError(file, offset, 'the chunks do not match the overall checksum');
         return;
       }
       if (length > storedChunkBytesMax) throw new CorruptFileError(file, offset, 'a chunk header is damaged');

@@ -22,10 +22,10 @@ const wire = (change: Record<number, unknown> = {}): unknown[] => {
 };
 
 const cases: Readonly<Record<string, { bytes: Uint8Array; says: RegExp }>> = {
-  'random bytes': { bytes: Buffer.from('c1ff00d9a7', 'hex'), says: /not msgpack|something else than a batch/ },
-  nothing: { bytes: new Uint8Array(0), says: /not msgpack|something else than a batch/ },
-  'a string': { bytes: pack('hello'), says: /something else than a batch of messages/ },
-  'a batch of numbers': { bytes: pack([1, 2]), says: /something else than a message/ },
+  'random bytes': { bytes: Buffer.from('c1ff00d9a7', 'hex'), says: /not msgpack|something other than a batch/ },
+  nothing: { bytes: new Uint8Array(0), says: /not msgpack|something other than a batch/ },
+  'a string': { bytes: pack('hello'), says: /something other than a batch of messages/ },
+  'a batch of numbers': { bytes: pack([1, 2]), says: /something other than a message/ },
   'a type of a future version': { bytes: pack([wire({ 0: 99 })]), says: /unknown type 99/ },
   'an entry of a future version': {
     bytes: pack([wire({ 6: [[1, 2, 7, Buffer.from('x')]] })]),
@@ -84,12 +84,12 @@ async function speak(url: string, metadata: grpc.Metadata, batches: readonly Uin
   return ended;
 }
 
-void t.test('malformed messages of a peer are refused with the reason, and never reach Raft', async (t) => {
+void t.test('malformed messages from a peer are refused with the reason, and never reach Raft', async (t) => {
   const { url, messages, warnings } = await listen(t);
   for (const [name, { bytes, says }] of Object.entries(cases)) {
     const { code, details } = await speak(url, identityMetadata(stranger, 'b', 'urgent'), [bytes]);
     t.equal(code, grpc.status.FAILED_PRECONDITION, name);
-    t.match(details, /^member b refuses a message of member a: .*same version\?$/, name);
+    t.match(details, /^member b refuses a message from member a: .*same version\?$/, name);
     t.match(details, says, name);
     t.match(warnings.pop(), { peer: 'a', error: says }, `${name}: the receiver logs the reason too`);
   }
@@ -106,7 +106,10 @@ void t.test('a peer with another protocol or cluster, or without a name, is refu
     return metadata;
   };
   const strangers: Record<string, [grpc.Metadata, RegExp]> = {
-    'a future protocol': [changed('kuorum-protocol', '2'), /peer protocol 2 is not ours, which is 1/],
+    'a future protocol': [
+      changed('kuorum-protocol', '2'),
+      /peer protocol 2 is not supported; this member uses protocol 1/,
+    ],
     'another cluster': [changed('kuorum-cluster-id', 'x'), /cluster ID mismatch/],
     'addressed to another member': [changed('kuorum-to', 'x'), /member ID mismatch/],
     ourselves: [changed('kuorum-from', 'b'), /cannot be a peer/],

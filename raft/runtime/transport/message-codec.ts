@@ -85,7 +85,7 @@ function snapshotOf(wire: Partial<SnapshotMeta>): SnapshotMeta {
  * The fields are in the same order as in `wholeMessage`, so that V8 uses one shape for all messages.
  */
 function fromWire(wire: unknown): Message {
-  if (!Array.isArray(wire)) throw new RangeError('a peer sent something else than a message');
+  if (!Array.isArray(wire)) throw new RangeError('a peer sent something other than a message');
   const w = wire as unknown[];
   const type = messageTypes[count(w[0], 'type')];
   if (type === undefined) throw new RangeError(`a peer sent a message of the unknown type ${String(w[0])}`);
@@ -115,9 +115,9 @@ export function decodeMessages(bytes: Uint8Array): Message[] {
   try {
     wire = packr.unpack(bytes);
   } catch (error) {
-    throw new RangeError(`a peer sent what is not msgpack: ${messageOf(error)}`);
+    throw new RangeError(`a peer sent data that is not msgpack: ${messageOf(error)}`);
   }
-  if (!Array.isArray(wire)) throw new RangeError('a peer sent something else than a batch of messages');
+  if (!Array.isArray(wire)) throw new RangeError('a peer sent something other than a batch of messages');
   return wire.map(fromWire);
 }
 

@@ -59,12 +59,16 @@ export function checkCaller(own: Identity, call: CallContext): NodeId {
   const to = call.metadata(names.to);
   const from = call.metadata(names.from);
   if (version !== protocolVersion) {
-    throw refusal(`peer protocol ${version ?? 'unknown'} is not ours, which is ${protocolVersion}`);
+    throw refusal(
+      `peer protocol ${version ?? 'unknown'} is not supported; this member uses protocol ${protocolVersion}`,
+    );
   }
   if (cluster !== own.clusterId) {
-    throw refusal(`cluster ID mismatch: the caller is of cluster ${cluster}, member ${own.id} is of ${own.clusterId}`);
+    throw refusal(
+      `cluster ID mismatch: the caller belongs to cluster ${cluster}, but member ${own.id} to ${own.clusterId}`,
+    );
   }
-  if (to !== own.id) throw refusal(`member ID mismatch: the caller looks for member ${to}, this is member ${own.id}`);
+  if (to !== own.id) throw refusal(`member ID mismatch: the caller expects member ${to}, but this is member ${own.id}`);
   if (from === undefined || from === own.id) throw refusal(`member ${from} cannot be a peer of member ${own.id}`);
   return from;
 }

@@ -60,7 +60,7 @@ async function* decodeChunks(frames: AsyncIterable<Uint8Array>): AsyncGenerator<
     const end = Buffer.from(payload);
     const whole = bytes[0] === frameKind.end && end.length === 12;
     if (!whole || end.readUInt32LE(0) !== crc || Number(end.readBigUInt64LE(4)) !== total) {
-      throw new RangeError('the snapshot was damaged on its way');
+      throw new RangeError('the snapshot was damaged in transit');
     }
     return;
   }

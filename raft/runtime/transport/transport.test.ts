@@ -142,7 +142,7 @@ void t.test(
   },
 );
 
-void t.test('heartbeats overtake appends that fill the other lane, which drops messages above its limit', async (t) => {
+void t.test('heartbeats overtake queued appends, and appends beyond the queue limit are dropped', async (t) => {
   const a = await start(t, 'a');
   const b = await start(t, 'b');
   a.transport.setPeers([b.peer()]);
@@ -227,7 +227,7 @@ void t.test('a silent sender is dropped, so that another can send its snapshot',
 });
 
 void t.test(
-  'a broken connection to a live peer is reopened without a report; a dead peer that refuses it is reported',
+  'a broken connection is reopened silently, and the peer is reported only if it refuses the new connection',
   async (t) => {
     const a = await start(t, 'a');
     const b = await start(t, 'b');
@@ -286,7 +286,7 @@ void t.test('a peer of another cluster, or at the wrong address, is not connecte
   a.transport.setPeers([other.peer(), { ...moved.peer(), id: 'd' }]);
   const told = (): string[] => [...new Set(troubles)].sort();
   await eventually('two refusals', () => told().length >= 2 || undefined);
-  t.match(told(), [/cluster ID mismatch/, /member ID mismatch: .* looks for member d, this is member x/]);
+  t.match(told(), [/cluster ID mismatch/, /member ID mismatch: .* expects member d, but this is member x/]);
   t.notOk(a.transport.isUp('b'));
 });
 

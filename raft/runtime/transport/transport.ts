@@ -169,7 +169,7 @@ export class Transport {
       lanes.bulk.stop();
     }
     this.#peers.clear();
-    for (const snapshot of this.#snapshots) snapshot.cancel('this member stops');
+    for (const snapshot of this.#snapshots) snapshot.cancel('this member is stopping');
     await this.#server?.close(0);
   }
 
@@ -222,11 +222,11 @@ export class Transport {
       const { own, log } = this.#options;
       log.warn(
         { peer: from, error: messageOf(error) },
-        'refused a message of a peer; check that it runs the same version',
+        'refused a message from a peer; check that it runs the same version',
       );
       throw new GrpcError(
         grpcCode.failedPrecondition,
-        `member ${own.id} refuses a message of member ${from}: ${messageOf(error)}. Do both run the same version?`,
+        `member ${own.id} refuses a message from member ${from}: ${messageOf(error)}. Do both run the same version?`,
       );
     }
   }
@@ -243,7 +243,7 @@ export class Transport {
     const from = this.#callerOf(stream);
     const { offer, chunks } = await decodeFrames(stream.requests);
     if (offer.from !== from || offer.to !== own.id || this.#stopped || dropMessage?.('in', from, offer) === true) {
-      throw new GrpcError(grpcCode.failedPrecondition, `member ${own.id} does not take this snapshot`);
+      throw new GrpcError(grpcCode.failedPrecondition, `member ${own.id} does not accept this snapshot`);
     }
     await events.onSnapshot(offer, chunks);
     stream.send(accepted);

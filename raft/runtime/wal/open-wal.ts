@@ -79,12 +79,12 @@ function checkedHeader(segment: SegmentName, bytes: Buffer): SegmentHeader {
   if (header === undefined) throw new CorruptFileError(segment.file, 0, 'the segment header is damaged');
   if (header.version > walFormatVersion) {
     throw new WrongDataDirError(
-      `${segment.file} has format version ${header.version}, this program knows up to ${walFormatVersion}. ` +
-        'It was written by a newer version: start the member with that one.',
+      `${segment.file} has format version ${header.version}, but this program supports only up to ${walFormatVersion}. ` +
+        'It was written by a newer version: start the member with that version.',
     );
   }
   if (header.sequence !== segment.sequence || header.firstIndex !== segment.firstIndex) {
-    throw new CorruptFileError(segment.file, 0, `the segment was renamed: it says sequence ${header.sequence}`);
+    throw new CorruptFileError(segment.file, 0, `the segment was renamed: its header has sequence ${header.sequence}`);
   }
   return header;
 }

@@ -57,14 +57,14 @@ export class WalReplay {
     const { clusterId, nodeId } = this.#expected;
     if (metadata.clusterId !== clusterId) {
       throw new WrongDataDirError(
-        `${file} belongs to cluster ${metadata.clusterId}, but this member is of cluster ${clusterId}. ` +
-          'Name the data directory of this cluster, or an empty one for a new member.',
+        `${file} belongs to cluster ${metadata.clusterId}, but this member belongs to cluster ${clusterId}. ` +
+          'Specify the data directory of this cluster, or an empty one for a new member.',
       );
     }
     if (metadata.nodeId !== nodeId) {
       throw new WrongDataDirError(
         `${file} belongs to member ${metadata.nodeId}, but this member is ${nodeId}. ` +
-          'Two members must not share a data directory: name the one of this member.',
+          'Two members must not share a data directory: specify the directory of this member.',
       );
     }
     return undefined;
@@ -101,7 +101,7 @@ export class WalReplay {
       }
       const position = entry.index - this.#base - 1;
       if (position > this.#entries.length) {
-        return `entry ${entry.index} leaves a gap behind entry ${this.#base + this.#entries.length}`;
+        return `entry ${entry.index} leaves a gap after entry ${this.#base + this.#entries.length}`;
       }
       this.#entries.length = position;
       this.#entries.push(entry);
@@ -113,7 +113,7 @@ export class WalReplay {
     const mark = this.#mark;
     if (mark === undefined) throw new CorruptFileError(oldestFile, 0, 'the log has no snapshot mark');
     if (mark.logStart.index < this.#base) {
-      const what = `the log should start behind entry ${mark.logStart.index}: an older segment is missing`;
+      const what = `the log should start after entry ${mark.logStart.index}: an older segment is missing`;
       throw new CorruptFileError(oldestFile, 0, what);
     }
     return { mark, hardState: this.#hardState, entries: this.#entries };

@@ -61,7 +61,7 @@ export const faultText: Readonly<Record<RecordFault, string>> = {
 function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number, fault: RecordFault): void {
   const next = nextRecord(bytes, at + 1, salt);
   if (next !== undefined && next.record.unsyncedFrom > at) {
-    throw new CorruptFileError(file, at, `${faultText[fault]}, and sound records follow at byte ${next.at}`);
+    throw new CorruptFileError(file, at, `${faultText[fault]}, and valid records follow at byte ${next.at}`);
   }
   if (next === undefined && fault === 'short') return;
   const hasLength = fault !== 'bad header' && at + recordHeaderBytes <= bytes.length;
@@ -69,7 +69,7 @@ function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number,
   const rotten = unwritten.length > 0 ? findFlippedByte(bytes, at, salt) : undefined;
   const isRot = rotten !== undefined && !unwritten.some(([from, to]) => from <= rotten && rotten < to);
   if (unwritten.length > 0 && !isRot) return;
-  const what = next === undefined ? 'though the file is whole' : `and sound records follow at byte ${next.at}`;
+  const what = next === undefined ? 'though no write was interrupted' : `and valid records follow at byte ${next.at}`;
   throw new CorruptFileError(file, at, `${faultText[fault]}, ${what}`);
 }
 

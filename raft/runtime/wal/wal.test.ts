@@ -56,7 +56,7 @@ async function makeLog(dir: string, count: number): Promise<string> {
   return segmentFile(join(dir, 'wal'), 1, 2);
 }
 
-void t.test('a log returns its entries from several segments', async (t) => {
+void t.test('a reopened log returns the entries of all its segments', async (t) => {
   const dir = await tempDir(t);
   const options = optionsFor(dir, { segmentBytes: 2000 });
   const first = await openWal(options);
@@ -224,7 +224,7 @@ void t.test('a batch with a missing sector is cut at its first hole', async (t) 
   await wal.close();
 });
 
-void t.test('each flipped byte before the last record is refused with file and offset', async (t) => {
+void t.test('a log with any flipped byte before the last record is refused, naming file and offset', async (t) => {
   const dir = await tempDir(t);
   const file = await makeLog(dir, 4);
   const bytes = await readFile(file);

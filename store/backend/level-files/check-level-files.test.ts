@@ -75,7 +75,7 @@ void t.test('a log that ends inside a record is torn, but damage before intact r
   });
 });
 
-void t.test('half-written files of a crash are no fault, and the database opens', async (t) => {
+void t.test('half-written files left by a crash do not count as faults, and the database opens', async (t) => {
   const database = await makeDatabase(t);
   const table = readdirSync(database).find((name) => name.endsWith('.ldb'))!;
   writeFileSync(join(database, '000900.ldb'), readFileSync(join(database, table)).subarray(0, 5000));

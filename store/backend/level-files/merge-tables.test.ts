@@ -15,7 +15,7 @@ async function linesOf(batches: AsyncIterable<readonly BackendEntry[]>): Promise
 }
 
 for (const seed of [1, 2, 3]) {
-  void t.test(`the tables give what was written, also while LevelDB merges them (seed ${seed})`, async (t) => {
+  void t.test(`tables contain the written entries, even while LevelDB merges them (seed ${seed})`, async (t) => {
     const directory = t.testdir();
     const random = seededRandom(seed);
     const bytes = (count: number, kinds: number): Buffer =>

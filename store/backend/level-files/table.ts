@@ -40,7 +40,7 @@ interface Handle {
 
 const readHandle = (reader: WireReader): Handle => ({ offset: reader.uint64(), size: reader.uint64() });
 
-/** The values are views of the block. The keys share buffers, because a buffer for each would double the time. */
+/** The values are views of the block. The keys share buffers, because one per key takes twice as long. */
 function entriesOf(table: Buffer, { offset, size }: Handle): TableEntry[] {
   const stored = table.subarray(offset, offset + size);
   const block = table[offset + size] === snappyCompressed ? unsnappy(stored) : stored;

@@ -77,7 +77,7 @@ const rules: Readonly<Record<string, AccessRule | ((request: unknown) => AccessR
  */
 export function accessRule(path: string): ((request: unknown) => AccessRule) | undefined {
   const rule = Object.hasOwn(rules, path) ? rules[path] : undefined;
-  if (rule === undefined) throw new Error(`${path} has no rule of who may call it: see access-rules.ts`);
+  if (rule === undefined) throw new Error(`${path} has no access rule: see access-rules.ts`);
   if (rule === 'inside' || rule === 'open') return undefined;
   return typeof rule === 'function' ? rule : () => rule;
 }

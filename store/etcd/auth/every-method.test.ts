@@ -78,7 +78,7 @@ const rows: readonly Row[] = [
 /** methods that are tested only if our protos define them */
 const elsewhere: readonly Row[] = [['KV/RangeStream', { key }, empty, denied]];
 
-void t.test('rights for each method with authentication (CVE-2023-32082, CVE-2026-33343)', async (t) => {
+void t.test('with authentication, every method checks permissions (CVE-2023-32082, CVE-2026-33343)', async (t) => {
   const cluster = await TestCluster.start(1, { auth: { bcryptCost: 4 } });
   const client = new TestClient(cluster.clientUrl(0));
   t.teardown(async () => {

@@ -49,7 +49,7 @@ void t.test('a deleted user’s tokens are invalid, and others stay valid', asyn
   t.equal(await tokens.owner('b.2', 1), undefined);
 });
 
-void t.test('an unknown token waits once for the store to catch up, and an invalid one does not wait', async (t) => {
+void t.test('a token of an unapplied entry waits once for the store, and a malformed one does not', async (t) => {
   const { tokens, fixture } = make();
   tokens.given('u', 'a.15');
   t.hasStrict(await tokens.owner('a.15', 1), { user: 'u' });

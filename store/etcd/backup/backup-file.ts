@@ -69,7 +69,7 @@ export class BackupFile {
     if (!hasHash(size) && needsHash && checkHash) {
       throw new BackupError(
         `${file} has no SHA-256 at its end (${size} bytes): it is compressed, was cut off, or was copied from a data directory; ` +
-          'if it was copied, say so with --skip-hash-check',
+          'if it was copied, pass --skip-hash-check',
       );
     }
     const { content, stored } = await hashOf(file, size);
@@ -77,7 +77,7 @@ export class BackupFile {
     try {
       bolt.check();
       if (checkHash && stored !== undefined && stored !== content) {
-        const text = `the SHA-256 here is ${stored}, and that of what stands before it is ${content}`;
+        const text = `the SHA-256 here is ${stored}, but the data before it hashes to ${content}`;
         throw new BoltFileError(file, size - hashBytes, text);
       }
     } catch (error) {
@@ -111,20 +111,21 @@ export class BackupFile {
   /** Returns undefined for the placeholder that etcdutl writes when it bumps the revision. */
   #record({ key, value }: BoltEntry): BackupRecord | undefined {
     const fault = (what: string, cause?: unknown): BackupError =>
-      new BackupError(`${this.file}: the entry ${Buffer.from(key).toString('hex')} of the bucket key ${what}`, {
+      new BackupError(`${this.file}: the entry ${Buffer.from(key).toString('hex')} in the bucket "key" ${what}`, {
         cause,
       });
     const revision = decodeRevision(key);
-    if (revision === undefined) throw fault('is at no revision');
+    if (revision === undefined) throw fault('is not stored under a valid revision');
     if (value.length === 0) return undefined;
     let kv: KeyValue;
     try {
       kv = kvCodec.decode(value);
     } catch (error) {
-      throw fault('holds no key and value', error);
+      throw fault('cannot be decoded', error);
     }
     if (kv.key.length === 0) throw fault('has no key');
-    if (!revision.tombstone && kv.modRevision !== revision.main) throw fault(`says revision ${kv.modRevision}`);
+    if (!revision.tombstone && kv.modRevision !== revision.main)
+      throw fault(`has the wrong revision ${kv.modRevision}`);
     return { ...revision, kv, bytes: value };
   }
 

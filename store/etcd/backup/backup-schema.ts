@@ -2,7 +2,7 @@
  * The layout of etcd's data in bbolt, which we use to write and read backups.
  *
  *     bucket            key                                       value
- *     key               revision u64 '_' sub u64, 't' after it    mvccpb.KeyValue; of a deletion its key only
+ *     key               revision u64 '_' sub u64, 't' after it    mvccpb.KeyValue; only the key for a deletion
  *                       for a deletion; big-endian
  *     lease             id u64                                    leasepb.Lease
  *     meta              consistent_index, term                    u64

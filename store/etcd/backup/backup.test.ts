@@ -177,7 +177,7 @@ void t.test('a damaged backup is refused with its name and offset, and leaves no
 
 for (const grpcServer of ['lean', 'grpc-js'] as const) {
   void t.test(
-    `Snapshot by ${grpcServer}: sends blobs of at most 64 KiB, counts down the remaining bytes, and ends when the client disconnects`,
+    `${grpcServer}: Snapshot sends blobs of at most 64 KiB, counts down the remaining bytes, and ends when the client disconnects`,
     async (t) => {
       const cluster = await TestCluster.start(1, { grpcServer });
       const client = new TestClient(cluster.clientUrl(0));
@@ -258,7 +258,7 @@ void t.test('a new member of a restored cluster gets all data', async (t) => {
   t.strictSame(await contentOf(other), before);
 });
 
-void t.test('a restore applies the writes in the log of a killed etcd with the rights of their users', async (t) => {
+void t.test('a restore replays the log of a killed etcd, and checks the permissions of each write', async (t) => {
   const cluster = await TestCluster.start(1, { auth: { bcryptCost: 4 } });
   const client = new TestClient(cluster.clientUrl(0));
   t.teardown(async () => {

@@ -10,7 +10,7 @@ import type { LooseCommand } from '../state-machine/command.ts';
  * Reads the log of a real etcd, `member/wal` beside `member/snap/db`. etcd writes its database shortly after it has
  * answered. So after a kill, some acknowledged changes are only in the log.
  *
- *     frame:   | length u56, padding u8 | record | padding … |      little-endian; a length of 0 ends what was written
+ *     frame:   | length u56, padding u8 | record | padding … |      little-endian; a length of 0 marks the end of data
  *     record:  type 2 is an entry; type 4 sets the running checksum, which covers the data of all records
  *
  * https://github.com/etcd-io/etcd/tree/main/server/storage/wal

@@ -23,25 +23,25 @@ export function callMetrics({ calls, healthChecks, probes }: MemberCounts): stri
   );
   const checks = [...probes];
   return [
-    metric('grpc_server_started_total', 'counter', 'Calls begun.', started),
+    metric('grpc_server_started_total', 'counter', 'Calls started.', started),
     metric('grpc_server_handled_total', 'counter', 'Calls that have ended, by their outcome.', handled),
     histograms(
       'grpc_server_handling_seconds',
       'Time that unary calls took.',
       calls.filter(({ durations }) => durations.count > 0).map((counts) => [labelsOf(counts), counts.durations]),
     ),
-    metric('etcd_server_health_success', 'counter', 'Answers of /health that all is well.', [[{}, healthChecks.good]]),
-    metric('etcd_server_health_failures', 'counter', 'Answers of /health that it is not.', [[{}, healthChecks.bad]]),
+    metric('etcd_server_health_success', 'counter', 'Successful /health checks.', [[{}, healthChecks.good]]),
+    metric('etcd_server_health_failures', 'counter', 'Failed /health checks.', [[{}, healthChecks.bad]]),
     metric(
       'etcd_server_healthcheck',
       'gauge',
-      'The last outcome of each check. 1: well.',
+      'The last result of each health check. 1: success.',
       checks.map(({ kind, name, last }) => [{ type: kind, name }, Number(last)] as const),
     ),
     metric(
       'etcd_server_healthchecks_total',
       'counter',
-      'Checks made.',
+      'Health checks, by result.',
       checks.flatMap(({ kind, name, good, bad }) => [
         [{ type: kind, name, status: 'success' }, good] as const,
         [{ type: kind, name, status: 'error' }, bad] as const,

@@ -81,7 +81,7 @@ void t.test('the client port also serves HTTP: health, probes, version and metri
   t.match(notReady, { status: 503, text: /\[-\]linearizable_read failed: etcdserver: / });
 });
 
-void t.test('/metrics has the names for etcd’s dashboards, each once', async (t) => {
+void t.test('/metrics has each metric that etcd’s dashboards use, exactly once', async (t) => {
   const cluster = await TestCluster.start(1);
   const client = new TestClient(cluster.clientUrl(0));
   t.teardown(async () => {
@@ -184,7 +184,7 @@ void t.test('/readyz waits while the log is stuck, and /livez does not', async (
   t.strictSame([(await ready).status, (await put).status], [200, 200]);
 });
 
-void t.test('a leader has the metrics of the traffic to its peers', async (t) => {
+void t.test('a leader reports metrics of the traffic to its peers', async (t) => {
   const cluster = await TestCluster.start(2);
   t.teardown(() => cluster.stop());
   for (const name of ['sent_bytes_total', 'received_bytes_total', 'round_trip_time_seconds_count']) {
