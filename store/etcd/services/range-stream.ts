@@ -72,7 +72,7 @@ export async function rangeStream(
   check(request);
   if (!request.serializable) await context.barrier.wait();
   const head = context.machine.state.mvcc.revision;
-  const revision = request.revision || head;
+  const revision = request.revision > 0 ? request.revision : head;
   // counting also throws if the revision is invalid
   const countAll = (): number => context.machine.state.mvcc.range({ ...request, revision, countOnly: true }).count;
   const { auth } = context;
