@@ -8,11 +8,10 @@ export interface Backend {
   /** Resolves once everything written before the call is on the disk. */
   sync(): Promise<void>;
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
-  /**
-   * entries in order and in batches, as they are at the time of the call. A full read is fastest before the
-   * first write after opening or `replace`.
-   */
+  /** entries in order and in batches, as they are at the time of the call */
   entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]>;
+  /** Visits all entries in order. Before the first write after opening or `replace`, this is faster than `entries`. */
+  scan(visit: VisitEntry): Promise<void>;
   /** a view that later writes do not change; close it after use */
   snapshot(): BackendSnapshot;
   /**
@@ -33,6 +32,9 @@ export interface BackendEntry {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
 }
+
+/** The bytes are valid only during the call. */
+export type VisitEntry = (key: Uint8Array, value: Uint8Array) => void;
 
 /** Deletes the key if `value` is undefined. */
 export interface WriteOp {

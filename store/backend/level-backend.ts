@@ -3,14 +3,13 @@ import type { ClassicLevel } from 'classic-level';
 import { Level } from 'level';
 import { open, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { BackendError } from './backend.ts';
-import type { Backend, BackendEntry, BackendSnapshot, EntryRange, WriteOp } from './backend.ts';
+import type { Backend, BackendEntry, BackendSnapshot, EntryRange, VisitEntry, WriteOp } from './backend.ts';
 import { cutAtGap } from './level-files/cut-at-gap.ts';
 import { holdLiveTables } from './level-files/live-tables.ts';
 import { filesInUse } from './level-files/manifest.ts';
@@ -150,22 +149,6 @@ async function* read(
   }
 }
 
-/**
- * Reads the table files directly, which is faster. This works only until the first write after opening, because newer
- * data is in the log.
- */
-async function* readUnwritten(db: Db): AsyncIterable<readonly BackendEntry[]> {
-  const tables = await holdLiveTables(db);
-  try {
-    for (const batch of mergeTables(tables.lists)) {
-      yield batch.filter(({ key }) => !isFormatKey(key));
-      await setImmediate();
-    }
-  } finally {
-    await tables.release();
-  }
-}
-
 const isFormatKey = (key: Uint8Array): boolean => key[0] === formatKey[0] && Buffer.compare(key, formatKey) === 0;
 
 async function fill(db: Db, entries: AsyncIterable<readonly BackendEntry[]>): Promise<void> {
@@ -291,8 +274,24 @@ export class LevelBackend implements Backend {
     return this.#db.get(key);
   }
 
-  async *entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]> {
-    yield* range === undefined && !this.#isWritten ? readUnwritten(this.#db) : read(this.#db, range ?? {});
+  entries(range: EntryRange = {}): AsyncIterable<readonly BackendEntry[]> {
+    return read(this.#db, range);
+  }
+
+  /** Reads the table files directly. That works only until the first write, because newer data is in the log. */
+  async scan(visit: VisitEntry): Promise<void> {
+    if (this.#isWritten) {
+      for await (const batch of this.entries()) for (const { key, value } of batch) visit(key, value);
+      return;
+    }
+    const tables = await holdLiveTables(this.#db);
+    try {
+      await mergeTables(tables.lists, (key, value) => {
+        if (!isFormatKey(key)) visit(key, value);
+      });
+    } finally {
+      await tables.release();
+    }
   }
 
   snapshot(): BackendSnapshot {

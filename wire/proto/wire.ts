@@ -120,7 +120,11 @@ export class WireReader {
 
   /** A view of the input, not a copy. */
   bytesField(): Uint8Array {
-    const length = this.uint32();
+    return this.view(this.uint32());
+  }
+
+  /** Returns a view of the next `length` bytes. */
+  view(length: number): Uint8Array {
     if (length === 0) return empty;
     this.#need(length);
     const start = this.pos;

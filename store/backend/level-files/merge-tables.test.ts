@@ -1,17 +1,17 @@
 import { join } from 'node:path';
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
-import type { BackendEntry } from '../backend.ts';
+import type { VisitEntry } from '../backend.ts';
 import { LevelBackend } from '../level-backend.ts';
 import { filesInUse } from './manifest.ts';
 import { mergeTables } from './merge-tables.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-async function linesOf(batches: AsyncIterable<readonly BackendEntry[]>): Promise<string> {
-  const all: BackendEntry[] = [];
-  for await (const batch of batches) all.push(...batch);
-  return all.map(({ key, value }) => `${hex(key)} ${hex(value)}`).join('\n');
+async function linesOf(scan: (visit: VisitEntry) => Promise<void>): Promise<string[]> {
+  const lines: string[] = [];
+  await scan((key, value) => lines.push(`${hex(key)} ${hex(value)}`));
+  return lines;
 }
 
 for (const seed of [1, 2, 3]) {
@@ -28,8 +28,12 @@ for (const seed of [1, 2, 3]) {
     // each start adds a table, and LevelDB merges tables once there are four
     for (let start = 0; start < 12; start++) {
       const backend = await LevelBackend.open(directory);
-      const expected = [...model].map(([key, value]) => `${key} ${value}`).sort();
-      t.ok((await linesOf(backend.entries())) === expected.join('\n'), `${model.size} entries at start ${start}`);
+      const check = async (when: string): Promise<void> => {
+        const expected = [...model].map(([key, value]) => `${key} ${value}`).sort();
+        const found = await linesOf((visit) => backend.scan(visit));
+        t.ok(found.join('\n') === expected.join('\n'), `${model.size} entries ${when} ${start}`);
+      };
+      await check('at start');
       const ops = Array.from({ length: random.below(600) }, () => ({
         key: keys[random.below(keys.length)]!,
         value: random.below(4) === 0 ? undefined : values[random.below(1 + random.below(values.length))]!,
@@ -39,13 +43,15 @@ for (const seed of [1, 2, 3]) {
         if (value === undefined) model.delete(hex(key));
         else model.set(hex(key), hex(value));
       }
+      await check('after write');
       if (random.below(6) === 0) await backend.compact();
       await backend.close();
     }
     // opening turns the log into a table, so afterwards all data is in tables
     await (await LevelBackend.open(directory)).close();
-    const merged = [...mergeTables(filesInUse(join(directory, 'db-1')).tables.map((file) => [file]))].flat();
-    const found = merged.map(({ key }) => hex(key)).filter((key) => key !== hex(Buffer.from('!format')));
+    const lists = filesInUse(join(directory, 'db-1')).tables.map((file) => [file]);
+    const merged = await linesOf((visit) => mergeTables(lists, visit));
+    const found = merged.map((line) => line.split(' ')[0]).filter((key) => key !== hex(Buffer.from('!format')));
     t.strictSame(found, [...model.keys()].sort(), 'the manifest names all tables');
   });
 }

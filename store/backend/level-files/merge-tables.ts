@@ -1,33 +1,32 @@
 import { readFileSync } from 'node:fs';
-import type { BackendEntry } from '../backend.ts';
-import { tableEntries } from './table.ts';
-import type { TableEntry } from './table.ts';
+import { setImmediate } from 'node:timers/promises';
+import type { VisitEntry } from '../backend.ts';
+import { BlockCursor, dataBlocks } from './table.ts';
 
-const batchEntries = 500;
+/** After reading this much, the merge lets other work run. */
+const turnBytes = 512 * 1024;
 
-/** A cursor over table files whose keys ascend from one file to the next. `head` is the next entry. */
+/** A cursor over table files whose keys ascend from one file to the next. */
 class Run {
-  readonly #blocks: Iterator<readonly TableEntry[], void>;
-  #block: readonly TableEntry[] = [];
-  #at = 0;
-  head: TableEntry | undefined;
+  readonly entry = new BlockCursor();
+  readonly #blocks: Iterator<void, void>;
 
   constructor(files: readonly string[]) {
-    this.#blocks = blocksOf(files);
-    this.advance();
+    this.#blocks = this.#openBlocks(files);
   }
 
-  advance(): void {
-    if (this.#at === this.#block.length) {
-      this.#block = this.#blocks.next().value ?? [];
-      this.#at = 0;
+  /** Moves to the next entry; returns false at the end. */
+  advance(): boolean {
+    while (!this.entry.next()) if (this.#blocks.next().done === true) return false;
+    return true;
+  }
+
+  *#openBlocks(files: readonly string[]): Generator<void, void> {
+    for (const file of files) {
+      const table = readFileSync(file);
+      for (const block of dataBlocks(table)) yield this.entry.open(table, block);
     }
-    this.head = this.#block[this.#at++];
   }
-}
-
-function* blocksOf(files: readonly string[]): Generator<readonly TableEntry[], void> {
-  for (const file of files) yield* tableEntries(readFileSync(file));
 }
 
 /** faster than `Buffer.compare` for short keys */
@@ -37,32 +36,42 @@ function compareKeys(a: Uint8Array, b: Uint8Array): number {
   return a.length - b.length;
 }
 
-const compareRuns = ({ head: a }: Run, { head: b }: Run): number =>
-  compareKeys(a!.key, b!.key) || b!.sequence - a!.sequence;
+const compareRuns = ({ entry: a }: Run, { entry: b }: Run): number =>
+  compareKeys(a.key, b.key) || b.sequence - a.sequence;
+
+/** Visits the newest entry of each key in several runs. */
+class Merge {
+  /** sorted by their current entries */
+  readonly #runs: Run[];
+  /** a copy of the last key; LevelDB has no empty keys */
+  #previous = new Uint8Array(0);
+
+  constructor(runs: readonly Run[]) {
+    this.#runs = runs.filter((run) => run.advance()).sort(compareRuns);
+  }
+
+  /** Visits about `turnBytes` of entries. Returns true if more follow. */
+  step(visit: VisitEntry): boolean {
+    const runs = this.#runs;
+    for (let bytes = 0; runs.length > 0 && bytes < turnBytes;) {
+      const run = runs[0]!;
+      const { key, value, isDeletion } = run.entry;
+      bytes += key.length + value.length;
+      if (compareKeys(this.#previous, key) !== 0 && !isDeletion) visit(key, value);
+      if (this.#previous.length !== key.length) this.#previous = new Uint8Array(key.length);
+      this.#previous.set(key);
+      if (!run.advance()) runs.shift();
+      else if (runs.length > 1 && compareRuns(run, runs[1]!) > 0) runs.sort(compareRuns);
+    }
+    return runs.length > 0;
+  }
+}
 
 /**
- * Merges the tables of a database into its entries. The keys of each list of files ascend. This is several times as
- * fast as LevelDB's iterator, which allocates two buffers for each entry.
+ * Visits the entries of a database in order, by merging its tables. The keys of each list of files ascend. This is
+ * several times as fast as LevelDB's iterator, which allocates two buffers for each entry.
  */
-export function* mergeTables(lists: readonly (readonly string[])[]): Generator<BackendEntry[], void> {
-  const runs = lists
-    .map((files) => new Run(files))
-    .filter(({ head }) => head !== undefined)
-    .sort(compareRuns);
-  let batch: BackendEntry[] = [];
-  let previous: TableEntry | undefined;
-  for (let run = runs[0]; run !== undefined; run = runs[0]) {
-    const entry = run.head!;
-    const isNewest = previous === undefined || compareKeys(previous.key, entry.key) !== 0;
-    if (isNewest && !entry.isDeletion) batch.push(entry);
-    previous = entry;
-    run.advance();
-    if (run.head === undefined) runs.shift();
-    else if (runs.length > 1 && compareRuns(run, runs[1]!) > 0) runs.sort(compareRuns);
-    if (batch.length === batchEntries) {
-      yield batch;
-      batch = [];
-    }
-  }
-  if (batch.length > 0) yield batch;
+export async function mergeTables(lists: readonly (readonly string[])[], visit: VisitEntry): Promise<void> {
+  const merge = new Merge(lists.map((files) => new Run(files)));
+  while (merge.step(visit)) await setImmediate();
 }

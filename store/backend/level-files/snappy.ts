@@ -25,14 +25,17 @@ function copyEarlier(out: DataView, start: number, length: number, back: number)
  *
  * Returns undefined if the input is malformed.
  */
-export function unsnappy(bytes: Buffer): Buffer | undefined {
+export function unsnappy(
+  bytes: Buffer,
+  allocate = (size: number): Buffer => Buffer.allocUnsafe(size),
+): Buffer | undefined {
   const end = bytes.length;
   let at = 0;
   let total = 0;
   do total += (bytes[at]! & 0x7f) * 2 ** (7 * at);
   while (bytes[at++]! >= 0x80 && at < 5);
   if (at > end || total > bytesMax) return undefined;
-  const out = Buffer.allocUnsafe(total);
+  const out = allocate(total);
   const view = new DataView(out.buffer, out.byteOffset, total);
   let have = 0;
   while (at < end) {

@@ -1,6 +1,5 @@
 import { assert } from '../../../base/assert.ts';
 import { WireError, WireReader } from '../../../wire/proto/wire.ts';
-import type { BackendEntry } from '../backend.ts';
 import { maskedCrcFits } from './masked-crc.ts';
 import { unsnappy } from './snappy.ts';
 
@@ -22,60 +21,67 @@ const tagBytes = 8;
 const magic = 0xdb4775248b80fb57n;
 const snappyCompressed = 1;
 
-export interface TableEntry extends BackendEntry {
-  /** of several entries with the same key, the one with the highest number counts */
-  readonly sequence: number;
-  readonly isDeletion: boolean;
-}
-
 export interface TableFault {
   readonly offset: number;
   readonly what: string;
 }
 
-interface Handle {
+export interface Handle {
   readonly offset: number;
   readonly size: number;
 }
 
 const readHandle = (reader: WireReader): Handle => ({ offset: reader.uint64(), size: reader.uint64() });
 
-/** The values are views of the block. The keys share buffers, because one per key takes twice as long. */
-function entriesOf(table: Buffer, { offset, size }: Handle): TableEntry[] {
-  const stored = table.subarray(offset, offset + size);
-  const block = table[offset + size] === snappyCompressed ? unsnappy(stored) : stored;
-  assert(block !== undefined, 'a block with the right checksum can be decompressed');
-  const { buffer, byteOffset, length } = block;
-  const end = length - 4 - 4 * block.readUInt32LE(length - 4);
-  const reader = new WireReader(block);
-  const entries: TableEntry[] = [];
-  let keys = Buffer.alloc(0);
-  let keysBuffer = keys.buffer;
-  let keyAt = 0;
-  let keyEnd = 0;
-  while (reader.pos < end) {
-    const shared = reader.uint32();
-    const keyLength = shared + reader.uint32();
-    const valueLength = reader.uint32();
-    const previousKeys = keys;
-    const previousAt = keyAt;
-    if (keyEnd + keyLength > keys.length) {
-      keys = Buffer.allocUnsafeSlow(Math.max(keyLength, length >>> 2));
-      keysBuffer = keys.buffer;
-      keyEnd = 0;
-    }
-    keyAt = keyEnd;
-    for (let i = 0; i < keyLength; i++)
-      keys[keyEnd++] = i < shared ? previousKeys[previousAt + i]! : block[reader.pos++]!;
-    entries.push({
-      key: new Uint8Array(keysBuffer, keyAt, keyLength - tagBytes),
-      value: new Uint8Array(buffer, byteOffset + reader.pos, valueLength),
-      sequence: keys.readUIntLE(keyEnd - tagBytes + 1, 6),
-      isDeletion: keys[keyEnd - tagBytes] === 0,
-    });
-    reader.pos += valueLength;
+const noBytes = new Uint8Array(0);
+
+/** Steps through the entries of one block after another. It reuses its memory, so `next` overwrites key and value. */
+export class BlockCursor {
+  key: Uint8Array = noBytes;
+  value: Uint8Array = noBytes;
+  /** the current key and its tag */
+  #tagged = Buffer.alloc(0);
+  #decompressed = Buffer.alloc(0);
+  #reader = new WireReader(noBytes);
+  #entriesEnd = 0;
+
+  /** if several entries have the same key, the one with the highest sequence number is the newest */
+  get sequence(): number {
+    return this.#tagged.readUIntLE(this.key.length + 1, 6);
   }
-  return entries;
+
+  get isDeletion(): boolean {
+    return this.#tagged[this.key.length] === 0;
+  }
+
+  /** Moves before the first entry of a block whose checksum is right. */
+  open(table: Buffer, { offset, size }: Handle): void {
+    const stored = table.subarray(offset, offset + size);
+    const block = table[offset + size] === snappyCompressed ? unsnappy(stored, this.#allocate) : stored;
+    assert(block !== undefined, 'a block with the right checksum can be decompressed');
+    this.#entriesEnd = block.length - 4 - 4 * block.readUInt32LE(block.length - 4);
+    this.#reader = new WireReader(block);
+  }
+
+  /** Returns false at the end of the block. */
+  next(): boolean {
+    const reader = this.#reader;
+    if (reader.pos >= this.#entriesEnd) return false;
+    const shared = reader.uint32();
+    const taggedLength = shared + reader.uint32();
+    const valueLength = reader.uint32();
+    if (taggedLength > this.#tagged.length) this.#tagged = Buffer.concat([this.#tagged], taggedLength);
+    const tagged = this.#tagged;
+    if (taggedLength !== this.key.length + tagBytes) this.key = tagged.subarray(0, taggedLength - tagBytes);
+    for (let i = shared; i < taggedLength; i++) tagged[i] = reader.bytes[reader.pos++]!;
+    this.value = reader.view(valueLength);
+    return true;
+  }
+
+  readonly #allocate = (bytes: number): Buffer => {
+    if (bytes > this.#decompressed.length) this.#decompressed = Buffer.allocUnsafe(bytes);
+    return this.#decompressed.subarray(0, bytes);
+  };
 }
 
 /** Reads the locations of the meta index and the index from the footer. */
@@ -84,8 +90,13 @@ function listsOf(table: Buffer): [Handle, Handle] {
   return [readHandle(footer), readHandle(footer)];
 }
 
-const listedIn = (table: Buffer, list: Handle): Handle[] =>
-  entriesOf(table, list).map(({ value }) => readHandle(new WireReader(value)));
+function listedIn(table: Buffer, list: Handle): Handle[] {
+  const cursor = new BlockCursor();
+  const handles: Handle[] = [];
+  cursor.open(table, list);
+  while (cursor.next()) handles.push(readHandle(new WireReader(cursor.value)));
+  return handles;
+}
 
 function firstFault(table: Buffer, blocks: readonly Handle[]): TableFault | undefined {
   for (const { offset, size } of blocks) {
@@ -117,7 +128,5 @@ export function tableFault(table: Buffer): TableFault | undefined {
   }
 }
 
-/** Yields the entries of a table without faults, in order and a block at a time. */
-export function* tableEntries(table: Buffer): Generator<TableEntry[], void> {
-  for (const block of listedIn(table, listsOf(table)[1])) yield entriesOf(table, block);
-}
+/** Locates the blocks of entries in a table without faults. */
+export const dataBlocks = (table: Buffer): Handle[] => listedIn(table, listsOf(table)[1]);

@@ -31,7 +31,7 @@ export interface MetaRecord {
 const smallRanges = [{ lt: recordRange.gte }, { gte: recordRange.lt }];
 
 /** Loads a backend into memory. The backend must not change meanwhile. */
-export async function loadState(backend: Pick<Backend, 'entries' | 'get'>, sink: StoreSink): Promise<StoreState> {
+export async function loadState(backend: Pick<Backend, 'entries' | 'scan'>, sink: StoreSink): Promise<StoreState> {
   const sessions = new Sessions();
   const members = new Map<string, MemberRecord>();
   const removed = new Set<string>();
@@ -62,9 +62,9 @@ export async function loadState(backend: Pick<Backend, 'entries' | 'get'>, sink:
   const mvcc = new MvccStore(sink);
   mvcc.beginLoad({ ...meta, leases });
   // nearly all entries are values, and the backend reads everything faster than a range
-  for await (const batch of backend.entries()) {
-    for (const { key, value } of batch) if (key[0] === recordRange.gte[0]) mvcc.loadRecord(parseRecord(key, value));
-  }
+  await backend.scan((key, value) => {
+    if (key[0] === recordRange.gte[0]) mvcc.loadRecord(parseRecord(key, value));
+  });
   mvcc.endLoad();
   return { mvcc, sessions, members, removed, alarms, auth, appliedIndex: index };
 }
