@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { startTestServer } from './testing/test-server.ts';
+import { startTestServer } from '../testing/api-server.ts';
 
 const root = new URL('..', import.meta.url);
 const textOf = (path: string): string => readFileSync(new URL(path, root), 'utf8');

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { sleep } from '../base/clock.ts';
 import { changeGatePath } from './change-gate.ts';
-import { startTestServer } from './testing/test-server.ts';
+import { startTestServer } from '../testing/api-server.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 

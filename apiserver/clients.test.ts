@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { AppsV1Api, CoreV1Api, KubeConfig, Watch, type V1ConfigMap } from '@kubernetes/client-node';
 import t from 'tap';
 import { eventually } from '../testing/eventually.ts';
-import { startTestServer, type TestServer } from './testing/test-server.ts';
+import { startTestServer, type TestServer } from '../testing/api-server.ts';
 
 const run = promisify(execFile);
 

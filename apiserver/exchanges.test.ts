@@ -5,7 +5,7 @@
 import t from 'tap';
 import { isObject } from '../api/meta/clone.ts';
 import { readTestdata } from '../api/testdata/read-testdata.ts';
-import { startTestServer } from './testing/test-server.ts';
+import { startTestServer } from '../testing/api-server.ts';
 
 interface Exchange {
   title: string;

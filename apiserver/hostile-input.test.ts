@@ -1,7 +1,7 @@
 /** Regression tests for harmful requests that the fuzzer (`npm run fuzz`) found. */
 import t from 'tap';
 import { systemClock } from '../base/clock.ts';
-import { startTestServer } from './testing/test-server.ts';
+import { startTestServer } from '../testing/api-server.ts';
 import type { RestRequest } from '../client/rest-client.ts';
 
 const reviews = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';

@@ -6,7 +6,7 @@ import type { KubeObject } from '../api/meta/kube-object.ts';
 import { startApiServer } from './server.ts';
 import { MemoryEtcd } from './storage/memory-etcd.ts';
 import { TestCa } from '../testing/certificates.ts';
-import { startTestServer } from './testing/test-server.ts';
+import { startTestServer } from '../testing/api-server.ts';
 import type { RestClient } from '../client/rest-client.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';

@@ -112,7 +112,7 @@ function exampleText(required: readonly string[]): string {
   return `{ metadata${fields === '' ? '' : `, ${fields}`} }`;
 }
 
-const testServer = '../../../apiserver/testing/test-server.ts';
+const testServer = '../../../testing/api-server.ts';
 
 function testText(info: ResourceInfo): string {
   const { group, version, resource, kind, namespaced } = info;

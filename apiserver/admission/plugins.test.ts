@@ -1,5 +1,5 @@
 import t from 'tap';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { alwaysPullImages } from './plugins/always-pull-images.ts';
 import { chosenPlugins, pluginEntries } from './plugins.ts';
 import { taintNodesByCondition } from './plugins/taint-nodes-by-condition.ts';

@@ -2,7 +2,7 @@ import t from 'tap';
 import type { ResourceClaim } from '../../api/types/resource-v1.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { resourceClaimPermissions } from './resource-claim-permissions.ts';
 import { admissionRequest, admit } from './testing/admission-request.ts';
 

@@ -13,7 +13,7 @@ import type { EtcdClient } from '../storage/etcd-client.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { dialUpgrade } from '../../base/http/upgrade-tunnel.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer, type TestServer } from '../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 
 const group = 'wardle.example.com';
 const flunders = `/apis/${group}/v1alpha1/namespaces/default/flunders`;

@@ -6,7 +6,7 @@ import { systemClock, type Clock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { fakeContext, requestInfo } from '../testing/fake-context.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { readAuditPolicy } from './audit-policy.ts';
 import { AuditRecord, type AuditSink } from './audit-record.ts';
 import { BatchingSink } from './batching-sink.ts';

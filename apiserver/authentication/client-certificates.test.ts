@@ -3,7 +3,7 @@
  */
 import t from 'tap';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { RestClient } from '../../client/rest-client.ts';
 
 const serverAuth = '1.3.6.1.5.5.7.3.1';

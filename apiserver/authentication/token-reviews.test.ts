@@ -2,7 +2,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import type { TokenReviewStatus } from '../../api/types/authentication-v1.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 
 void t.test('a token review returns only the token’s own audiences', async (t) => {
   const signingKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({

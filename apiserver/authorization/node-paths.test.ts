@@ -1,5 +1,5 @@
 import t from 'tap';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 
 const root = '/api/v1/namespaces/default';
 

@@ -2,7 +2,7 @@
 import t from 'tap';
 import type { Test } from 'tap';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer, type TestServer } from '../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import type { RestClient } from '../../client/rest-client.ts';
 
 const rbac = '/apis/rbac.authorization.k8s.io/v1';

@@ -1,7 +1,7 @@
 /** e2e/api/authorization.peers.test.ts compares many more cases, and records these verdicts. */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { CasePlayer, differences, recordedFile, recordedSeeds, tokenFile } from './testing/play-cases.ts';
 
 void t.test('generated policies and requests get the verdicts of kube-apiserver', async (t) => {

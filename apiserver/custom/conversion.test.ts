@@ -5,7 +5,7 @@ import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definit
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 
 interface Review {
   apiVersion: string;

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { EtcdClient } from '../storage/etcd-client.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { encodeForStore } from '../storage/stored-json.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 import type { RestAnswer } from '../../client/rest-client.ts';
 

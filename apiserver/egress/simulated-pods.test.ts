@@ -2,7 +2,7 @@
 import t from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { cronTabs, definitionsPath } from '../testing/custom-definitions.ts';
-import { startTestServer, type TestServer } from '../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import type { RestAnswer } from '../../client/rest-client.ts';
 
 const namespace = '/api/v1/namespaces/default';

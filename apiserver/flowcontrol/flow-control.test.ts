@@ -5,7 +5,7 @@ import { bootstrapObjects } from '../authorization/bootstrap-policy.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import { fakeContext, FakeStore, requestInfo } from '../testing/fake-context.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { allocateSeats, seatLimits } from './concurrency.ts';
 import { FlowController, type LiveObjects } from './flow-controller.ts';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { rfc3339Micro, systemClock } from '../../base/clock.ts';
 import { eventually } from '../../testing/eventually.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 
 void t.test('component statuses show the store, and the leaders of controllers and scheduler', async (t) => {
   const server = await startTestServer();

@@ -1,7 +1,7 @@
 /** Objects that other API servers, or older releases of them, have left in the store. */
 import t from 'tap';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 
 const metadata = { uid: 'aa-1', creationTimestamp: '2026-01-02T03:04:05Z' };
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { WebSocket } from 'ws';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 
 void t.test('a broken frame for a pod on an unreachable node ends only its own connection', async (t) => {
   const server = await startTestServer();

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { PodSpec } from '../../api/types/core-v1.ts';
 import { enablement } from './enablement.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 
 const beta = '/apis/resource.k8s.io/v1beta2/deviceclasses';
 const stable = '/apis/resource.k8s.io/v1/deviceclasses';

@@ -10,7 +10,7 @@ import { startEtcdMember } from '../../store/etcd/member/member.ts';
 import { systemMemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';
 import { grpcCode, GrpcError } from '../../wire/grpc/server.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import type { EtcdClient, EtcdError } from './etcd-client.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 import { progressIsOrderedIn } from './etcd-version.ts';

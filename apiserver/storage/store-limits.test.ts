@@ -13,7 +13,7 @@ import { reserveOptions } from '../../store/etcd/testing/test-cluster.ts';
 import type { ApiServerOptions } from '../server.ts';
 import { startMember } from '../../testing/etcd-process.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { readEncryptionConfiguration } from './encryption/encryption-configuration.ts';
 import { prefixEnd } from './etcd-client.ts';
 import { GrpcEtcdClient } from './grpc-etcd-client.ts';

@@ -4,7 +4,7 @@ import { decodeObject } from '../../api/codec/protobuf.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 import { mostCalled } from '../testing/most-called.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import type { RestAnswer, RestClient } from '../../client/rest-client.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';

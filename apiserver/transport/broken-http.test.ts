@@ -3,7 +3,7 @@ import { connect as connectHttp2 } from 'node:http2';
 import { connect, type TLSSocket } from 'node:tls';
 import t from 'tap';
 import type { Test } from 'tap';
-import { startTestServer, type TestServer } from '../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const timeoutMs = 20_000;

@@ -8,7 +8,7 @@ import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { fakeContext } from '../testing/fake-context.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { HttpServer } from './http-server.ts';
 import { requestDeadline } from '../request/request-deadline.ts';
 

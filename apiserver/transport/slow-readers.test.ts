@@ -10,7 +10,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import type { ReplyStream } from '../request/reply.ts';
 import { HttpServer } from './http-server.ts';
 

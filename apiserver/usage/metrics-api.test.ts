@@ -2,8 +2,8 @@ import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import t from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { startTestServer } from '../testing/test-server.ts';
-import type { TestServer } from '../testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
+import type { TestServer } from '../../testing/api-server.ts';
 
 const run = promisify(execFile);
 const start = '2026-01-02T03:04:05Z';

@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { Resolver } from 'node:dns/promises';
 import t from 'tap';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
 import { freePorts } from '../../testing/ports.ts';

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process';
 import t from 'tap';
 import type { Test } from 'tap';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { eventually } from '../../testing/eventually.ts';

@@ -15,7 +15,7 @@ import {
   recordedSeeds,
   tokenFile,
 } from '../../apiserver/authorization/testing/play-cases.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';
 import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 import { startKubeApiserver } from '../../testing/api-server-process.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import type { Lease } from '../../api/types/coordination-v1.ts';
 import type { LeaseCandidate } from '../../api/types/coordination-v1beta1.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { startRealComponent, type RealComponent } from '../testing/peers/real-component.ts';

@@ -15,7 +15,7 @@ import {
 } from '@kubernetes/client-node';
 import t from 'tap';
 import { cronTabs } from '../../apiserver/testing/custom-definitions.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { kubectlBinaries } from '../../testing/local-cluster.ts';

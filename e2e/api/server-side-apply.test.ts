@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CoreV1Api, KubeConfig, KubernetesObjectApi, PatchStrategy } from '@kubernetes/client-node';
 import t from 'tap';
-import { startTestServer, type TestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import { findPeer } from '../../testing/peers.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow

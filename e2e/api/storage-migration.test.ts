@@ -7,7 +7,7 @@ import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.
 import { silentLog } from '../../base/log.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { clusterTrustBundles, customResourceDefinitions, storageVersionMigrations } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';

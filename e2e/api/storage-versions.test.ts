@@ -6,7 +6,7 @@ import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { serviceAccounts, storageVersions } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';

@@ -7,8 +7,8 @@ import type { HorizontalPodAutoscaler } from '../../api/types/autoscaling-v2.ts'
 import type { Event } from '../../api/types/core-v1.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
-import type { TestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
+import type { TestServer } from '../../testing/api-server.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import type { Feature } from '../../api/schema/features.ts';
 import type { ResourcePoolStatusRequest } from '../../api/types/resource-v1alpha3.ts';
-import { startTestServer, type TestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';

@@ -2,7 +2,7 @@
 import t from 'tap';
 import type { ResourcePoolStatusRequestStatus } from '../../api/types/resource-v1alpha3.ts';
 import { TestCa } from '../../testing/certificates.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { resourcePoolStatusRequests, resourceSlices } from '../../client/resources.ts';

@@ -1,7 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { addEvent, createNamespace, createWorkload, running, waitingFor } from '../../dashboard/testing/demo-shop.ts';
 import { openDashboard, openPage, reboundName, startBrowser } from '../testing/browser.ts';

@@ -1,6 +1,6 @@
 import { parse } from 'yaml';
 import { decodeObject } from '../../api/codec/protobuf.ts';
-import { startTestServer, type TestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import { allGroups } from '../kinds/all-groups.ts';
 import { readAnswers } from '../kinds/answers.ts';
 import { targetsOf, type Target } from './discovered.ts';

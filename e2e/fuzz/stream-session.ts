@@ -4,7 +4,7 @@
  */
 import { connect, type TLSSocket } from 'node:tls';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
-import { startTestServer, type TestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';

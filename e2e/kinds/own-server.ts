@@ -1,4 +1,4 @@
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import type { ServerSettings } from './kind-case.ts';
 import { warningsOf } from './play.ts';
 import type { Send } from './play.ts';

@@ -4,7 +4,7 @@
  */
 import { chromium } from 'playwright-core';
 import { print } from '../../base/print.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import { startDashboard } from '../../dashboard/proxy/dashboard.ts';
 import { createShop } from '../../dashboard/testing/demo-shop.ts';

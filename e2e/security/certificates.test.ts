@@ -5,7 +5,7 @@ import t from 'tap';
 import type { Test } from 'tap';
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.ts';
 import type { ConfigMap, Secret } from '../../api/types/core-v1.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { createCa } from '../../cluster/state/pki/certificate.ts';
 import { createKubeClient } from '../../client/kube-client.ts';

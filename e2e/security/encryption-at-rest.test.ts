@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { readEncryptionConfiguration } from '../../apiserver/storage/encryption/encryption-configuration.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import type { RangeResponse } from '../../wire/proto/etcd-types.ts';
 import { WireClient } from '../parity/wire-client.ts';
 import { startEtcd } from '../../testing/etcd-process.ts';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import t from 'tap';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { setTrustingContext } from '../../base/crypto/trusted-certificates.ts';

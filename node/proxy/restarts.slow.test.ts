@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import t from 'tap';
-import { startTestServer } from '../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { sleep } from '../../base/clock.ts';
 import { seededRandom } from '../../base/random.ts';
 import { eventually } from '../../testing/eventually.ts';

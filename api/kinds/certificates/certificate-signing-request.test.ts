@@ -3,7 +3,7 @@ import { webcrypto } from 'node:crypto';
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
 import t from 'tap';
 import { utf8ToBase64 } from '../../meta/base64.ts';
-import { startTestServer } from '../../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import { requestProblem } from './request-problem.ts';
 
 const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';

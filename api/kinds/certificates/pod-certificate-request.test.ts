@@ -3,7 +3,7 @@ import 'reflect-metadata';
 import { Pkcs10CertificateRequestGenerator, X509CertificateGenerator } from '@peculiar/x509';
 import t from 'tap';
 import { MemoryEtcd } from '../../../apiserver/storage/memory-etcd.ts';
-import { startTestServer } from '../../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 
 const path = '/apis/certificates.k8s.io/v1/namespaces/default/podcertificaterequests';
 const olderPath = path.replace('v1', 'v1beta1');

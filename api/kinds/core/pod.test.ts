@@ -1,5 +1,5 @@
 import t from 'tap';
-import { startTestServer } from '../../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import type { Pod, PodAffinityTerm } from '../../types/core-v1.ts';
 import { errorsOfNew, gvkOf, podWith } from '../testing/complete-object.ts';
 

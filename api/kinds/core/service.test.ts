@@ -1,5 +1,5 @@
 import t from 'tap';
-import { startTestServer } from '../../../apiserver/testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import type { Service, ServicePort, ServiceSpec } from '../../types/core-v1.ts';
 
 const path = '/api/v1/namespaces/default/services';

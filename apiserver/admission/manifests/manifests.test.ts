@@ -1,5 +1,5 @@
 import t from 'tap';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import { readAdmissionManifests } from './read-admission-manifests.ts';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';

@@ -1,7 +1,7 @@
 import t, { type Test } from 'tap';
 import { sleep } from '../../../base/clock.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import { startTestServer, type TestServer } from '../../testing/test-server.ts';
+import { startTestServer, type TestServer } from '../../../testing/api-server.ts';
 import type { RestAnswer } from '../../../client/rest-client.ts';
 
 const registration = '/apis/admissionregistration.k8s.io/v1';

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ManagedFieldsEntry } from '../../../api/types/meta-v1.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import type { RestAnswer, RestClient } from '../../../client/rest-client.ts';
 
 const deployments = '/apis/apps/v1/namespaces/default/deployments';

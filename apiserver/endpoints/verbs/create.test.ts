@@ -2,7 +2,7 @@ import t from 'tap';
 import type { JobSpec } from '../../../api/types/batch-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { MemoryEtcd } from '../../storage/memory-etcd.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import type { RestAnswer } from '../../../client/rest-client.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';

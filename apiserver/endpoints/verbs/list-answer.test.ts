@@ -1,5 +1,5 @@
 import t from 'tap';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 
 const path = '/api/v1/namespaces/default/configmaps';
 /** an annotation for each object, so long that the list does not fit into one part of a response */

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { MemoryEtcd } from '../../storage/memory-etcd.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 
 interface List {
   kind: string;

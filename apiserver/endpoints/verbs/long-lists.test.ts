@@ -5,7 +5,7 @@ import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import { configMaps } from '../../../client/resources.ts';
 import { readAuditPolicy } from '../../audit/audit-policy.ts';
 import { MemoryEtcd } from '../../storage/memory-etcd.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 
 const count = 34;
 const text = 'ü'.repeat(500_000);

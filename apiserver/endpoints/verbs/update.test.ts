@@ -1,6 +1,6 @@
 import t from 'tap';
 import { MemoryEtcd } from '../../storage/memory-etcd.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 
 const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
 const events = '/api/v1/namespaces/default/events';

@@ -8,7 +8,7 @@ import { entryFor } from '../../registry/registry.ts';
 import { MemoryEtcd } from '../../storage/memory-etcd.ts';
 import { WatchCache } from '../../storage/watch-cache.ts';
 import { fakeContext } from '../../testing/fake-context.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import type { ResourceRequest } from '../resource-request.ts';
 import { watch } from './watch.ts';
 import type { RestClient } from '../../../client/rest-client.ts';

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { IPAddress } from '../../../api/types/networking-v1.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { addressOf } from './address-object.ts';
 import { planRepairs } from './address-repair.ts';

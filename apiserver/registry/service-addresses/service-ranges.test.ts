@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Service, ServiceSpec } from '../../../api/types/core-v1.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import { ServiceRanges } from './service-ranges.ts';
 
 void t.test('ServiceRanges accepts one range, or one for each family', (t) => {

@@ -2,7 +2,7 @@ import { createCipheriv } from 'node:crypto';
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { encodeObject } from '../../../api/codec/protobuf.ts';
-import { startTestServer } from '../../testing/test-server.ts';
+import { startTestServer } from '../../../testing/api-server.ts';
 import { MemoryEtcd } from '../memory-etcd.ts';
 import { readEncryptionConfiguration, transformerFor, type Transformers } from './encryption-configuration.ts';
 

@@ -1,13 +1,13 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sleep, systemClock } from '../../base/clock.ts';
-import { silentLog } from '../../base/log.ts';
-import { RestClient } from '../../client/rest-client.ts';
-import { writeKubeconfig } from '../../testing/kubeconfig.ts';
-import { startApiServer, type ApiServer, type ApiServerOptions } from '../server.ts';
-import { MemoryEtcd } from '../storage/memory-etcd.ts';
-import { TestCa, type KeyPair } from '../../testing/certificates.ts';
+import { sleep, systemClock } from '../base/clock.ts';
+import { silentLog } from '../base/log.ts';
+import { RestClient } from '../client/rest-client.ts';
+import { writeKubeconfig } from './kubeconfig.ts';
+import { startApiServer, type ApiServer, type ApiServerOptions } from '../apiserver/server.ts';
+import { MemoryEtcd } from '../apiserver/storage/memory-etcd.ts';
+import { TestCa, type KeyPair } from './certificates.ts';
 
 /** Long enough for a busy machine. */
 const timeoutMs = 60_000;
