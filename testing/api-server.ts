@@ -2,8 +2,10 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sleep, systemClock } from '../base/clock.ts';
-import { silentLog } from '../base/log.ts';
+import { createLog, silentLog } from '../base/log.ts';
+import { createKubeClient } from '../client/kube-client.ts';
 import { RestClient } from '../client/rest-client.ts';
+import type { KubeClient } from '../client/types.ts';
 import { writeKubeconfig } from './kubeconfig.ts';
 import { startApiServer, type ApiServer, type ApiServerOptions } from '../apiserver/server.ts';
 import { MemoryEtcd } from '../apiserver/storage/memory-etcd.ts';
@@ -11,18 +13,27 @@ import { TestCa, type KeyPair } from './certificates.ts';
 
 /** Long enough for a busy machine. */
 const timeoutMs = 60_000;
+const adminSubject = 'O=system:masters,CN=admin';
 
+export const testLog = process.env['KUORUM_TEST_LOG'] ? createLog('test', 'debug') : silentLog;
+
+/** A subject is a string such as `O=system:nodes,CN=system:node:n1`. */
 export interface TestServer {
   readonly server: ApiServer;
+  readonly url: string;
   readonly ca: TestCa;
   readonly admin: RestClient;
+  /** returns a client for raw requests, which is anonymous without a subject */
   clientFor(subject: string | undefined): Promise<RestClient>;
-  /** returns the path of an administrator's kubeconfig, which is deleted with the server */
-  kubeconfig(): Promise<string>;
-  stop(): Promise<void>;
+  /** returns a client as components use it, by default an administrator's */
+  readonly kubeClient: (subject?: string) => Promise<KubeClient>;
+  /** returns the path of a kubeconfig, by default an administrator's */
+  readonly kubeconfig: (subject?: string) => Promise<string>;
+  /** also closes the clients and deletes the kubeconfigs */
+  readonly stop: () => Promise<void>;
 }
 
-/** Starts an API server, by default with a store in memory, and waits for its bootstrap. */
+/** Starts an API server in this process, by default with a store in memory, and waits for its bootstrap. */
 export async function startTestServer(
   options: Partial<ApiServerOptions> & { ca?: TestCa; waitReady?: boolean } = {},
 ): Promise<TestServer> {
@@ -34,18 +45,17 @@ export async function startTestServer(
     securePort: 0,
     tls: await ca.issue('CN=kube-apiserver'),
     clientCa: ca.cert,
-    log: silentLog,
+    log: testLog,
     ...rest,
   });
   const url = `https://127.0.0.1:${server.port}`;
-  const identity = await ca.issue('O=system:masters,CN=admin');
-  const clients: RestClient[] = [];
+  const clients: (RestClient | KubeClient)[] = [];
   const connect = (pair: KeyPair | undefined): RestClient => {
     const client = new RestClient({ server: url, ca: ca.cert, ...pair });
     clients.push(client);
     return client;
   };
-  const admin = connect(identity);
+  const admin = connect(await ca.issue(adminSubject));
   const folders: string[] = [];
   const stop = async (): Promise<void> => {
     await Promise.all(clients.map((client) => client.close()));
@@ -62,13 +72,19 @@ export async function startTestServer(
   }
   return {
     server,
+    url,
     ca,
     admin,
     clientFor: async (subject) => connect(subject === undefined ? undefined : await ca.issue(subject)),
-    async kubeconfig() {
+    async kubeClient(subject = adminSubject) {
+      const client = createKubeClient({ servers: [url], ca: ca.cert, ...(await ca.issue(subject)) });
+      clients.push(client);
+      return client;
+    },
+    async kubeconfig(subject = adminSubject) {
       const folder = mkdtempSync(join(tmpdir(), 'kuorum-kubeconfig-'));
       folders.push(folder);
-      return writeKubeconfig(join(folder, 'kubeconfig'), url, ca.cert, identity);
+      return writeKubeconfig(join(folder, 'kubeconfig'), url, ca.cert, await ca.issue(subject));
     },
     stop,
   };

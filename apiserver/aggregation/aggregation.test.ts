@@ -275,7 +275,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     const identity = await server.ca.issue('O=system:masters,CN=ada');
     const dial = (path: string): ReturnType<typeof dialUpgrade> =>
       dialUpgrade({
-        url: new URL(`https://127.0.0.1:${server.server.port}${flunders}/a/${path}`),
+        url: new URL(`${server.url}${flunders}/a/${path}`),
         method: 'GET',
         headers: { connection: 'Upgrade', upgrade: 'echo', 'x-remote-user': 'somebody', 'x-front-user': 'somebody' },
         tls: { ca: server.ca.cert, ...identity },

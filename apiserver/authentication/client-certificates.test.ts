@@ -34,7 +34,7 @@ void t.test('a valid client certificate identifies its user, and an invalid one 
   };
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   for (const [name, [pair, username]] of Object.entries(cases)) {
-    const client = new RestClient({ server: `https://127.0.0.1:${server.server.port}`, ca: ca.cert, ...pair });
+    const client = new RestClient({ server: server.url, ca: ca.cert, ...pair });
     t.teardown(() => client.close());
     const answer = await client.request('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews', { body: review });
     if (username === undefined) t.equal(answer.status, 401, name);

@@ -1,14 +1,11 @@
 /** Responses to TokenReviews, compared with those of kube-apiserver 1.37. */
-import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import type { TokenReviewStatus } from '../../api/types/authentication-v1.ts';
 import { startTestServer } from '../../testing/api-server.ts';
+import { newTokenKey } from '../../testing/certificates.ts';
 
 void t.test('a token review returns only the token’s own audiences', async (t) => {
-  const signingKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
-    type: 'pkcs8',
-    format: 'pem',
-  }) as string;
+  const signingKey = newTokenKey();
   const tokenFile = { name: 'tokens', text: 'static,ada,1\n' };
   const server = await startTestServer({ serviceAccounts: { signingKey, issuers: ['api'] }, tokenFile });
   t.teardown(() => server.stop());

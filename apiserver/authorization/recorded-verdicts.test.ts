@@ -8,7 +8,7 @@ void t.test('generated policies and requests get the verdicts of kube-apiserver'
   const seeds = Array.from({ length: recordedSeeds }, (_, i) => i + 1);
   const recorded = readFileSync(recordedFile, 'utf8').split(/\r?\n/);
   const own = await startTestServer({ tokenFile: { name: 'tokens', text: tokenFile(seeds) } });
-  const player = new CasePlayer(`https://127.0.0.1:${own.server.port}`, own.ca.cert);
+  const player = new CasePlayer(own.url, own.ca.cert);
   t.teardown(() => {
     player.close();
     return own.stop();

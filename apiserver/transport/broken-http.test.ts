@@ -118,7 +118,7 @@ void t.test('malformed HTTP gets an error or a closed connection, and other clie
   }
   await isWell(t, 'after broken HTTP/2');
 
-  const session = connectHttp2(`https://127.0.0.1:${server.server.port}`, { ca: server.ca.cert });
+  const session = connectHttp2(server.url, { ca: server.ca.cert });
   session.on('error', () => {});
   for (let i = 0; i < 3_000 && !session.destroyed; i++) {
     const stream = session.request({ ':path': '/readyz' });

@@ -3,7 +3,6 @@ import t from 'tap';
 import type { Test } from 'tap';
 import { startTestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
-import { createKubeClient } from '../../client/kube-client.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { kubectlBinaries } from '../../testing/local-cluster.ts';
@@ -22,9 +21,7 @@ type Kubectl = (words: string, input?: object) => Promise<Outcome>;
 /** An API server with its store in memory, the controllers that admission depends on, and kubectl. */
 async function start(test: Test): Promise<Kubectl> {
   const served = await startTestServer();
-  const { server, ca } = served;
-  const identity = await ca.issue('CN=system:kube-controller-manager');
-  const client = createKubeClient({ servers: [`https://127.0.0.1:${server.port}`], ca: ca.cert, ...identity });
+  const client = await served.kubeClient('CN=system:kube-controller-manager');
   const controllers = [
     'resourcequota-controller',
     'serviceaccount-controller',
@@ -36,12 +33,11 @@ async function start(test: Test): Promise<Kubectl> {
     identity: 'm',
     leaderElect: false,
     controllers,
-    settings: { rootCa: ca.cert },
+    settings: { rootCa: served.ca.cert },
     log: silentLog,
   });
   test.teardown(async () => {
     await manager.stop();
-    await client.close();
     await served.stop();
   });
   const env = { ...process.env, KUBECONFIG: await served.kubeconfig() };

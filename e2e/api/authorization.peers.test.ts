@@ -53,7 +53,7 @@ void t.test(
     const own = await startTestServer({ tokenFile: { name: 'tokens', text: tokenFile(seeds) } });
     t.teardown(() => own.stop());
     const real = await realPlayer(t);
-    const ours = new CasePlayer(`https://127.0.0.1:${own.server.port}`, own.ca.cert);
+    const ours = new CasePlayer(own.url, own.ca.cert);
     t.teardown(() => [ours, real].forEach((player) => player.close()));
     await Promise.all([ours.prepare(), real.prepare()]);
     const found: string[] = [];

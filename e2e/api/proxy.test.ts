@@ -24,8 +24,8 @@ interface Answer {
   readonly body: string;
 }
 
-async function caller({ apiPort, ca, identity }: OneNode) {
-  const pair = await identity('root', 'system:masters');
+async function caller({ apiPort, ca }: OneNode) {
+  const pair = await ca.issue('O=system:masters,CN=root');
   return (method: string, path: string, body = ''): Promise<Answer> =>
     new Promise((resolve, reject) => {
       const headers = { 'content-type': 'text/plain', 'content-length': body.length };
@@ -135,8 +135,8 @@ void t.test('proxies pass requests on', { skip: address === undefined && 'no add
   t.equal(await upgraded(node, `${root}/pods/web/proxy/`), 'hello', 'an upgraded connection continues');
 });
 
-async function upgraded({ apiPort, ca, identity }: OneNode, path: string): Promise<string> {
-  const pair = await identity('root', 'system:masters');
+async function upgraded({ apiPort, ca }: OneNode, path: string): Promise<string> {
+  const pair = await ca.issue('O=system:masters,CN=root');
   return new Promise((resolve, reject) => {
     const headers = { connection: 'Upgrade', upgrade: 'echo' };
     const call = request({ host: '127.0.0.1', port: apiPort, ca: ca.cert, ...pair, path, headers, agent: false });

@@ -6,9 +6,7 @@ import t from 'tap';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
 import { silentLog } from '../../base/log.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
-import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../testing/api-server.ts';
-import { createKubeClient } from '../../client/kube-client.ts';
 import { clusterTrustBundles, customResourceDefinitions, storageVersionMigrations } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
@@ -34,14 +32,10 @@ const definition = {
 
 void t.test('a migration rewrites objects in the new storage version and drops the old version', async (t) => {
   const etcd = new MemoryEtcd();
-  const ca = await TestCa.make();
-  const api = await startTestServer({ ca, etcdClient: etcd.client() });
-  const clientOf = async (subject: string) =>
-    createKubeClient({ servers: [`https://127.0.0.1:${api.server.port}`], ca: ca.cert, ...(await ca.issue(subject)) });
-  const admin = await clientOf('O=system:masters,CN=admin');
-  const own = await clientOf('CN=system:kube-controller-manager');
+  const api = await startTestServer({ etcdClient: etcd.client() });
+  const admin = await api.kubeClient();
   const manager = startControllerManager({
-    client: own,
+    client: await api.kubeClient('CN=system:kube-controller-manager'),
     identity: 'm',
     log: silentLog,
     leaderElect: false,
@@ -49,11 +43,10 @@ void t.test('a migration rewrites objects in the new storage version and drops t
       'storage-version-migrator-controller',
       'kube-apiserver-serving-clustertrustbundle-publisher-controller',
     ],
-    settings: { rootCa: ca.cert },
+    settings: { rootCa: api.ca.cert },
   });
   t.teardown(async () => {
     await manager.stop();
-    await Promise.all([admin.close(), own.close()]);
     await api.stop();
   });
 
@@ -91,5 +84,5 @@ void t.test('a migration rewrites objects in the new storage version and drops t
   t.strictSame((await definitions.get(`widgets.${group}`)).status?.storedVersions, ['v2']);
 
   const { items } = await admin.resource(clusterTrustBundles).list();
-  t.match(items, [{ spec: { signerName: 'kubernetes.io/kube-apiserver-serving', trustBundle: ca.cert } }]);
+  t.match(items, [{ spec: { signerName: 'kubernetes.io/kube-apiserver-serving', trustBundle: api.ca.cert } }]);
 });

@@ -7,7 +7,6 @@ import { silentLog } from '../../base/log.ts';
 import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../testing/api-server.ts';
-import { createKubeClient } from '../../client/kube-client.ts';
 import { serviceAccounts, storageVersions } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
@@ -27,11 +26,7 @@ async function startAll(t: Test, features: readonly Feature[], ...others: string
     });
   const first = await start();
   const second = await start();
-  const client = createKubeClient({
-    servers: [`https://127.0.0.1:${first.server.port}`],
-    ca: ca.cert,
-    ...(await ca.issue('CN=system:kube-controller-manager')),
-  });
+  const client = await first.kubeClient('CN=system:kube-controller-manager');
   let runSoon = (): void => {};
   const onAdvance = (listener: (byMs: number) => void): (() => void) => {
     runSoon = () => listener(0);
@@ -47,7 +42,6 @@ async function startAll(t: Test, features: readonly Feature[], ...others: string
   });
   t.teardown(async () => {
     await manager.stop();
-    await client.close();
     await Promise.all([first.stop(), second.stop()]);
   });
   return { client, second, runSoon: () => runSoon() };

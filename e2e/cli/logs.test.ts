@@ -83,9 +83,9 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
 });
 
 /** Returns the WebSocket messages of a log. The first one is empty. */
-async function overWebSocket({ apiPort, ca, identity }: OneNode, pod: string, protocol: string): Promise<string[]> {
+async function overWebSocket({ apiPort, ca }: OneNode, pod: string, protocol: string): Promise<string[]> {
   const url = `wss://127.0.0.1:${apiPort}/api/v1/namespaces/default/pods/${pod}/log`;
-  const client = new WebSocket(url, protocol, { ca: ca.cert, ...(await identity('root', 'system:masters')) });
+  const client = new WebSocket(url, protocol, { ca: ca.cert, ...(await ca.issue('O=system:masters,CN=root')) });
   const messages: string[] = [];
   client.on('message', (data: Buffer) => messages.push(data.toString()));
   await once(client, 'close');
@@ -102,9 +102,9 @@ function ask(port: number, path: string, ca: string, identity?: KeyPair): Promis
   });
 }
 
-async function unauthorizedClients(t: Test, { kubeletPort, ca, identity }: OneNode): Promise<void> {
+async function unauthorizedClients(t: Test, { kubeletPort, ca }: OneNode): Promise<void> {
   t.equal(await ask(kubeletPort, '/pods', ca.cert), 401, 'no certificate');
-  t.equal(await ask(kubeletPort, '/pods', ca.cert, await identity('nobody')), 403, 'no permission');
-  t.equal(await ask(kubeletPort, '/pods', ca.cert, await identity('root', 'system:masters')), 200);
-  t.equal(await ask(kubeletPort, '/nothing', ca.cert, await identity('root', 'system:masters')), 404);
+  t.equal(await ask(kubeletPort, '/pods', ca.cert, await ca.issue('CN=nobody')), 403, 'no permission');
+  t.equal(await ask(kubeletPort, '/pods', ca.cert, await ca.issue('O=system:masters,CN=root')), 200);
+  t.equal(await ask(kubeletPort, '/nothing', ca.cert, await ca.issue('O=system:masters,CN=root')), 404);
 }

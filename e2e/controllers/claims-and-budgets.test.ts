@@ -4,7 +4,7 @@ import type { ResourceClaim } from '../../api/types/resource-v1.ts';
 import * as refs from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
-import { startControlledApi } from '../testing/controlled-api.ts';
+import { startControllersAlone } from './controllers-alone.ts';
 
 const containers = [{ name: 'c', image: 'app' }];
 const driver = 'gpus.example.com';
@@ -33,7 +33,7 @@ async function defineRollouts(admin: KubeClient): Promise<ResourceRef> {
 }
 
 void t.test('a disruption budget reads the desired replicas of a custom resource', async (t) => {
-  const { admin } = await startControlledApi(t);
+  const { admin } = await startControllersAlone(t);
   const rollouts = admin.resource(await defineRollouts(admin));
   let owner: KubeObject | undefined;
   await eventually('the kind is served', async () => {
@@ -56,7 +56,7 @@ void t.test('a disruption budget reads the desired replicas of a custom resource
 void t.test(
   'a pod gets its claim for a device from a template, and is evicted from a device that breaks',
   async (t) => {
-    const { admin, list, exists } = await startControlledApi(t);
+    const { admin, list, exists } = await startControllersAlone(t);
     const claims = admin.resource<ResourceClaim>(refs.resourceClaims);
     const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpus' } }] };
     const template = { metadata: { name: 'gpu' }, spec: { spec: { devices } } };

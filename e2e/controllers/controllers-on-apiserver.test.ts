@@ -4,7 +4,7 @@ import * as refs from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
-import { startControlledApi } from '../testing/controlled-api.ts';
+import { startControllersAlone } from './controllers-alone.ts';
 
 const {
   configMaps,
@@ -31,7 +31,7 @@ const web = (image: string) => ({
 });
 
 void t.test('controllers roll out, roll back and delete a Deployment', async (test) => {
-  const { admin, list, runPods } = await startControlledApi(test);
+  const { admin, list, runPods } = await startControllersAlone(test);
   await admin.resource(nodes).create({
     metadata: { name: 'n1' },
     status: { conditions: [{ type: 'Ready', status: 'True' }] },
@@ -84,7 +84,7 @@ void t.test('controllers roll out, roll back and delete a Deployment', async (te
 });
 
 void t.test('controllers maintain endpoints, service accounts and namespaces', async (test) => {
-  const { admin, list, exists, runPods } = await startControlledApi(test);
+  const { admin, list, exists, runPods } = await startControllersAlone(test);
   await eventually('account', () => exists(serviceAccounts, 'default'));
   await eventually('CA', () => exists(configMaps, 'kube-root-ca.crt'));
   await admin
@@ -140,7 +140,7 @@ async function modifyVolumes(admin: KubeClient, modifyVolume: (id: string, param
 }
 
 void t.test('a CSI driver changes the attributes of a volume when its claim names another class', async (t) => {
-  const { admin, exists } = await startControlledApi(t);
+  const { admin, exists } = await startControllersAlone(t);
   const classes = admin.resource(refs.volumeAttributesClasses);
   for (const [name, iops] of [
     ['silver', '100'],

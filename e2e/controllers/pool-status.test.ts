@@ -1,10 +1,8 @@
 /** The controller of ResourcePoolStatusRequests, with the rights that it has in a cluster. */
 import t from 'tap';
 import type { ResourcePoolStatusRequestStatus } from '../../api/types/resource-v1alpha3.ts';
-import { TestCa } from '../../testing/certificates.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
-import { createKubeClient } from '../../client/kube-client.ts';
 import { resourcePoolStatusRequests, resourceSlices } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
@@ -12,18 +10,13 @@ import { startControllerManager } from '../../controllers/manager/controller-man
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 void t.test('a request waits for all slices of a pool, and fails for a pool with generation 0', async (t) => {
-  const ca = await TestCa.make();
   const api = await startTestServer({
-    ca,
     featureGates: new Map([['DRAResourcePoolStatus', true]]),
     runtimeConfig: new Map([['resource.k8s.io/v1alpha3', true]]),
   });
-  const clientOf = async (subject: string) =>
-    createKubeClient({ servers: [`https://127.0.0.1:${api.server.port}`], ca: ca.cert, ...(await ca.issue(subject)) });
-  const admin = await clientOf('O=system:masters,CN=admin');
-  const own = await clientOf('CN=system:kube-controller-manager');
+  const admin = await api.kubeClient();
   const manager = startControllerManager({
-    client: own,
+    client: await api.kubeClient('CN=system:kube-controller-manager'),
     identity: 'm',
     log: silentLog,
     leaderElect: false,
@@ -31,7 +24,6 @@ void t.test('a request waits for all slices of a pool, and fails for a pool with
   });
   t.teardown(async () => {
     await manager.stop();
-    await Promise.all([admin.close(), own.close()]);
     await api.stop();
   });
   const publish = (name: string, driver: string, generation: number) =>

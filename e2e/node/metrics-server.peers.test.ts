@@ -53,7 +53,7 @@ void t.test('metrics-server reads pods’ usage from the kubelet', { skip }, asy
     server.kill('SIGTERM');
     await ended;
   });
-  const identity = await node.identity('admin', 'system:masters');
+  const identity = await node.ca.issue('O=system:masters,CN=admin');
   const podMetrics = (): Promise<PodMetrics> =>
     new Promise((resolve) => {
       const path = '/apis/metrics.k8s.io/v1beta1/namespaces/default/pods';

@@ -7,8 +7,7 @@ import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { InformerFactory } from '../../client/informer.ts';
 import { pods } from '../../client/resources.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
-import { startMemoryApi } from '../testing/memory-api.ts';
-import { writeKubeconfig } from '../../testing/kubeconfig.ts';
+import { startTestServer } from '../../testing/api-server.ts';
 import { StoredObjects } from '../../controllers/scheduler/testing/stored-objects.ts';
 
 /** Plugins that need controllers, or that change the objects. */
@@ -41,10 +40,10 @@ export class ScratchApi {
   static async start(test: Test, options: Partial<ApiServerOptions> = {}): Promise<ScratchApi> {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-scheduling-'));
     test.teardown(() => rm(folder, { recursive: true, force: true }));
-    const memory = await startMemoryApi(test, { admission: { disable: withoutPlugins }, ...options });
-    const { admin: client, ca, url } = memory;
-    const identity = await memory.identityOf('admin', 'system:masters');
-    const api = new ScratchApi(folder, writeKubeconfig(join(folder, 'kubeconfig'), url, ca.cert, identity), client);
+    const server = await startTestServer({ admission: { disable: withoutPlugins }, ...options });
+    test.teardown(server.stop);
+    const client = await server.kubeClient();
+    const api = new ScratchApi(folder, await server.kubeconfig(), client);
     const factory = new InformerFactory(client);
     const note = (pod: Pod): void => {
       const condition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled');

@@ -1,6 +1,6 @@
 import 'reflect-metadata'; // @peculiar/x509 needs it to be loaded first
 import { Pkcs10CertificateRequestGenerator } from '@peculiar/x509';
-import { X509Certificate, generateKeyPairSync, webcrypto } from 'node:crypto';
+import { X509Certificate, webcrypto } from 'node:crypto';
 import t from 'tap';
 import type { Test } from 'tap';
 import type { CertificateSigningRequest } from '../../api/types/certificates-v1.ts';
@@ -8,7 +8,6 @@ import type { ConfigMap, Secret } from '../../api/types/core-v1.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { silentLog } from '../../base/log.ts';
 import { createCa } from '../../cluster/state/pki/certificate.ts';
-import { createKubeClient } from '../../client/kube-client.ts';
 import {
   certificateSigningRequests as requests,
   clusterRoles,
@@ -16,38 +15,27 @@ import {
   secrets,
   serviceAccounts,
 } from '../../client/resources.ts';
+import { newTokenKey } from '../../testing/certificates.ts';
 import { eventually } from '../../testing/eventually.ts';
-import type { KubeClient } from '../../client/types.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
-
-const keyPem = (): string =>
-  generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 
 /** Starts an API server and the controllers, which sign with its CA. Also provides a client for any user name. */
 async function start(test: Test) {
   const served = await startTestServer();
-  const { server, ca } = served;
-  const servers = [`https://127.0.0.1:${server.port}`];
-  const clients: KubeClient[] = [];
-  const clientOf = async (subject: string): Promise<KubeClient> => {
-    const client = createKubeClient({ servers, ca: ca.cert, ...(await ca.issue(subject)) });
-    clients.push(client);
-    return client;
-  };
+  const clientOf = served.kubeClient;
   const signing = await createCa('signer', 1);
   const manager = startControllerManager({
     client: await clientOf('CN=system:kube-controller-manager'),
     identity: 'm',
     leaderElect: false,
-    settings: { rootCa: 'CA', clusterSigning: signing, serviceAccountKey: keyPem() },
+    settings: { rootCa: 'CA', clusterSigning: signing, serviceAccountKey: newTokenKey() },
     log: silentLog,
   });
   test.teardown(async () => {
     await manager.stop();
-    await Promise.all(clients.map((client) => client.close()));
     await served.stop();
   });
-  return { admin: await clientOf('CN=admin, O=system:masters'), clientOf, signing };
+  return { admin: await clientOf(), clientOf, signing };
 }
 
 async function requestFor(name: string, subject: string, signerName: string, usages: string[]) {

@@ -33,7 +33,7 @@ void t.test('API server: --client-ca-file may contain only an intermediate CA', 
   t.teardown(() => server.stop());
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
   const statusFor = async (pair: KeyPair): Promise<number> => {
-    const client = new RestClient({ server: `https://127.0.0.1:${server.server.port}`, ca: root.cert, ...pair });
+    const client = new RestClient({ server: server.url, ca: root.cert, ...pair });
     t.teardown(() => client.close());
     const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
     return (await client.request('POST', path, { body: review })).status;

@@ -47,7 +47,7 @@ export async function startJoiningKubelet(t: Test, cluster: OneNode, clusterSign
   const { admin, ca, folder, kubeconfigOf } = cluster;
   const settings = {
     rootCa: ca.cert,
-    clusterSigning: ca,
+    clusterSigning: await ca.own(),
     ...(clusterSigningSeconds !== undefined && { clusterSigningSeconds }),
   };
   const manager = startControllerManager({
@@ -69,7 +69,7 @@ export async function startJoiningKubelet(t: Test, cluster: OneNode, clusterSign
   const { command, args } = kuorumProgram([
     'kubelet',
     `--kubeconfig=${kubeconfig}`,
-    `--bootstrap-kubeconfig=${await kubeconfigOf('system:bootstrap:abcdef', 'system:bootstrappers')}`,
+    `--bootstrap-kubeconfig=${await kubeconfigOf('O=system:bootstrappers,CN=system:bootstrap:abcdef')}`,
     `--config=${config}`,
     `--root-dir=${join(folder, 'n2')}`,
     '--hostname-override=n2',

@@ -4,15 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Test } from 'tap';
 import type { Pod, PodSpec } from '../../api/types/core-v1.ts';
-import { issueCertificate } from '../../cluster/state/pki/certificate.ts';
-import type { KeyPair } from '../../cluster/state/pki/certificate.ts';
 import { nodes, pods, serviceAccounts } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import type { RuntimeEndpoint } from '../../node/kubelet/runtime/runtime-connection.ts';
-import { startMemoryApi, testLog } from './memory-api.ts';
-import { writeKubeconfig } from '../../testing/kubeconfig.ts';
+import { startTestServer, testLog } from '../../testing/api-server.ts';
+import { newTokenKey, TestCa } from '../../testing/certificates.ts';
 
 const commandTimeoutMs = 180_000;
 
@@ -31,10 +29,9 @@ export interface OneNode {
   readonly folder: string;
   /** the PEM of the key that signs service accounts' tokens */
   readonly tokenKey: string;
-  /** returns the path of a kubeconfig with a certificate for this user */
-  readonly kubeconfigOf: (commonName: string, ...organizations: string[]) => Promise<string>;
-  readonly ca: KeyPair;
-  readonly identity: (commonName: string, ...organizations: string[]) => Promise<KeyPair>;
+  /** returns the path of a kubeconfig for a subject such as `O=group,CN=user` */
+  readonly kubeconfigOf: (subject: string) => Promise<string>;
+  readonly ca: TestCa;
   run(name: string, spec: Partial<PodSpec>): Promise<Pod>;
   untilPhase(name: string, ...phases: string[]): Promise<void>;
   untilRestarted(name: string): Promise<void>;
@@ -49,18 +46,25 @@ export interface OneNode {
 export async function startOneNode(test: Test, runtimeEndpoint: RuntimeEndpoint = 'embedded'): Promise<OneNode> {
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-one-node-'));
   test.teardown(() => rm(dataDir, { recursive: true, force: true }));
-  const api = await startMemoryApi(test);
-  const { admin, ca, url, identityOf } = api;
+  const ca = await TestCa.make('CN=test');
+  const tokenKey = newTokenKey();
+  const identity = await ca.issue('O=system:masters,CN=kube-apiserver-kubelet-client');
+  const api = await startTestServer({
+    ca,
+    serviceAccounts: { signingKey: tokenKey },
+    kubeletClient: { ...identity, ca: ca.cert, preferredAddressTypes: ['InternalIP'] },
+  });
+  test.teardown(api.stop);
+  const admin = await api.kubeClient();
   await admin.resource(serviceAccounts).create({ metadata: { name: 'default' } }, 'default');
-  const serving = { commonName: 'system:node:n1', names: ['127.0.0.1'], usages: ['server'] } as const;
   const kubelet = await startKubelet({
-    client: await api.clientOf('system:node:n1', 'system:nodes'),
+    client: await api.kubeClient('O=system:nodes,CN=system:node:n1'),
     nodeName: 'n1',
     nodeIp: '127.0.0.1',
     runtimeEndpoint,
     dataDir: join(dataDir, 'node'),
     podCidr: '10.9.1.0/24',
-    server: { port: 0, ...(await issueCertificate(ca, serving, 1)), clientCa: ca.cert },
+    server: { port: 0, ...(await ca.issue('CN=system:node:n1')), clientCa: ca.cert },
     log: testLog,
   });
   test.teardown(() => kubelet.stop());
@@ -69,21 +73,16 @@ export async function startOneNode(test: Test, runtimeEndpoint: RuntimeEndpoint 
     const { status } = await admin.resource(nodes).get('n1');
     return status?.daemonEndpoints?.kubeletEndpoint?.Port === kubelet.port;
   });
-  const kubeconfigOf = async (commonName: string, ...organizations: string[]): Promise<string> => {
-    const file = `${commonName.replaceAll(':', '-')}.kubeconfig`;
-    return writeKubeconfig(join(dataDir, file), url, ca.cert, await identityOf(commonName, ...organizations));
-  };
-  const kubeconfig = await kubeconfigOf('admin', 'system:masters');
+  const kubeconfig = await api.kubeconfig();
   return {
     admin,
-    apiPort: api.port,
+    apiPort: api.server.port,
     kubeletPort: kubelet.port,
     kubeconfig,
     folder: dataDir,
-    tokenKey: api.tokenKey,
-    kubeconfigOf,
+    tokenKey,
+    kubeconfigOf: api.kubeconfig,
     ca,
-    identity: identityOf,
     run: (name, spec) => admin.resource(pods).create(podOn(name, spec), 'default'),
     untilPhase: (name, ...phases) =>
       eventually(`${name} is ${phases.join(' or ')}`, async () => {

@@ -9,8 +9,8 @@ import { autoscalerDefaults } from '../../controllers/manager/horizontal-pod-aut
 import type { AutoscalerSettings } from '../../controllers/manager/horizontal-pod-autoscaling/settings.ts';
 import { startScheduler } from '../../controllers/scheduler/scheduler.ts';
 import { startKubelet } from '../../node/kubelet/kubelet.ts';
-import { startMemoryApi, testLog } from './memory-api.ts';
-import { writeKubeconfig } from '../../testing/kubeconfig.ts';
+import { startTestServer, testLog } from '../../testing/api-server.ts';
+import { newTokenKey } from '../../testing/certificates.ts';
 
 /**
  * Starts an API server with its store in memory, the controllers, the scheduler, and nodes, each with its own identity.
@@ -20,9 +20,13 @@ export async function startOneProcess(
   nodeCount: number,
   { autoscaling }: { readonly autoscaling?: Partial<AutoscalerSettings> } = {},
 ) {
-  const { admin, ca, url, identityOf, clientOf } = await startMemoryApi(test);
+  const { ca, kubeClient, kubeconfig, stop } = await startTestServer({
+    serviceAccounts: { signingKey: newTokenKey() },
+  });
+  test.teardown(stop);
+  const admin = await kubeClient();
   const manager = startControllerManager({
-    client: await clientOf('system:kube-controller-manager'),
+    client: await kubeClient('CN=system:kube-controller-manager'),
     identity: 'm',
     leaderElect: false,
     settings: { rootCa: ca.cert, autoscaling: { ...autoscalerDefaults, ...autoscaling } },
@@ -30,7 +34,7 @@ export async function startOneProcess(
   });
   test.teardown(() => manager.stop());
   const scheduler = startScheduler({
-    client: await clientOf('system:kube-scheduler'),
+    client: await kubeClient('CN=system:kube-scheduler'),
     identity: 's',
     leaderElect: false,
     log: testLog,
@@ -38,15 +42,9 @@ export async function startOneProcess(
   test.teardown(() => scheduler.stop());
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-nodes-'));
   test.teardown(() => rm(dataDir, { recursive: true, force: true }));
-  const kubeconfig = writeKubeconfig(
-    join(dataDir, 'kubeconfig'),
-    url,
-    ca.cert,
-    await identityOf('admin', 'system:masters'),
-  );
   for (let i = 0; i < nodeCount; i++) {
     const kubelet = await startKubelet({
-      client: await clientOf(`system:node:n${i}`, 'system:nodes'),
+      client: await kubeClient(`O=system:nodes,CN=system:node:n${i}`),
       nodeName: `n${i}`,
       nodeIp: '127.0.0.1',
       runtimeEndpoint: 'embedded',
@@ -63,5 +61,5 @@ export async function startOneProcess(
     return accounts.items.length > 0 && maps.items.length > 0;
   };
   await eventually('the service account and the CA that pods need exist', isFilled);
-  return { admin, ca: ca.cert, dataDir, kubeconfig };
+  return { admin, ca: ca.cert, dataDir, kubeconfig: await kubeconfig() };
 }

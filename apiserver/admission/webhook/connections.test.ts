@@ -37,7 +37,7 @@ void t.test('webhooks can deny CONNECT requests such as exec, and change their o
   const identity = await ca.issue('O=system:masters,CN=ada');
   const connect = async (path: string): Promise<string> => {
     const answer = await dialUpgrade({
-      url: new URL(`https://127.0.0.1:${server.server.port}${namespace}/pods/p/${path}`),
+      url: new URL(`${server.url}${namespace}/pods/p/${path}`),
       method: 'POST',
       headers: { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v4.channel.k8s.io' },
       tls: { ca: ca.cert, ...identity },

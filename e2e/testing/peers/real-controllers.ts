@@ -109,7 +109,7 @@ async function startRealControllers(node: OneNode, types: ContentTypes): Promise
     return path;
   };
   const common = async (component: keyof ContentTypes): Promise<string[]> => [
-    `--kubeconfig=${await node.kubeconfigOf(`system:${component}`)}`,
+    `--kubeconfig=${await node.kubeconfigOf(`CN=system:${component}`)}`,
     `--kube-api-content-type=application/${types[component]}`,
     ...versionFlags(component),
     '--secure-port=0',
@@ -124,7 +124,7 @@ async function startRealControllers(node: OneNode, types: ContentTypes): Promise
     '--use-service-account-credentials=true',
     `--root-ca-file=${file('ca.crt', ca.cert)}`,
     `--cluster-signing-cert-file=${file('ca.crt', ca.cert)}`,
-    `--cluster-signing-key-file=${file('ca.key', ca.key)}`,
+    `--cluster-signing-key-file=${file('ca.key', (await ca.own()).key)}`,
     `--service-account-private-key-file=${file('sa.key', tokenKey)}`,
   ];
   return [

@@ -5,16 +5,18 @@ import { pods } from '../../client/resources.ts';
 import { eventually } from '../../testing/eventually.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
-import { startMemoryApi, testLog } from './memory-api.ts';
+import { startTestServer, testLog } from '../../testing/api-server.ts';
 
 /** the leader lease is long, because there is no standby controller to take over, and a busy machine is slow */
 const timing = { leaseDurationMs: 120_000, renewDeadlineMs: 90_000, retryPeriodMs: 500 };
 
-/** Starts an API server with its store in memory, and the controllers, which use the same identity as in a cluster. */
-export async function startControlledApi(test: Test) {
-  const { admin, ca, clientOf } = await startMemoryApi(test);
+/** Starts an API server and the controllers, with their identity in a cluster. There is no scheduler and no node. */
+export async function startControllersAlone(test: Test) {
+  const { ca, kubeClient, stop } = await startTestServer();
+  test.teardown(stop);
+  const admin = await kubeClient();
   const manager = startControllerManager({
-    client: await clientOf('system:kube-controller-manager'),
+    client: await kubeClient('CN=system:kube-controller-manager'),
     identity: 'm1',
     log: testLog,
     ...timing,
