@@ -1,5 +1,6 @@
 /** Finds the objects that a pod's containers and volumes need, which its kubelet must read. */
 import type { EnvFromSource, EnvVar, Pod, Volume } from '../types/core-v1.ts';
+import { allContainers, containerLists } from './containers.ts';
 
 export interface PodReferences {
   readonly secrets: ReadonlySet<string>;
@@ -62,9 +63,7 @@ export const claimNamesOf = (pod: Pod): string[] =>
 export function podReferences(pod: Pod): PodReferences {
   const { spec, status } = pod;
   const names: Names = { secrets: (spec?.imagePullSecrets ?? []).map(({ name }) => name), configMaps: [] };
-  for (const list of ['initContainers', 'containers', 'ephemeralContainers'] as const) {
-    for (const container of spec?.[list] ?? []) ofContainer(container, names);
-  }
+  for (const container of allContainers(pod)) ofContainer(container, names);
   for (const volume of spec?.volumes ?? []) ofVolume(volume, names);
   const resourceClaims = (spec?.resourceClaims ?? []).map(
     ({ name, resourceClaimName }) =>
@@ -121,7 +120,6 @@ export function referencedKind(pod: Pod): string {
  * Undefined if the pod has none of that name.
  */
 export function containerFieldPath({ spec }: Pod, name: string | undefined): string | undefined {
-  const lists = ['containers', 'initContainers', 'ephemeralContainers'] as const;
-  const list = lists.find((each) => spec?.[each]?.some((container) => container.name === name));
+  const list = containerLists.find((each) => spec?.[each]?.some((container) => container.name === name));
   return list && `spec.${list}{${name}}`;
 }

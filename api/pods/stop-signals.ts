@@ -1,13 +1,13 @@
 import type { PodSpec } from '../types/core-v1.ts';
-import { containersOf } from './containers.ts';
+import { allContainers } from './containers.ts';
 
 const stopSignals = (spec: PodSpec | undefined): boolean =>
-  spec !== undefined && containersOf(spec, '').some(([container]) => container.lifecycle?.stopSignal !== undefined);
+  allContainers({ spec }).some((container) => container.lifecycle?.stopSignal !== undefined);
 
 /** Removes stop signals, a feature that is always off, unless the old object has them. */
 export function dropStopSignals(spec: PodSpec, old: PodSpec | undefined): void {
   if (!stopSignals(old)) {
-    for (const [container] of containersOf(spec, '')) {
+    for (const container of allContainers({ spec })) {
       const { lifecycle } = container;
       if (lifecycle?.stopSignal === undefined) continue;
       delete lifecycle.stopSignal;

@@ -2,7 +2,7 @@
 import { forbidden, invalid } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { appArmorAnnotation } from '../pods/app-armor.ts';
-import { containersOf } from '../pods/containers.ts';
+import { allContainers, containersOf } from '../pods/containers.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile } from '../types/core-v1.ts';
 import type { ObjectMeta } from '../types/meta-v1.ts';
 import { localPath } from './field-checks.ts';
@@ -50,7 +50,7 @@ export function validatePodAnnotations(
       errors.push(...validateSeccompValue(value, `${path}[${key}]`));
     }
   }
-  const names = new Set(containersOf(spec, '').map(([{ name }]) => name));
+  const names = new Set(allContainers({ spec }).map(({ name }) => name));
   for (const [key, value] of Object.entries(annotations)) {
     if (!key.startsWith(appArmorAnnotation)) continue;
     const name = key.slice(appArmorAnnotation.length);

@@ -1,6 +1,7 @@
 /** Returns warnings about valid pods. Paths start at the pod or its template. */
 import { addToGroup } from '../../base/grouped.ts';
 import { isDns1123Label } from '../meta/names.ts';
+import { containersOf } from '../pods/containers.ts';
 import type {
   Container,
   ContainerPort,
@@ -104,12 +105,6 @@ function envWarnings(env: readonly EnvVar[] | undefined, path: string): string[]
 }
 
 type Visited = readonly (readonly [container: Container, path: string])[];
-
-function visit(spec: PodSpec, at: string): Visited {
-  return (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((list) =>
-    (spec[list] ?? []).map((container, i) => [container, `${at}.${list}[${i}]`] as const),
-  );
-}
 
 function containerWarnings(
   visited: Visited,
@@ -217,7 +212,7 @@ export function podWarnings(meta: ObjectMeta | undefined, spec: PodSpec | undefi
   if (spec === undefined) return [];
   const at = path === '' ? 'spec' : `${path}.spec`;
   const annotations = path === '' ? 'metadata.annotations' : `${path}.metadata.annotations`;
-  const visited = visit(spec, at);
+  const visited = containersOf(spec, at);
   const old = Object.keys(oldAnnotations).filter((key) => meta?.annotations?.[key] !== undefined);
   const seccomp = !spec.securityContext?.seccompProfile && meta?.annotations?.[podSeccomp] !== undefined;
   const pullSecrets = spec.imagePullSecrets ?? [];

@@ -3,7 +3,7 @@ import { deepEqual } from '../../meta/deep-equal.ts';
 import { fieldAt, fieldOr, fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import { isDns1123Label } from '../../meta/names.ts';
 import { appArmorAnnotation, appArmorOfAnnotation } from '../../pods/app-armor.ts';
-import { containersOf } from '../../pods/containers.ts';
+import { allContainers } from '../../pods/containers.ts';
 import { defaultPodLevelResources } from '../../pods/pod-level-resources.ts';
 import { qosClassOf } from '../../pods/qos-class.ts';
 import type { Pod, PodStatus } from '../../types/core-v1.ts';
@@ -36,7 +36,7 @@ function graceSecondsOf(pod: Pod, requested: number | undefined): number {
 /** Copies AppArmor profiles from annotations to fields that are not set. */
 function settleAppArmor({ spec, metadata }: Pod, { warn }: WriteContext): void {
   if (spec === undefined || metadata?.annotations === undefined || spec.os?.name === 'windows') return;
-  for (const [container] of containersOf(spec, 'spec')) {
+  for (const container of allContainers({ spec })) {
     const key = appArmorAnnotation + container.name;
     const value = metadata.annotations[key];
     if (value === undefined || container.securityContext?.appArmorProfile) continue;

@@ -1,4 +1,4 @@
-import { containersOf } from '../../../api/pods/containers.ts';
+import { allContainers } from '../../../api/pods/containers.ts';
 import type { Container, PersistentVolume, Pod, SELinuxOptions } from '../../../api/types/core-v1.ts';
 
 /** How a pod gets access to a volume on nodes with SELinux. */
@@ -39,8 +39,7 @@ const textOf = ({ user = '', role = '', type = '', level = '' }: SELinuxOptions)
 /** Returns the distinct SELinux labels of the pod's containers that mount this volume. */
 export function labelsOf({ spec }: Pod, volume: string): string[] {
   const mounts = ({ volumeMounts = [] }: Container): boolean => volumeMounts.some(({ name }) => name === volume);
-  const options = (spec ? containersOf(spec, '') : [])
-    .map(([container]) => container)
+  const options = allContainers({ spec })
     .filter(mounts)
     .flatMap(({ securityContext }) => securityContext?.seLinuxOptions ?? spec?.securityContext?.seLinuxOptions ?? []);
   return [...new Set(options.map(textOf))];
