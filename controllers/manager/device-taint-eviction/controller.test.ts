@@ -55,3 +55,13 @@ for (const [title, end] of Object.entries(ends)) {
     t.strictSame(written, ['True', 'False']);
   });
 }
+
+void t.test('the deletion of a pod without an eviction lists no rules', async (t) => {
+  const informers = new FakeInformers();
+  const context = { client: { resource() {} }, clock: systemClock, informers, recorder() {} };
+  const { rules } = new DeviceTaintEvictor(context as unknown as ControllerContext, () => {});
+  const lists = t.capture(rules.lister, 'list', () => []);
+  informers.set(pods, pod);
+  informers.delete(pods, pod);
+  t.equal(lists.calls.length, 0);
+});

@@ -148,6 +148,7 @@ export class DeviceTaintEvictor {
   /** Updates the status of the pod's old and new rules. More pods may follow, so it is written later. */
   #setPending(podUid: string, eviction: Eviction | undefined): void {
     const before = this.#pending.get(podUid);
+    if (before === undefined && eviction === undefined) return;
     if (eviction === undefined) this.#pending.delete(podUid);
     else this.#pending.set(podUid, eviction);
     for (const rule of this.rules.lister.list()) {
