@@ -1,8 +1,11 @@
 import { createServer } from 'node:http';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { fieldPaths, fieldRequirements, parseFieldSelector } from '../../api/meta/fields.ts';
+import { parseLabelSelector } from '../../api/meta/labels.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { nameSuffix } from '../../base/random.ts';
+import { apiVersionOf } from '../resources.ts';
 import type { KubeObject, ResourceRef } from '../types.ts';
 import { FakeStore } from './fake-store.ts';
 
@@ -118,7 +121,7 @@ export class FakeApiServer {
     const groupVersion = match[1] ?? match[2] ?? '';
     const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
     const resources = this.#refs
-      .filter((r) => (r.group === '' ? r.version : `${r.group}/${r.version}`) === groupVersion)
+      .filter((r) => apiVersionOf(r) === groupVersion)
       .map((r) => ({ name: r.resource, singularName: '', namespaced: r.namespaced, kind: r.kind, verbs }));
     return { kind: 'APIResourceList', groupVersion, resources };
   }
@@ -141,7 +144,7 @@ export class FakeApiServer {
     if (method === 'PUT') return this.store.update(ref, namespace, name, body as KubeObject, subresource);
     if (method === 'PATCH') return this.store.patch(ref, namespace, name, body, subresource);
     if (name !== '') return this.store.delete(ref, namespace, name, body as Record<string, never> | undefined);
-    for (const item of this.store.list(ref, namespace)) {
+    for (const item of this.store.list(ref, namespace).filter(selectorOf(request.query))) {
       this.store.delete(ref, item.metadata?.namespace ?? '', item.metadata?.name ?? '', undefined);
     }
     return { kind: 'Status', status: 'Success' };
@@ -161,22 +164,26 @@ export class FakeApiServer {
   }
 
   #list({ ref, namespace, query }: Request): unknown {
-    const items = this.store.list(ref, namespace).filter(fieldFilter(query.get('fieldSelector')));
+    const items = this.store.list(ref, namespace).filter(selectorOf(query));
     const limit = Number(query.get('limit') ?? 0) || items.length;
     const start = Number(query.get('continue') ?? 0);
     const next = start + limit < items.length ? String(start + limit) : undefined;
     const metadata = { resourceVersion: String(this.store.revision), continue: next };
-    const apiVersion = ref.group === '' ? ref.version : `${ref.group}/${ref.version}`;
-    return { apiVersion, kind: `${ref.kind}List`, metadata, items: items.slice(start, start + limit) };
+    return {
+      apiVersion: apiVersionOf(ref),
+      kind: `${ref.kind}List`,
+      metadata,
+      items: items.slice(start, start + limit),
+    };
   }
 
   #watch({ ref, namespace, query }: Request, response: ServerResponse): void {
     const from = Number(query.get('resourceVersion') ?? 0);
     if (from < this.store.compacted) throw new FakeStatus(410, 'Expired', `too old resource version: ${from}`);
+    const matches = selectorOf(query);
     response.writeHead(200, { 'content-type': 'application/json' });
     response.flushHeaders();
     this.#watches.add(response);
-    const matches = fieldFilter(query.get('fieldSelector'));
     const cancel = this.store.watch(from, (event) => {
       if (event.ref !== ref || (namespace !== '' && event.object.metadata?.namespace !== namespace)) return;
       if (matches(event.object)) response.write(`${JSON.stringify({ type: event.type, object: event.object })}\n`);
@@ -188,16 +195,10 @@ export class FakeApiServer {
   }
 }
 
-function fieldFilter(selector: string | null): (object: KubeObject) => boolean {
-  const terms = (selector ?? '')
-    .split(',')
-    .filter(Boolean)
-    .map((term) => term.split('='));
-  return (object) =>
-    terms.every(([path = '', value]) => {
-      const found = path
-        .split('.')
-        .reduce<unknown>((at, key) => (at as Record<string, unknown> | undefined)?.[key], object);
-      return (found ?? '') === value;
-    });
+/** Unlike a real server, it accepts any path in a field selector. */
+function selectorOf(query: URLSearchParams): (object: KubeObject) => boolean {
+  const labels = parseLabelSelector(query.get('labelSelector') ?? '');
+  const text = query.get('fieldSelector') ?? '';
+  const fields = parseFieldSelector(text, fieldPaths(...fieldRequirements(text).map(({ field }) => field)));
+  return (object) => labels.matches(object.metadata?.labels) && fields.matches(object);
 }
