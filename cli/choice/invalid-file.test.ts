@@ -21,6 +21,7 @@ void t.test('a mistake in another key than dataDir is a warning, except for up, 
     t.match(warnings.args().join(), /^kuorum: .*cluster\.yaml:1: /);
     t.throws(() => findFolder({ file }, 'project'), /cluster\.yaml:1: /);
   }
+  t.equal(folderFor('"replicas": 2\nunheard-of: 1\ndataDir: other'), join(dir, 'other'));
   t.end();
 });
 

@@ -196,54 +196,28 @@ export function loadDescription(file: string | undefined, folder = '.'): Descrip
   return { config, given: valuesOf(config, keys) };
 }
 
-/** Returns the `dataDir` of a YAML document that has mistakes. Undefined if one may concern that key. */
-function dataDirOfDocument(source: string, path: string): string | undefined {
-  const reading: Reading = { path, lines: new LineCounter(), targets: new Map(), given: [], values: 0 };
-  const known = Object.keys(configSchema);
-  const document = documentOf(source, reading);
-  resolve(document, reading);
-  const root = document.contents;
-  if (!isMap(root)) return undefined;
-  const own = root.items.filter(({ key }) => nameOf(key, known) === 'dataDir');
-  // a key that resembles no known one may be the user's word for dataDir
-  let isCertain = own.length > 0 || root.items.every(({ key }) => closest(String(key), known) !== undefined);
-  visit(document, {
-    Scalar(_, node) {
-      const [word = ''] = String(node.value).split(/[\s:=]/, 1);
-      const isOwn = node === own[0]?.key || node === own[0]?.value;
-      if (!isOwn && resemblesDataDir(word)) isCertain = false;
-    },
-  });
-  root.items = own;
-  const { dataDir } = readLevel(root, configSchema, '', reading) as ClusterConfig;
-  return isCertain ? dataDir : undefined;
+/** Tells if a top-level key, with all text up to the next one, clearly has nothing to do with `dataDir`. */
+function isOtherEntry(entry: string, hasDataDir: boolean): boolean {
+  const [, key = '', colon] = /^["']?(\w*)[\w"'-]*(:)?/.exec(entry) ?? [];
+  // a key that resembles no known one may be the user's word for dataDir, unless the file has that key too
+  const isOtherKey = closest(key, Object.keys(configSchema)) !== undefined || (hasDataDir && colon !== undefined);
+  // the start of another document or of a merge conflict makes all keys uncertain
+  const isUncertain = /data.?dir|^---|^<<</im.test(entry);
+  return isOtherKey && !isUncertain && entry.split(/[^\w-]/).every((word) => closest(word, ['dataDir']) === undefined);
 }
-
-const resemblesDataDir = (word: string): boolean => closest(word, ['dataDir']) !== undefined;
 
 /**
- * Returns the `dataDir` of a text that need not be valid YAML. It drops each top-level entry that clearly belongs to
- * another key, and throws if the rest has a mistake. It keeps the start of another document or of a merge conflict.
+ * Returns the `dataDir` of an invalid file, which need not be YAML. Undefined if the mistake may concern that key: that
+ * is, if the file is still invalid without the entries of other keys.
  */
-function dataDirOfText(source: string, path: string): string {
-  const mayConcernDataDir = (entry: string): boolean =>
-    closest(entry.split(/\W/, 1)[0] ?? '', Object.keys(configSchema)) === undefined ||
-    /data.?dir|^---|^<<</im.test(entry) ||
-    entry.split(/[^\w-]/).some(resemblesDataDir);
-  const entries = source.replace(/^[ \t]*#.*/gm, '').split(/\n(?=["'\w])/);
-  return parseClusterConfig(entries.filter(mayConcernDataDir).join('\n'), path).dataDir;
-}
-
-/** Returns the `dataDir` of an invalid file. Undefined if the mistake may concern that key. */
 export function certainDataDir(file: string): string | undefined {
   const path = homePath(file);
-  for (const read of [dataDirOfDocument, dataDirOfText]) {
-    try {
-      const dataDir = read(readText(path, mebibyte), path);
-      if (dataDir !== undefined) return homePath(dataDir, dirname(path));
-    } catch {
-      // the caller reports the file's first mistake
-    }
+  try {
+    const source = readText(path, mebibyte).replace(/^[ \t]*#.*/gm, '');
+    const hasDataDir = /^dataDir:/im.test(source);
+    const entries = source.split(/\n(?=["'\w])/).filter((entry) => !isOtherEntry(entry, hasDataDir));
+    return homePath(parseClusterConfig(entries.join('\n'), path).dataDir, dirname(path));
+  } catch {
+    return undefined; // the caller reports the file's first mistake
   }
-  return undefined;
 }
