@@ -1,11 +1,14 @@
 import { execFile } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { ownProgram } from '../../cluster/process.ts';
 
 const run = promisify(execFile);
+/** A commit's build can only advise `npm ci` in its temporary folder. */
+const ownFolderAdvice =
+  'If the commit needs other packages, check it out in another folder, run `npm ci` there, and name that folder';
 
 /** Puts a commit of this checkout into `folder`. It uses this checkout's packages, so it needs no network. */
 async function unpackCommit(commit: string, folder: string): Promise<void> {
@@ -19,18 +22,6 @@ async function unpackCommit(commit: string, folder: string): Promise<void> {
     await run('tar', ['-xf', archive, '-C', folder]);
   } finally {
     rmSync(archive, { force: true });
-  }
-  linkPackages(checkout, folder);
-}
-
-/** Lets `folder` use the packages of `checkout`. Throws if it needs others. */
-export function linkPackages(checkout: string, folder: string): void {
-  const manifest = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as Record<string, object>;
-  const needed = Object.keys({ ...manifest['dependencies'], ...manifest['devDependencies'] });
-  const missing = needed.filter((name) => !existsSync(join(checkout, 'node_modules', name)));
-  if (missing.length > 0) {
-    const cure = 'Check it out in another folder, run `npm ci` there, and name that folder';
-    throw new Error(`this checkout lacks packages that the commit needs: ${missing.join(', ')}. ${cure}`);
   }
   symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
 }
@@ -47,7 +38,9 @@ export async function otherVersion(version: string, buildDir: string): Promise<s
     if (command === undefined) throw new Error(`${folder} has no bin/kuorum.cjs`);
     // a checkout builds itself at its first command
     const env = { ...process.env, KUORUM_NO_BUILD: undefined };
-    await run(process.execPath, [command, 'component', '--help'], { env });
+    await run(process.execPath, [command, 'component', '--help'], { env }).catch((error: { stderr: string }) => {
+      throw new Error(`${error.stderr.trim() || messageOf(error)}${folder === buildDir ? `\n${ownFolderAdvice}` : ''}`);
+    });
     const bundle = join(folder, 'bin', 'run-bundle.cjs');
     return existsSync(bundle) ? bundle : command;
   } catch (error) {
