@@ -10,6 +10,7 @@ import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { findState, requireOwnStore } from '../../cluster/files.ts';
 import { refuseWorker } from '../../cluster/cluster.ts';
+import { readPem } from '../flags/read-pem.ts';
 
 /** The address and credentials for a store's client port. */
 export interface StoreAddress {
@@ -38,14 +39,6 @@ const callTimeoutMs = 10_000;
 /** The client closes a stream that is silent for this time, because its member may be paused or cut off. */
 const silenceMsMax = 30_000;
 
-function readPem(flag: string, path: string | undefined): string | undefined {
-  try {
-    return path === undefined ? undefined : readFileSync(path, 'utf8');
-  } catch (error) {
-    throw new UserError(`--${flag}: ${messageOf(error)}`);
-  }
-}
-
 function userOf({ user, password }: StoreOptions): StoreAddress['user'] {
   if (user === undefined) return undefined;
   const colon = user.indexOf(':');
@@ -61,11 +54,8 @@ function userOf({ user, password }: StoreOptions): StoreAddress['user'] {
 export function storeAddress(options: StoreOptions, dataDir: string): StoreAddress {
   const { endpoints, cacert, cert, key } = options;
   const user = userOf(options);
-  const given = {
-    ca: readPem('cacert', cacert),
-    cert: readPem('cert', cert),
-    key: readPem('key', key),
-  };
+  const pem = (flag: string, path?: string) => (path === undefined ? undefined : readPem(flag, path));
+  const given = { ca: pem('cacert', cacert), cert: pem('cert', cert), key: pem('key', key) };
   if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key must be used together');
   if (endpoints !== undefined) {
     const named = endpoints.split(',').filter((endpoint) => endpoint !== '');

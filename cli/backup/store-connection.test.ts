@@ -1,0 +1,8 @@
+import { join } from 'node:path';
+import t from 'tap';
+import { storeAddress } from './store-connection.ts';
+
+void t.test('storeAddress reads a PEM file that an editor saved as UTF-16', async (t) => {
+  const cacert = join(t.testdir({ 'ca.crt': Buffer.from('\uFEFFa\r\nb\r\n', 'utf16le') }), 'ca.crt');
+  t.equal(storeAddress({ endpoints: 'h:1', cacert }, '').tls.ca, 'a\nb\n');
+});
