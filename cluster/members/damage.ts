@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { maybeReadJson } from '../../base/files/read-json.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import { type Layout, allReplicas } from '../state/layout/layout.ts';
@@ -46,11 +46,7 @@ const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'healed.json');
 
 /** Returns the healings by replica. */
 export function healingsOf(layout: Layout): Readonly<Record<string, Healing>> {
-  try {
-    return JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Record<string, Healing>;
-  } catch {
-    return {}; // `kuorum up` finishes the join even without the record
-  }
+  return (maybeReadJson(fileOf(layout)) ?? {}) as Record<string, Healing>; // `kuorum up` finishes the join even without the record
 }
 
 /** Records a replica's healing. Undefined deletes the record. */

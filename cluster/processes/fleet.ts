@@ -1,5 +1,6 @@
-import { mkdirSync, readFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { maybeReadJson } from '../../base/files/read-json.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { fleetName } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
@@ -18,11 +19,7 @@ export const isInFleet = ({ fleet }: Pick<Layout, 'fleet'>, name: string): boole
 
 /** Returns the halted nodes by their names. */
 export function haltsOf(layout: Pick<Layout, 'runDir'>): Halts {
-  try {
-    return JSON.parse(readFileSync(haltsFile(layout), 'utf8')) as Halts;
-  } catch {
-    return {}; // no node was ever halted
-  }
+  return (maybeReadJson(haltsFile(layout)) ?? {}) as Halts; // no node was ever halted
 }
 
 /** Halts a node, or resumes it if `halt` is undefined. */

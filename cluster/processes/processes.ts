@@ -1,3 +1,4 @@
+import { maybeReadJson } from '../../base/files/read-json.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
@@ -54,11 +55,7 @@ const runFileOf = (layout: Layout, component: string): string => join(layout.run
 export const logFileOf = (layout: Layout, component: string): string => join(layout.logDir, `${component}.log`);
 
 function readRun(layout: Layout, component: string): RunFile | undefined {
-  try {
-    return JSON.parse(readFileSync(runFileOf(layout, component), 'utf8')) as RunFile;
-  } catch {
-    return undefined; // there is no file, or a user has damaged it
-  }
+  return maybeReadJson(runFileOf(layout, component)) as RunFile | undefined;
 }
 
 export function stateOf(layout: Layout, component: string): ComponentState {

@@ -1,9 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import { join } from 'node:path';
 import { createServer as createTcpServer } from 'node:net';
 import type { Socket, Server as TcpServer } from 'node:net';
+import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import type { Log } from '../../../base/log.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
@@ -24,11 +24,7 @@ const connectionsMax = 5000;
 const portFileOf = ({ runDir }: Pick<Layout, 'runDir'>): string => join(runDir, 'names-port');
 
 function readPorts(layout: Pick<Layout, 'runDir'>): PortFile | undefined {
-  try {
-    return JSON.parse(readFileSync(portFileOf(layout), 'utf8')) as PortFile;
-  } catch {
-    return undefined; // the balancer has never started
-  }
+  return maybeReadJson(portFileOf(layout)) as PortFile | undefined;
 }
 
 /** Returns the port that serves Services by host name. Undefined before the balancer's first start. */

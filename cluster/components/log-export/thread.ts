@@ -1,7 +1,7 @@
 /** A thread of the balancer that sends the cluster's logs to an OpenTelemetry Collector: see start-log-export.ts. */
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
+import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { createLog } from '../../../base/log.ts';
 import { systemRandom } from '../../../base/random.ts';
@@ -17,11 +17,7 @@ import type { Progress } from './log-exporter.ts';
 import { PodFacts } from './pod-facts.ts';
 
 function progressIn(path: string): Progress {
-  try {
-    return JSON.parse(readFileSync(path, 'utf8')) as Progress;
-  } catch {
-    return { logs: {}, events: 0 }; // no checkpoint exists at the first start
-  }
+  return (maybeReadJson(path) ?? { logs: {}, events: 0 }) as Progress; // no checkpoint exists at the first start
 }
 
 async function run(dataDir: string, signal: AbortSignal): Promise<void> {

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { maybeReadJson } from '../../../base/files/read-json.ts';
 import type { RuntimeEndpoint } from '../../../node/kubelet/runtime/runtime-connection.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
@@ -84,11 +84,7 @@ export async function runtimeForNode(
 
 /** Returns the node's runtime. Undefined if the node has never started. */
 export function runtimeOf(node: NodePlace): RuntimeChoice | undefined {
-  try {
-    return JSON.parse(readFileSync(noteFileOf(node), 'utf8')) as RuntimeChoice;
-  } catch {
-    return undefined;
-  }
+  return maybeReadJson(noteFileOf(node)) as RuntimeChoice | undefined;
 }
 
 /** The note for nodes that use the network of a machine that has only loopback. */

@@ -1,4 +1,5 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
+import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { readYamlFile } from '../../../api/codec/yaml.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
@@ -27,12 +28,8 @@ const lockTimeoutMs = 5000;
 const lockPauseMs = 100;
 
 function mergedInto({ mergedFile }: Layout): readonly MergedContext[] {
-  if (!existsSync(mergedFile)) return [];
-  try {
-    return JSON.parse(readFileSync(mergedFile, 'utf8')) as MergedContext[];
-  } catch {
-    return []; // the list is damaged, so merged entries are neither renewed nor removed
-  }
+  // if the list is damaged, merged entries are neither renewed nor removed
+  return (maybeReadJson(mergedFile) ?? []) as MergedContext[];
 }
 
 interface OwnKubeconfig {

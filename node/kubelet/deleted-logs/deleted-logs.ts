@@ -1,6 +1,6 @@
-import { readFileSync } from 'node:fs';
 import { mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { maybeReadJson } from '../../../base/files/read-json.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 import { rfc3339 } from '../../../base/clock.ts';
@@ -22,11 +22,7 @@ const factsFile = 'pod.json';
 
 /** Returns the pod whose logs are in a folder. Undefined if it was not deleted, or if its logs were just removed. */
 export function readDeletedPod(folder: string): DeletedPod | undefined {
-  try {
-    return JSON.parse(readFileSync(join(folder, factsFile), 'utf8')) as DeletedPod;
-  } catch {
-    return undefined;
-  }
+  return maybeReadJson(join(folder, factsFile)) as DeletedPod | undefined;
 }
 
 /** Keeps the logs of deleted pods for an hour, up to a size limit. */
