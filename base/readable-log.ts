@@ -1,4 +1,5 @@
 import picocolors from 'picocolors';
+import { objectIn } from './json-object.ts';
 
 const colors = picocolors.createColors(true);
 const same = (text: string): string => text;
@@ -24,21 +25,12 @@ export function valueText(value: unknown): string {
 /** Text with several lines, such as a stack trace, goes below the line. */
 const isLong = (value: unknown): value is string => typeof value === 'string' && value.includes('\n');
 
-function parsed(line: string): Record<string, unknown> | undefined {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
 /**
  * Formats a JSON log line for people: `15:04:05.123 INFO  store: ready port=2379`. Returns any other line unchanged.
  * The result ends with a line feed if `line` does.
  */
 export function readableLine(line: string, isColored: boolean): string {
-  const entry = parsed(line);
+  const entry = objectIn(line);
   if (entry === undefined || typeof entry['msg'] !== 'string') return line;
   const { level, time, component, part, msg, ...fields } = entry;
   const [name, color] = levels[Number(level)] ?? [valueText(level), same];

@@ -18,5 +18,4 @@ export function setOwn(target: Record<string, unknown>, key: string, value: unkn
 export const getOwn = (target: Record<string, unknown>, key: string): unknown =>
   Object.hasOwn(target, key) ? target[key] : undefined;
 
-export const isObject = (value: unknown): value is Record<string, unknown> =>
-  value !== null && typeof value === 'object' && !Array.isArray(value);
+export { isObject } from '../../base/json-object.ts';

@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { isObject } from '../../base/json-object.ts';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -41,9 +42,6 @@ const sections: Readonly<Record<string, Naming>> = {
   'discovery-config': under('discovery-'),
 };
 
-const isGroup = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** Returns a value as text, or undefined if it is empty. As in etcd, a number for a duration means nanoseconds. */
 function textOf(key: string, value: unknown, type: string | undefined): string | undefined {
   if (value === null || value === undefined) return undefined;
@@ -65,7 +63,7 @@ export function readConfigFile(path: string, typeOf: (name: string) => string | 
     throw new UserError(`--config-file ${path}: ${messageOf(error)}`);
   }
   if (content === null) return [];
-  if (!isGroup(content)) throw new UserError(`--config-file ${path}: keys with values are expected`);
+  if (!isObject(content)) throw new UserError(`--config-file ${path}: keys with values are expected`);
   const given: GivenFlag[] = [];
   const add = (key: string, name: string | undefined, value: unknown): void => {
     const type = name === undefined ? undefined : typeOf(name);
@@ -77,7 +75,7 @@ export function readConfigFile(path: string, typeOf: (name: string) => string | 
   for (const [key, value] of Object.entries(content)) {
     const naming = Object.hasOwn(sections, key) ? sections[key] : undefined;
     if (naming === undefined) add(key, key, value);
-    else if (isGroup(value))
+    else if (isObject(value))
       for (const [inner, each] of Object.entries(value)) add(`${key}.${inner}`, naming(inner), each);
     else if (value !== null) throw new UserError(`--config-file ${path}: invalid ${key}`);
   }

@@ -1,6 +1,6 @@
-type Fields = Readonly<Record<string, unknown>>;
+import { isObject } from '../../base/json-object.ts';
 
-const isMap = (value: unknown): value is Fields => typeof value === 'object' && value !== null && !Array.isArray(value);
+type Fields = Readonly<Record<string, unknown>>;
 
 const textMax = 80;
 function textOf(value: unknown): string {
@@ -12,7 +12,7 @@ function textOf(value: unknown): string {
 /** Converts a list to a map if its items have a unique key, such as a condition's type or a container's name. */
 function keyed(list: readonly unknown[]): Fields | undefined {
   for (const key of ['type', 'name', 'uid', 'ip']) {
-    const names = list.map((item) => (isMap(item) ? item[key] : undefined));
+    const names = list.map((item) => (isObject(item) ? item[key] : undefined));
     if (names.every((name) => typeof name === 'string') && new Set(names).size === names.length) {
       return Object.fromEntries(list.map((item, i) => [`[${names[i] as string}]`, item]));
     }
@@ -34,7 +34,7 @@ const joined = (path: string, field: string): string =>
 export function fieldChanges(before: unknown, after: unknown, path = ''): string[] {
   if (JSON.stringify(before) === JSON.stringify(after)) return [];
   const [old, now] = [before, after].map((value) => (Array.isArray(value) ? keyed(value) : value));
-  if (!isMap(old) || !isMap(now)) return [`${path}: ${textOf(before)} → ${textOf(after)}`];
+  if (!isObject(old) || !isObject(now)) return [`${path}: ${textOf(before)} → ${textOf(after)}`];
   const fields = new Set([...Object.keys(old), ...Object.keys(now)]);
   return [...fields].flatMap((field) => fieldChanges(old[field], now[field], joined(path, field)));
 }

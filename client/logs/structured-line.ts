@@ -1,3 +1,5 @@
+import { objectIn } from '../../base/json-object.ts';
+
 export interface StructuredLine {
   /** `15:04:05.123`, in UTC */
   readonly clock?: string;
@@ -23,16 +25,6 @@ const numbered: Readonly<Record<number, string>> = {
   50: 'ERROR',
   60: 'FATAL',
 };
-
-function objectIn(text: string): Record<string, unknown> | undefined {
-  if (!/^\s*\{/.test(text)) return undefined;
-  try {
-    const value: unknown = JSON.parse(text);
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined;
-  } catch {
-    return undefined;
-  }
-}
 
 /** Numbers are Unix times in seconds, milliseconds, microseconds or nanoseconds. */
 function clockOf(value: unknown): string | undefined {

@@ -1,3 +1,5 @@
+import { objectIn } from '../../base/json-object.ts';
+
 /** A line of a component's log, see base/log.ts. */
 interface LogLine {
   readonly level?: number;
@@ -8,15 +10,6 @@ interface LogLine {
 }
 
 const errorLevel = 50;
-
-function parsed(line: string): LogLine | undefined {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === 'object' && value !== null ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
 
 /** Returns the message, with the first line of the error if that adds information. */
 function summaryOf({ msg = '', error = '' }: LogLine): string {
@@ -32,7 +25,7 @@ export function exitMessage(lines: readonly string[]): string | undefined {
   let isLast = true;
   for (const line of lines.toReversed()) {
     if (line.startsWith('kuorum: ')) return line.slice('kuorum: '.length);
-    const entry = parsed(line);
+    const entry: LogLine | undefined = objectIn(line);
     if (entry === undefined) continue;
     if (isLast && entry.msg === 'stopping' && entry.signal !== undefined)
       return `another program sent it ${entry.signal}`;

@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { isObject } from '../../base/json-object.ts';
 import type { AnyObject } from './object.ts';
 
 /** One step of a path: a field, or a list item that is identified by its name, type or position. */
@@ -26,12 +27,10 @@ const silentFields =
   /^(metadata\.(resourceVersion|managedFields|generation|uid|selfLink)|status\.observedGeneration)\b|\.(lastHeartbeatTime|lastProbeTime|lastUpdateTime|observedGeneration)$|last-applied-configuration/;
 
 type Value = unknown;
-const isMap = (value: Value): value is Record<string, Value> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Returns the field that identifies the items of a list: `name` for containers, `type` for conditions. */
 function keyOf(items: readonly Value[]): string | undefined {
-  const all = items.filter(isMap);
+  const all = items.filter(isObject);
   if (all.length !== items.length || all.length === 0) return undefined;
   return ['name', 'type', 'containerPort', 'port', 'ip', 'uid', 'key'].find(
     (key) => new Set(all.map((item) => item[key])).size === all.length && all.every((item) => item[key] !== undefined),
@@ -75,7 +74,7 @@ function compareLists(before: readonly Value[], after: readonly Value[], steps: 
 
 function compare(before: Value, after: Value, steps: readonly Step[], report: Report): void {
   if (before === after) return;
-  if (isMap(before) && isMap(after)) {
+  if (isObject(before) && isObject(after)) {
     for (const field of new Set([...Object.keys(before), ...Object.keys(after)])) {
       compare(before[field], after[field], [...steps, { field }], report);
     }

@@ -1,5 +1,4 @@
-const isMap = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+import { isObject } from '../../base/json-object.ts';
 
 const textMax = 200;
 function textOf(value: unknown): string {
@@ -26,7 +25,7 @@ export function differences(actual: unknown, expected: unknown, path = ''): stri
     return actual === undefined || actual === null ? [] : [`${path} is ${textOf(actual)}, expected none`];
   }
   if (expected instanceof Date && typeof actual === 'string' && Date.parse(actual) === expected.getTime()) return [];
-  if (isMap(expected) && isMap(actual)) {
+  if (isObject(expected) && isObject(actual)) {
     return Object.entries(expected).flatMap(([field, value]) => differences(actual[field], value, nameOf(path, field)));
   }
   if (Array.isArray(expected) && Array.isArray(actual)) {

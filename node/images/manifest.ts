@@ -1,3 +1,4 @@
+import { isObject } from '../../base/json-object.ts';
 import { isDigest } from './digest.ts';
 import { ImageError } from './image-error.ts';
 
@@ -46,9 +47,6 @@ export interface ImageDescription {
 export const documentBytesMax = 4 * 1024 * 1024;
 const layersMax = 500;
 
-type Json = Readonly<Record<string, unknown>>;
-const isObject = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const invalid = (message: string): ImageError => new ImageError('invalid', message);
 
 export function parseDocument(bytes: Buffer, what: string): unknown {

@@ -1,3 +1,4 @@
+import { isObject } from '../../../base/json-object.ts';
 import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { readFile, readdir } from 'node:fs/promises';
 import { homedir } from 'node:os';
@@ -37,8 +38,6 @@ const plainServer: HostSettings = {
 };
 
 type Table = Readonly<Record<string, unknown>>;
-const isTable = (value: unknown): value is Table =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 const listOf = (value: unknown): unknown[] => (value === undefined ? [] : Array.isArray(value) ? value : [value]);
 
 function durationMs(text: string): number {
@@ -66,7 +65,7 @@ async function settingsIn(table: Table, server: unknown, folder: string): Promis
   });
   const capabilities = listOf(table['capabilities']).map((name) => String(name).toLowerCase());
   const timeout = table['dial_timeout'];
-  const headers = isTable(table['header']) ? table['header'] : {};
+  const headers = isObject(table['header']) ? table['header'] : {};
   return {
     base: typeof server === 'string' && server !== '' ? baseOf(server, table['override_path'] === true) : undefined,
     resolvesTags: capabilities.length === 0 || capabilities.includes('resolve'),
@@ -80,9 +79,9 @@ async function settingsIn(table: Table, server: unknown, folder: string): Promis
 
 async function parseHosts(text: string, folder: string): Promise<RegistryHosts> {
   const file: Table = parse(text);
-  const hosts = isTable(file['host']) ? Object.entries(file['host']) : [];
+  const hosts = isObject(file['host']) ? Object.entries(file['host']) : [];
   return {
-    mirrors: await Promise.all(hosts.map(([url, table]) => settingsIn(isTable(table) ? table : {}, url, folder))),
+    mirrors: await Promise.all(hosts.map(([url, table]) => settingsIn(isObject(table) ? table : {}, url, folder))),
     server: await settingsIn(file, file['server'], folder),
   };
 }

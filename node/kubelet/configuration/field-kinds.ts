@@ -1,3 +1,4 @@
+import { isObject } from '../../../base/json-object.ts';
 import { QuantityError, parseQuantity, unitsOf } from '../../../api/meta/quantity.ts';
 import { goDurationText, goDurationMs } from '../../../base/time/go-duration.ts';
 
@@ -29,8 +30,6 @@ function plainField<T>(fallback: T, wanted: string, isRight: (value: unknown) =>
 }
 
 const isText = (value: unknown): value is string => typeof value === 'string';
-const isMap = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 export const text = (fallback = ''): Field<string> => plainField(fallback, 'a text', isText);
 export const yesOrNo = (fallback: boolean): Field<boolean> =>
@@ -57,7 +56,7 @@ export const amounts = (fallback: Readonly<Record<string, string>> = {}): Field<
   fallback,
   show: (value) => value,
   read: (name, value) => {
-    if (!isMap(value)) throw wrong(name, value, 'a map of names and amounts');
+    if (!isObject(value)) throw wrong(name, value, 'a map of names and amounts');
     return Object.fromEntries(
       Object.entries(value).map(([key, amount]) => {
         if (!isText(amount) && typeof amount !== 'number') throw wrong(`${name}.${key}`, amount, 'an amount');
@@ -72,7 +71,7 @@ export const objects = <T extends object>(): Field<readonly T[]> =>
   plainField<readonly T[]>(
     [],
     'a list of objects',
-    (value): value is T[] => Array.isArray(value) && value.every(isMap),
+    (value): value is T[] => Array.isArray(value) && value.every(isObject),
   );
 
 export const goDurationOf = (name: string, value: unknown): number => {

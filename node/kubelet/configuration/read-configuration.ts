@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { isObject } from '../../../base/json-object.ts';
 import { JsonSyntaxError } from '../../../api/codec/json-scanner.ts';
 import { readYamlFile } from '../../../api/codec/yaml.ts';
 import { checkSettings } from './check-settings.ts';
@@ -19,9 +20,6 @@ export interface ReadConfiguration {
 type Values = Readonly<Record<string, unknown>>;
 const apiVersion = 'kubelet.config.k8s.io/v1beta1';
 const kind = 'KubeletConfiguration';
-
-const isObject = (value: unknown): value is Values =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** True for a zero value, which counts as unset, because kubeadm writes every field of the file. */
 const isEmpty = (value: unknown): boolean =>
