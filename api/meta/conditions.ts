@@ -2,6 +2,8 @@ interface WithConditions {
   readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
 }
 
-/** True if the object's Ready condition is True. Pods, nodes and other kinds have this condition. */
-export const isReady = ({ status }: WithConditions): boolean =>
-  status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
+export const isConditionTrue = ({ status }: WithConditions, type: string): boolean =>
+  status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
+
+/** Pods, nodes and other kinds have the condition Ready. */
+export const isReady = (object: WithConditions): boolean => isConditionTrue(object, 'Ready');

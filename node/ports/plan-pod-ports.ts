@@ -4,6 +4,7 @@
  *     hostPort 8080 on node-1 and node-2  →  listen on 127.25.43.1:8080 and 127.25.43.2:8080
  *                                         →  and on 127.0.0.1:8080 for the oldest pod that is ready
  */
+import { isReady } from '../../api/meta/conditions.ts';
 import type { ContainerPort, Pod } from '../../api/types/core-v1.ts';
 import { addressFor, byAge, portId, portWarning } from './plan-host-ports.ts';
 import type { HostPort, NodePortAddresses, PortWarning, RefusedPorts } from './plan-host-ports.ts';
@@ -17,9 +18,7 @@ export interface PodPortsPlan {
 export const hostPortsOf = ({ spec }: Pod): ContainerPort[] =>
   (spec?.containers ?? []).flatMap(({ ports }) => ports ?? []).filter(({ hostPort }) => hostPort);
 
-const isServing = ({ metadata, status }: Pod): boolean =>
-  metadata?.deletionTimestamp === undefined &&
-  status?.conditions?.some((each) => each.type === 'Ready' && each.status === 'True') === true;
+const isServing = (pod: Pod): boolean => pod.metadata?.deletionTimestamp === undefined && isReady(pod);
 
 /** Keeps only the fields that the plan reads. */
 export function onlyHostPorts(pod: Pod): Pod {

@@ -1,3 +1,4 @@
+import { isConditionTrue } from '../../meta/conditions.ts';
 import { nameOf } from '../../columns/cell-text.ts';
 import { cleanupFinalizer, withCondition } from '../../crd/definition-status.ts';
 import { definitionWarnings } from '../../crd/definition-warnings.ts';
@@ -93,7 +94,7 @@ export const customResourceDefinition = kind<CustomResourceDefinition>({
         group ?? '',
         names?.kind ?? '',
         names?.shortNames?.join(',') ?? '',
-        object.status?.conditions?.some(({ type, status }) => type === 'Established' && status === 'True') === true,
+        isConditionTrue(object, 'Established'),
       ];
     },
     texts: {

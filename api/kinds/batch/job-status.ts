@@ -1,12 +1,12 @@
+import { isConditionTrue } from '../../meta/conditions.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { duplicate, invalid, omitValue, required, type FieldError } from '../../meta/field-error.ts';
 import { validateNonnegative } from '../../meta/object-meta.ts';
 import type { Job, JobStatus } from '../../types/batch-v1.ts';
 import { countIndexes, overlapOf } from './job-indexes.ts';
-import { isJobConditionTrue } from './job-validation.ts';
 
 const at = (key: string): string => `status.${key}`;
-const isFinished = (job: Job): boolean => isJobConditionTrue(job, 'Complete') || isJobConditionTrue(job, 'Failed');
+const isFinished = (job: Job): boolean => isConditionTrue(job, 'Complete') || isConditionTrue(job, 'Failed');
 const wrongConditions = (why: string): FieldError => invalid(at('conditions'), omitValue, why);
 
 /** The old and new Job, with helpers for the validation rules. */
@@ -30,8 +30,7 @@ function changeOf(job: Job, old: Job): Change {
     old,
     status,
     before,
-    turned: (...conditions) =>
-      conditions.some((type) => isJobConditionTrue(job, type) !== isJobConditionTrue(old, type)),
+    turned: (...conditions) => conditions.some((type) => isConditionTrue(job, type) !== isConditionTrue(old, type)),
     wrote: (...keys) => keys.some((key) => !semanticEqual(status[key], before[key])),
     finishedNow: isFinished(job) !== isFinished(old),
   };
@@ -56,7 +55,7 @@ function validateCounts(status: JobStatus): FieldError[] {
 function validateTimes({ job, status, turned, wrote }: Change): FieldError[] {
   const errors: FieldError[] = [];
   const { startTime, completionTime } = status;
-  const complete = isJobConditionTrue(job, 'Complete');
+  const complete = isConditionTrue(job, 'Complete');
   if (turned('Complete') || wrote('completionTime')) {
     if (completionTime && !complete) {
       const why = 'cannot set completionTime when there is no Complete=True condition';
@@ -75,11 +74,11 @@ function validateTimes({ job, status, turned, wrote }: Change): FieldError[] {
 
 function validateExclusiveConditions({ job, turned }: Change): FieldError[] {
   const errors: FieldError[] = [];
-  const complete = isJobConditionTrue(job, 'Complete');
-  if (turned('Complete', 'Failed') && complete && isJobConditionTrue(job, 'Failed')) {
+  const complete = isConditionTrue(job, 'Complete');
+  if (turned('Complete', 'Failed') && complete && isConditionTrue(job, 'Failed')) {
     errors.push(wrongConditions('cannot set Complete=True and Failed=true conditions'));
   }
-  if (turned('Complete', 'FailureTarget') && complete && isJobConditionTrue(job, 'FailureTarget')) {
+  if (turned('Complete', 'FailureTarget') && complete && isConditionTrue(job, 'FailureTarget')) {
     errors.push(wrongConditions('cannot set Complete=True and FailureTarget=true conditions'));
   }
   return errors;
@@ -89,15 +88,15 @@ function validateInterimConditions({ job, turned, wrote }: Change): FieldError[]
   const errors: FieldError[] = [];
   if (
     (turned('Failed') || wrote('failedIndexes')) &&
-    isJobConditionTrue(job, 'Failed') &&
-    !isJobConditionTrue(job, 'FailureTarget')
+    isConditionTrue(job, 'Failed') &&
+    !isConditionTrue(job, 'FailureTarget')
   ) {
     errors.push(wrongConditions('cannot set Failed=True condition without the FailureTarget=true condition'));
   }
   if (
     turned('Complete', 'SuccessCriteriaMet') &&
-    isJobConditionTrue(job, 'Complete') &&
-    !isJobConditionTrue(job, 'SuccessCriteriaMet')
+    isConditionTrue(job, 'Complete') &&
+    !isConditionTrue(job, 'SuccessCriteriaMet')
   ) {
     errors.push(wrongConditions('cannot set Complete=True condition without the SuccessCriteriaMet=true condition'));
   }
@@ -167,14 +166,14 @@ function validatePods({ job, status, finishedNow, wrote }: Change): FieldError[]
 
 function validateSuccess({ job }: Change): FieldError[] {
   const errors: FieldError[] = [];
-  const met = isJobConditionTrue(job, 'SuccessCriteriaMet');
-  if (met && isJobConditionTrue(job, 'Failed')) {
+  const met = isConditionTrue(job, 'SuccessCriteriaMet');
+  if (met && isConditionTrue(job, 'Failed')) {
     errors.push(wrongConditions('cannot set SuccessCriteriaMet=True and Failed=true conditions'));
   }
-  if (met && isJobConditionTrue(job, 'FailureTarget')) {
+  if (met && isConditionTrue(job, 'FailureTarget')) {
     errors.push(wrongConditions('cannot set SuccessCriteriaMet=True and FailureTarget=true conditions'));
   }
-  if (job.spec?.successPolicy && !met && isJobConditionTrue(job, 'Complete')) {
+  if (job.spec?.successPolicy && !met && isConditionTrue(job, 'Complete')) {
     const why = 'cannot set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True';
     errors.push(wrongConditions(why));
   }
@@ -184,7 +183,7 @@ function validateSuccess({ job }: Change): FieldError[] {
 function validateIrreversibleChanges({ job, old, status, before, wrote }: Change): FieldError[] {
   const errors: FieldError[] = [];
   for (const type of ['Failed', 'Complete', 'FailureTarget']) {
-    if (!isJobConditionTrue(old, type) || isJobConditionTrue(job, type)) continue;
+    if (!isConditionTrue(old, type) || isConditionTrue(job, type)) continue;
     errors.push(wrongConditions(`cannot disable the terminal ${type}=True condition`));
   }
   if ((status.failed ?? 0) < (before.failed ?? 0)) {
@@ -199,15 +198,15 @@ function validateIrreversibleChanges({ job, old, status, before, wrote }: Change
     errors.push(invalid(at('completionTime'), status.completionTime, 'field is immutable'));
   }
   const isFalse = status.conditions?.some((c) => c.type === 'Suspended' && c.status === 'False') ?? false;
-  const resumes = isJobConditionTrue(old, 'Suspended') && isFalse;
+  const resumes = isConditionTrue(old, 'Suspended') && isFalse;
   if (before.startTime && wrote('startTime') && !resumes && !spec?.suspend) {
     const why = 'field is immutable for unsuspended job once set';
     errors.push(invalid(at('startTime'), status.startTime ?? null, why));
   }
-  const met = isJobConditionTrue(job, 'SuccessCriteriaMet');
-  const metBefore = isJobConditionTrue(old, 'SuccessCriteriaMet');
+  const met = isConditionTrue(job, 'SuccessCriteriaMet');
+  const metBefore = isConditionTrue(old, 'SuccessCriteriaMet');
   if (metBefore && !met) errors.push(wrongConditions('cannot disable the SuccessCriteriaMet=True condition'));
-  if (isJobConditionTrue(old, 'Complete') && !metBefore && met) {
+  if (isConditionTrue(old, 'Complete') && !metBefore && met) {
     errors.push(wrongConditions('cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions'));
   }
   return errors;

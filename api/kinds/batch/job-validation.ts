@@ -1,3 +1,4 @@
+import { isConditionTrue } from '../../meta/conditions.ts';
 import { clone } from '../../meta/clone.ts';
 import { specEqual } from '../../meta/deep-equal.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
@@ -72,13 +73,10 @@ export const validateJob = (job: Job): FieldError[] => [
   ...validateNameForIndexes(job),
 ];
 
-export const isJobConditionTrue = (job: Job, type: string): boolean =>
-  job.status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') ?? false;
-
 /** Clients may change scheduling and resources of a suspended Job that has no active pods. */
 const isTemplateMutable = (old: Job): boolean =>
   old.spec?.suspend === true &&
-  (old.status?.startTime === undefined || isJobConditionTrue(old, 'Suspended')) &&
+  (old.status?.startTime === undefined || isConditionTrue(old, 'Suspended')) &&
   (old.status?.active ?? 0) === 0;
 
 function withPlacementOf(old: PodTemplateSpec, now: PodTemplateSpec): PodTemplateSpec {

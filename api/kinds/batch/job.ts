@@ -1,3 +1,4 @@
+import { isConditionTrue } from '../../meta/conditions.ts';
 import { age, containerCells, nameOf, selectorText } from '../../columns/cell-text.ts';
 import { humanDuration } from '../../columns/human-duration.ts';
 import { fieldOr, metadataLabels } from '../../meta/fields.ts';
@@ -45,8 +46,7 @@ function jobDuration(job: Job, nowMs: number): string {
 
 /** Returns the Status column: the first true condition, by priority. A deleted, unfinished Job is `Terminating`. */
 function jobStatus(job: Job): string {
-  const holds = (type: string): boolean =>
-    job.status?.conditions?.some((c) => c.type === type && c.status === 'True') ?? false;
+  const holds = (type: string): boolean => isConditionTrue(job, type);
   const final = ['Complete', 'Failed'].find(holds);
   if (final !== undefined) return final;
   if (job.metadata?.deletionTimestamp) return 'Terminating';

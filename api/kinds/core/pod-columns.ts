@@ -1,3 +1,4 @@
+import { isConditionTrue } from '../../meta/conditions.ts';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { age, nameOf, none, orNone } from '../../columns/cell-text.ts';
 import type { Columns } from '../../columns/columns.ts';
@@ -12,9 +13,6 @@ interface Tally {
   /** the time of the latest exit that led to a restart; '' if no container has restarted */
   lastRestart: string;
 }
-
-const conditionIsTrue = (pod: Pod, type: string): boolean =>
-  pod.status?.conditions?.some((c) => c.type === type && c.status === 'True') ?? false;
 
 function countRestarts(tally: Tally, status: ContainerStatus): void {
   tally.restarts += status.restartCount ?? 0;
@@ -77,7 +75,7 @@ function tallyContainers(pod: Pod, tally: Tally): void {
     }
   }
   // If one container has completed but others are running, the pod is still running.
-  if (tally.reason === 'Completed' && running) tally.reason = conditionIsTrue(pod, 'Ready') ? 'Running' : 'NotReady';
+  if (tally.reason === 'Completed' && running) tally.reason = isConditionTrue(pod, 'Ready') ? 'Running' : 'NotReady';
 }
 
 function tallyPod(pod: Pod): Tally {
@@ -85,7 +83,7 @@ function tallyPod(pod: Pod): Tally {
   const gated = pod.status?.conditions?.some((c) => c.type === 'PodScheduled' && c.reason === 'SchedulingGated');
   const { all, sidecars, blocked } = tallyInit(pod, gated ? 'SchedulingGated' : pod.status?.reason || phase);
   let tally = all;
-  if (!blocked || conditionIsTrue(pod, 'Initialized')) {
+  if (!blocked || isConditionTrue(pod, 'Initialized')) {
     tally = { ...sidecars, reason: all.reason, ready: all.ready };
     tallyContainers(pod, tally);
   }
@@ -99,7 +97,7 @@ function tallyPod(pod: Pod): Tally {
 function readinessGates(pod: Pod): string {
   const gates = pod.spec?.readinessGates ?? [];
   if (gates.length === 0) return none;
-  return `${gates.filter((gate) => conditionIsTrue(pod, gate.conditionType)).length}/${gates.length}`;
+  return `${gates.filter((gate) => isConditionTrue(pod, gate.conditionType)).length}/${gates.length}`;
 }
 
 const completed = lookupTable<TableRowCondition>({

@@ -1,3 +1,4 @@
+import { isConditionTrue } from '../../meta/conditions.ts';
 import { nameOf } from '../../columns/cell-text.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { keepMetadata } from '../../meta/keep-metadata.ts';
@@ -19,9 +20,6 @@ function validateMigration({ metadata, spec }: StorageVersionMigration): FieldEr
   return errors;
 }
 
-const has = ({ status }: StorageVersionMigration, type: string): boolean =>
-  status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
-
 function validateStatus(migration: StorageVersionMigration, old: StorageVersionMigration): FieldError[] {
   const { resourceVersion = '', conditions } = migration.status ?? {};
   const at = 'status.conditions';
@@ -35,14 +33,14 @@ function validateStatus(migration: StorageVersionMigration, old: StorageVersionM
   if (before !== '' && before !== resourceVersion) {
     errors.push(invalid('status.resourceVersion', resourceVersion, 'field is immutable'));
   }
-  if (has(migration, 'Succeeded') && has(migration, 'Failed')) {
+  if (isConditionTrue(migration, 'Succeeded') && isConditionTrue(migration, 'Failed')) {
     errors.push(invalid(at, conditions, 'Both success and failed conditions cannot be true at the same time'));
   }
   for (const [type, word] of [
     ['Succeeded', 'Success'],
     ['Failed', 'Failed'],
   ] as const) {
-    if (!has(old, type) || has(migration, type)) continue;
+    if (!isConditionTrue(old, type) || isConditionTrue(migration, type)) continue;
     errors.push(invalid(at, conditions, `${word} condition cannot be set to false once it is true`));
   }
   return errors;

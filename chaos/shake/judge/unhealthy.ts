@@ -1,3 +1,4 @@
+import { isReady } from '../../../api/meta/conditions.ts';
 import { simulateAnnotation } from '../../../api/pods/simulation.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { KubeObject } from '../../../client/types.ts';
@@ -6,8 +7,7 @@ import { idOf, namedOf } from './state.ts';
 function podProblem({ metadata, spec, status = {} }: Pod): string | undefined {
   const isScripted = Object.keys(metadata?.annotations ?? {}).some((key) => key.startsWith(simulateAnnotation));
   const failed = status.conditions?.filter((condition) => condition.status !== 'True') ?? [];
-  const isReady = status.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True');
-  if (isScripted || isReady || status.phase === 'Succeeded' || spec?.schedulingGates) return undefined;
+  if (isScripted || isReady({ status }) || status.phase === 'Succeeded' || spec?.schedulingGates) return undefined;
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   const reasons = [...containers.map(({ state }) => state?.waiting), ...failed];
   return `is not ready: ${reasons.find((one) => one?.message)?.message ?? status.phase}`;

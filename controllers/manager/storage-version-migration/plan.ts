@@ -1,13 +1,11 @@
+import { isConditionTrue } from '../../../api/meta/conditions.ts';
 import type { Condition } from '../../../api/types/meta-v1.ts';
 import type { StorageVersionMigration } from '../../../api/types/storagemigration-v1.ts';
 
 export type Outcome = 'Succeeded' | 'Failed';
 
-const holds = ({ status }: StorageVersionMigration, type: string): boolean =>
-  status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
-
 const isOver = (migration: StorageVersionMigration): boolean =>
-  holds(migration, 'Succeeded') || holds(migration, 'Failed');
+  isConditionTrue(migration, 'Succeeded') || isConditionTrue(migration, 'Failed');
 
 /**
  * Returns `resource.group`, such as `deployments.apps` or `pods.`.
@@ -21,7 +19,8 @@ export function nextMigration(migrations: readonly StorageVersionMigration[]): S
   const open = migrations.filter((migration) => !isOver(migration));
   const age = ({ metadata }: StorageVersionMigration): string => `${metadata?.creationTimestamp} ${metadata?.name}`;
   return (
-    open.find((migration) => holds(migration, 'Running')) ?? open.toSorted((a, b) => (age(a) < age(b) ? -1 : 1)).at(0)
+    open.find((migration) => isConditionTrue(migration, 'Running')) ??
+    open.toSorted((a, b) => (age(a) < age(b) ? -1 : 1)).at(0)
   );
 }
 
