@@ -10,7 +10,8 @@ export type { IpAddress };
 export const isIpv4 = (text: string): boolean => parseIp(text)?.length === 4 || isMapped(parseIp(text));
 export const isIpv6 = (text: string): boolean => parseIp(text)?.length === 16 && !isMapped(parseIp(text));
 
-const isMapped = (ip: IpAddress | undefined): boolean =>
+/** True for an IPv4-mapped IPv6 address, such as `::ffff:10.0.0.1`. */
+export const isMapped = (ip: IpAddress | undefined): boolean =>
   ip?.length === 16 && ip.slice(0, 10).every((b) => b === 0) && ip[10] === 255 && ip[11] === 255;
 
 export const ipFamily = (text: string): 'IPv4' | 'IPv6' | undefined =>

@@ -6,6 +6,7 @@ import type { Egress } from '../egress/egress.ts';
 import { nodeAuthorizer } from './node-authorizer.ts';
 import type { NodePaths } from './node-paths.ts';
 import type { RbacAuthorizer } from './rbac-authorizer.ts';
+import { UnionAuthorizer } from './union-authorizer.ts';
 import { WebhookAuthorizer, type AuthorizationWebhookSettings } from './webhook-authorizer.ts';
 
 /** The authorization modes that need no settings of their own, unlike a webhook. */
@@ -60,14 +61,8 @@ export class ConfiguredAuthorizer implements Authorizer {
     return { RBAC: rbac, AlwaysAllow: alwaysAllow, AlwaysDeny: alwaysDeny }[setting];
   }
 
-  async authorize(user: User, info: RequestInfo): Promise<Decision> {
-    const reasons: string[] = [];
-    for (const authorizer of this.#current()) {
-      const decision = await authorizer.authorize(user, info);
-      if (decision.allowed || decision.denied === true) return decision;
-      if (decision.reason !== '') reasons.push(decision.reason);
-    }
-    return { allowed: false, reason: reasons.join('\n') };
+  authorize(user: User, info: RequestInfo): Promise<Decision> {
+    return new UnionAuthorizer(this.#current()).authorize(user, info);
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import { familyItems } from '../../base/net/ip-block.ts';
-import { formatIp, parseIp, type IpAddress } from '../../api/meta/ip.ts';
+import { formatIp, isMapped, parseIp, type IpAddress } from '../../api/meta/ip.ts';
 import type { Node, Pod } from '../../api/types/core-v1.ts';
 import { isOfSimulatedRuntime } from '../../api/extensions/simulated-runtime.ts';
 import { AddressRanges } from './address-ranges.ts';
@@ -19,10 +19,7 @@ const nodeRuntime = (node: Node | undefined): RuntimeKind =>
 const rangesOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
 
 /** Converts IPv4-mapped IPv6 addresses, which reach the same machine, to IPv4. */
-function plain(ip: IpAddress): IpAddress {
-  const isMapped = ip.length === 16 && ip.slice(0, 10).every((byte) => byte === 0) && ip[10] === 255 && ip[11] === 255;
-  return isMapped ? ip.slice(12) : ip;
-}
+const plain = (ip: IpAddress): IpAddress => (isMapped(ip) ? ip.slice(12) : ip);
 
 /** Returns the canonical form of an address; undefined for a name. */
 export function canonicalAddress(host: string): string | undefined {

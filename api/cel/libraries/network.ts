@@ -1,4 +1,4 @@
-import { formatIp, parseIp, type IpAddress } from '../../meta/ip.ts';
+import { formatIp, isMapped, parseIp, type IpAddress } from '../../meta/ip.ts';
 import type { CallCost, Library } from '../environment.ts';
 import { EvaluationError } from '../errors.ts';
 import { opaqueType } from '../types.ts';
@@ -33,9 +33,6 @@ class CidrValue extends CelOpaque {
     return other instanceof CidrValue && cidrText(this) === cidrText(other);
   }
 }
-
-const isMapped = (ip: IpAddress): boolean =>
-  ip.length === 16 && ip.slice(0, 10).every((byte) => byte === 0) && ip[10] === 255 && ip[11] === 255;
 
 const leadingZero = (text: string): boolean => !text.includes(':') && /(?:^|\.)0\d/.test(text);
 
