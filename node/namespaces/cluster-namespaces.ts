@@ -39,7 +39,7 @@ export interface NodeOptions {
   readonly podCidr: string;
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
-  /** a loopback range of this machine that routes to Services, also for the node and its pods */
+  /** a loopback range of this machine that routes to Services. The node and its pods can use it too */
   readonly machineRange?: string;
   /** further folders of this machine that this node must see */
   readonly visible?: readonly string[];
@@ -50,7 +50,8 @@ export interface NodeOptions {
 const outerName = 'outer';
 const logLinesMax = 3;
 /**
- * The namespaces that are starting, by the folder of their init process. Nodes that start at the same time share them.
+ * The outer namespaces that are starting, by the folder of their init process. Nodes that start at the same time wait
+ * for the same promise.
  */
 const beginning = new Map<string, Promise<InitProcess>>();
 

@@ -6,7 +6,7 @@ const run = promisify(execFile);
 
 /**
  * Runs a command on files that containers' users own. An ordinary user needs to be root in a user namespace for that.
- * If no such namespace works, this runs the command directly: containers cannot have run as other users then.
+ * If no user namespace works, containers cannot have run as other users, so this runs the command directly.
  */
 async function runAsRoot(command: readonly string[]): Promise<void> {
   const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(asRootMethods());
@@ -21,7 +21,7 @@ async function runAsRoot(command: readonly string[]): Promise<void> {
   await run(command[0] ?? '', command.slice(1));
 }
 
-/** Deletes the paths, including files that containers' users own. Ignores what it cannot delete. */
+/** Deletes the paths, including files that containers' users own. Ignores files that it cannot delete. */
 export const removeAsRoot = (paths: readonly string[]): Promise<void> =>
   runAsRoot(['rm', '-rf', '--', ...paths]).catch(() => {});
 

@@ -1,17 +1,18 @@
 #!/bin/sh
 cluster=$1 node=$2 agents=$3 container=$4
-# what a node that was killed has left
+# removes the cgroups that a killed node has left behind
 remove_old() { find "$1" -depth -type d -exec rmdir {} ';'; } 2>/dev/null
 enter_unified() {
   own=$(sed -n 's/^0:://p' /proc/self/cgroup)
-  # .control holds what `systemctl reload` has started
+  # systemd puts the processes of `systemctl reload` into .control
   case $own in */"$agents" | */.control | */"$container"-*) base=/sys/fs/cgroup${own%/*} ;; *) base=/sys/fs/cgroup ;; esac
-  # controllers below the processes of a container would turn its cgroup into a threaded one. runc must not turn them on either
+  # In a container, the base cgroup may have processes, and enabling controllers in it would make it a threaded cgroup.
+  # Mount the cgroups read-only, so that runc cannot enable them either.
   if [ -f "$base/cgroup.type" ] && read -r _ <"$base/cgroup.procs"; then mount -o remount,bind,ro /sys/fs/cgroup; return; fi
   remove_old "$base/$cluster/$node"
   mkdir -p "$base/$cluster/$node/$agents" || return
   for each in "$base" "$base/$cluster" "$base/$cluster/$node"; do
-    # shellcheck disable=SC2013 # the names are words of one line
+    # shellcheck disable=SC2013 # the file has one line of space-separated names
     for name in $(cat "$each/cgroup.controllers"); do echo "+$name" >"$each/cgroup.subtree_control"; done
   done
   echo 0 >"$base/$cluster/$node/$agents/cgroup.procs"

@@ -79,11 +79,11 @@ export class InitProcess {
   /** Resolves when the process accepts commands. */
   async begun({ watcher, pid: find }: Launched): Promise<void> {
     while (!existsSync(join(this.folder, 'ready'))) {
-      if (processStateOf(watcher) === 'gone') throw new Error('its init process ended at once');
+      if (processStateOf(watcher) === 'gone') throw new Error('its init process exited during startup');
       await sleep(pollMs);
     }
     const pid = find();
-    if (pid === undefined) throw new Error('its init process ended at once');
+    if (pid === undefined) throw new Error('its init process exited during startup');
     writeFileSync(this.#knownFile, JSON.stringify({ pid, started: processStartOf(pid) }));
   }
 

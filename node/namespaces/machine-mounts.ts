@@ -1,6 +1,6 @@
 import { join, relative } from 'node:path';
 
-/** The facts about one of this machine's mounts that matter to a node's files. */
+/** One of this machine's mounts. */
 export interface MachineMount {
   readonly path: string;
   /** the mount's options, not its file system's, such as `rw,nosuid,relatime` */

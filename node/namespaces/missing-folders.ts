@@ -39,7 +39,7 @@ const mountPointsFor = (parent: string, copy: string): string[] =>
  * They run in `folder`, in a mount namespace, and the machine stays unchanged.
  *
  * An overlay adds a folder to its parent. But an overlay does not show mounts below the parent, such as Docker's in
- * /var/lib, and in a user namespace the kernel refuses it for that reason.
+ * /var/lib, and in a user namespace the kernel refuses an overlay that would hide them.
  * Such a parent is rebuilt from bind mounts of its entries.
  */
 export function prepareMissingFolders(

@@ -44,7 +44,7 @@ export function outerScript(options: OuterNamespaces): string {
     ...apiAddresses.map((address) => `ip address add ${single(address)} dev lo`),
     'echo 1 >/proc/sys/net/ipv4/ip_forward',
     disableIcmpRateLimit,
-    // bind-mount the writable folders aside before the mounts below make them read-only or cover them
+    // bind-mount the writable folders to `kept/` before the mounts below make them read-only or cover them
     ...kept.flatMap((path, i) => [`mkdir -p kept/${i}`, `mount --rbind ${shellQuote(path)} kept/${i}`]),
     ...toProtect.map(
       ({ path, options }) =>

@@ -1,11 +1,12 @@
 #!/bin/sh
-# Gives a node its name and its own folders. `folders` has words such as /var/log:log. The remaining arguments stay visible below those.
+# Gives a node its hostname and its own folders. `folders` is a list of pairs such as /var/log:log. The remaining
+# arguments are paths of the machine that stay visible inside these folders.
 name=$1 files=$2 nameserver=$3 folders=$4
 shift 4
 set -e
 unset XTABLES_LOCKFILE
 mount -t proc proc /proc
-hostname "$name" 2>/dev/null || echo "$name" >/proc/sys/kernel/hostname || : # the second way is for root
+hostname "$name" 2>/dev/null || echo "$name" >/proc/sys/kernel/hostname || : # only root can use the fallback
 # our nameserver answers like this machine's resolver, which may listen only on loopback
 { echo "nameserver $nameserver"; grep -E '^(search|domain|options)' /etc/resolv.conf || :; } >"$files/resolv.conf"
 for pair in $folders; do
@@ -25,4 +26,4 @@ cd /etc
 file=$(readlink resolv.conf || echo resolv.conf)
 mkdir -p "$(dirname "$file")"
 [ -e "$file" ] || : >"$file" || :
-mount --bind "$files/resolv.conf" "$file" || echo 'the node asks the nameservers of this machine itself'
+mount --bind "$files/resolv.conf" "$file" || echo 'the node queries the nameservers of this machine directly'

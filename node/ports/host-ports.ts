@@ -17,7 +17,7 @@ import { ownerOfNodes, PortRequests } from './port-requests.ts';
 const retryMs = 10_000;
 
 export interface HostPortsOptions {
-  /** may read nodes and pods, and write events */
+  /** needs permission to read nodes and pods, and to write events */
   readonly client: KubeClient;
   /** watches all Services. The caller starts and stops it */
   readonly services: Informer<Service>;
@@ -67,8 +67,8 @@ export class HostPorts {
       ready: async () => void (await Promise.all([services.synced(), this.#factory.synced()])),
       sync: () => this.#sync(),
       texts: {
-        fails: 'this machine does not reach new Services',
-        works: 'this machine reaches Services again',
+        fails: 'cannot open the ports of new Services on this machine',
+        works: 'opening the ports of Services works again',
       },
       log,
     });

@@ -38,7 +38,7 @@ const cases: Case[] = [
     services: [service('calls', 'NodePort', [port(5060, 30060, 'SCTP')])],
     listen: [],
     warnings: [
-      'calls ProtocolNotSupported: NodePort 30060 does not answer at 127.0.0.1: only TCP and UDP ports open on this machine',
+      'calls ProtocolNotSupported: NodePort 30060 does not answer at 127.0.0.1: only TCP and UDP ports can be opened on this machine',
     ],
   },
   {

@@ -25,7 +25,7 @@ export interface HostPort {
 export const portId = ({ port, protocol }: Pick<HostPort, 'port' | 'protocol'>): string =>
   protocol === 'UDP' ? `${port}/udp` : String(port);
 
-/** The address on this machine for a node's NodePorts, and the node's addresses in the cluster's network. */
+/** The address on this machine that routes to a node's NodePorts, and the node's addresses in the cluster's network. */
 export interface NodePortAddresses {
   readonly address: string;
   /** one address for each family */
@@ -74,7 +74,10 @@ interface Problem {
 
 const atLocalhost = '127.0.0.1';
 const atNodes = 'the ExternalIP of each node';
-const notSctp: Problem = { reason: 'ProtocolNotSupported', text: 'only TCP and UDP ports open on this machine' };
+const notSctp: Problem = {
+  reason: 'ProtocolNotSupported',
+  text: 'only TCP and UDP ports can be opened on this machine',
+};
 
 function problemOf(code: string): Problem {
   if (code === 'EADDRINUSE') return { reason: 'PortInUse', text: 'another program on this machine uses the port' };

@@ -44,7 +44,7 @@ for (const [name, [pods, wanted]] of Object.entries(cases)) {
   });
 }
 
-void t.test('planPodPorts warns a pod whose port is refused', (t) => {
+void t.test('planPodPorts returns a warning for a host port that could not be opened', (t) => {
   const { warnings } = planPodPorts([pod('a', '10.95.0.2', { hostPort: 80 })], entrances, { 80: 'EACCES' });
   t.strictSame(
     warnings.map(({ message }) => message),

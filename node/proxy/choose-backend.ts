@@ -49,7 +49,9 @@ class CheckedBackend implements ServiceBackend {
       await this.#backend.write(changed, state);
     }
     if (!this.#works)
-      await cleanUp().catch((error: unknown) => this.#log.warn({ error: messageOf(error) }, 'old rules remain'));
+      await cleanUp().catch((error: unknown) =>
+        this.#log.warn({ error: messageOf(error) }, 'could not remove the rules of an earlier proxy'),
+      );
     this.#works = true;
   }
 

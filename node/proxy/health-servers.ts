@@ -35,7 +35,10 @@ function listen(port: number, health: ServiceHealth, log: Log): Open {
   });
   const open: Open = { server, health };
   server.on('error', (error) =>
-    log.warn({ port, service: `${health.namespace}/${health.name}`, error: error.message }, 'no health checks'),
+    log.warn(
+      { port, service: `${health.namespace}/${health.name}`, error: error.message },
+      'cannot serve health checks',
+    ),
   );
   server.listen(port);
   return open;

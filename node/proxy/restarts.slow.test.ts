@@ -21,7 +21,7 @@ const options = { skip: process.getuid?.() === 0 ? skipUnlessInstalled('nft') : 
 const rulesNow = (): Record<string, readonly string[]> =>
   listedRules(execFileSync('nft', ['-j', 'list', 'ruleset'], { encoding: 'utf8', maxBuffer: 2 ** 28 }));
 
-if (!hasOwnNetwork) void t.test('a proxy that is killed', options, (t) => inOwnNetwork(t, 600_000));
+if (!hasOwnNetwork) void t.test('a killed proxy restores its rules', options, (t) => inOwnNetwork(t, 600_000));
 else {
   void t.test(
     'a proxy that is killed while endpoints change ends up with the same rules as a new one',

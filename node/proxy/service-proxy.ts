@@ -29,7 +29,9 @@ export interface ServiceProxyOptions {
    * userspace forwarder ignores it
    */
   readonly machineRange?: string;
-  /** cluster IPs that another server, such as the built-in nameserver, answers while they have no endpoints */
+  /**
+   * cluster IPs at which another server, such as the built-in nameserver, answers while their Service has no endpoints
+   */
   readonly answeredElsewhere?: readonly string[];
   readonly log: Log;
   /** by default, the best one that is installed */

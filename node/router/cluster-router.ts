@@ -68,7 +68,7 @@ export async function startClusterRouter(options: ClusterRouterOptions): Promise
   ];
   const starts: Readonly<Record<string, Promise<Router>>> = {
     'pods cannot reach the API': startRelay({ addresses, socket: socketIn(runDir, 'front') }),
-    'webhooks are unreachable while their kubelet is gone': serveConnect({
+    'webhooks will be unreachable while their kubelet is down': serveConnect({
       socket: socketIn(runDir, 'nodes'),
       dial,
       passesUdp: true,
@@ -78,7 +78,7 @@ export async function startClusterRouter(options: ClusterRouterOptions): Promise
       socketIn(runDir, 'outward'),
       apiAddresses.flatMap((host) => ownPorts.map((port) => ({ host, port }))),
     ),
-    'pods cannot find names': startDnsServer(
+    'pods cannot resolve DNS names': startDnsServer(
       [...apiAddresses, ...dnsServiceAddresses].map((host) => ({ host, port: dnsPort })),
       names((query) => resolver.ask(query)),
     ),

@@ -26,7 +26,7 @@ function untilConnected(socket: Socket, what: string): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const cancel = systemClock.after(timeoutMs, () => {
       socket.destroy();
-      reject(new DialError(504, `${what} does not answer within ${timeoutMs / 1000} s`));
+      reject(new DialError(504, `${what} did not answer within ${timeoutMs / 1000} s`));
     });
     // the listener stays, because an error without a listener ends the process
     socket.on('error', (error: NodeJS.ErrnoException) => {

@@ -15,7 +15,7 @@ if (!isRoot) namespaces.push('--user', '--map-root-user');
 const skip =
   skipUnlessInstalled('unshare', 'ip', 'nft') ||
   (!existsSync('/proc/sys/net/ipv6') && 'the kernel has no IPv6') ||
-  (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this machine lets this user make no namespaces');
+  (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this user may not create namespaces here');
 
 void t.test('a pod reaches addresses outside, and an API server reaches the pod', { skip }, async (t) => {
   const run = mkdtempSync(join(tmpdir(), 'kuorum-router-'));

@@ -6,7 +6,7 @@ const cases = [
   { name: 'the lowest port', port: 1, localPort: 61_441, remoteAddress: '192.0.2.0' },
   { name: 'the highest port', port: 65_535, localPort: 61_695, remoteAddress: '192.0.2.255' },
   {
-    name: 'the port of a listener, which stays as it is',
+    name: 'the port of a listener is unchanged',
     port: 61_441,
     localPort: 61_441,
     remoteAddress: '10.244.1.5',

@@ -8,6 +8,6 @@ const timeout = 600_000;
 if (usersHere !== undefined) void t.test(`an OCI runtime with ${usersHere} users`, { timeout }, testOciRuntime);
 else {
   const skip = ociMissing() ?? userNamespaceMissing() ?? false;
-  void t.test('an ordinary user with subordinate ids', { skip, timeout }, (t) => inUserNamespace(t, 131_072));
-  void t.test('an ordinary user without subordinate ids', { skip, timeout }, (t) => inUserNamespace(t, 1));
+  void t.test('the runtime works with subordinate ids', { skip, timeout }, (t) => inUserNamespace(t, 131_072));
+  void t.test('the runtime works without subordinate ids', { skip, timeout }, (t) => inUserNamespace(t, 1));
 }

@@ -66,7 +66,7 @@ else {
     const { node } = await runWithHostPath(t);
     const state = () => node.statusOf('own')?.state?.waiting;
     await eventually('it is refused', () => state()?.reason === 'CreateContainerError');
-    t.match(state()?.message, /the volume at \/v: runc \S+ cannot map the ids of its files/);
+    t.match(state()?.message, /the volume at \/v: runc \S+ does not support id-mapped mounts/);
     await node.end('own');
   });
 

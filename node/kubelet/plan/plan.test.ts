@@ -19,7 +19,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
   ],
   ['a running container is left alone', {}, observed([found('c', running)]), []],
   ['init containers go first, one at a time', inits, observed([]), ['start i1/0']],
-  ['an init container that runs is waited for', inits, observed([found('i1', running)]), []],
+  ['nothing starts while an init container runs', inits, observed([found('i1', running)]), []],
   [
     'the next init container starts when the previous one has succeeded',
     inits,

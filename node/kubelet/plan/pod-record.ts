@@ -4,8 +4,8 @@ import type { Pod, ResourceRequirements } from '../../../api/types/core-v1.ts';
 import type { BackoffEntry } from './restart-backoff.ts';
 
 /**
- * Why a resize waits: it can never fit this node, the node lacks free resources now, or a container uses more memory
- * than its new limit.
+ * Why a resize waits: it can never fit this node (Infeasible), the node lacks free resources now (Deferred), or a
+ * container uses more memory than its new limit (Error).
  */
 export interface ResizePending {
   readonly reason: 'Deferred' | 'Infeasible' | 'Error';
@@ -40,7 +40,7 @@ export interface ProbeResults {
 }
 
 /**
- * The kubelet's in-memory state of a pod, in addition to that in the API server and the runtime. It is lost on restart.
+ * The kubelet's in-memory state of a pod, which neither the API server nor the runtime stores. It is lost on restart.
  * Its times use the `elapsedMs` clock.
  */
 export interface PodRecord {

@@ -111,7 +111,8 @@ export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]):
 
 /**
  * Returns the pod with the resources that it holds.
- * While a resize is pending, restarts and checks of other pods use the resources in its status.
+ * While a resize is pending, these are the resources in its status. Container restarts and the admission of other pods
+ * use them.
  */
 export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
   const { spec, status = {} } = pod;

@@ -68,7 +68,7 @@ void t.test('a pod with hostUsers: false gets no sandbox from a runtime without 
   ]);
 });
 
-void t.test('a sandbox gets the handler of its RuntimeClass, not its name', async (t) => {
+void t.test('a sandbox gets the handler of its RuntimeClass, not the name of the class', async (t) => {
   const handlers: string[] = [];
   const client = { resource: () => ({ get: async (name: string) => ({ handler: `handler of ${name}` }) }) };
   const actions = new PodActions({

@@ -117,8 +117,8 @@ export class PodActions {
   }
 
   /**
-   * Resumes a simulated pod from a snapshot, whose status shows containers that the runtime does not have.
-   * Returns these containers.
+   * Resumes a simulated pod that was restored from a snapshot. Its status shows containers that the runtime does not
+   * have. Returns these containers.
    */
   async resume(record: PodRecord, pod: Pod): Promise<EarlierContainer[]> {
     const { resume, simulates, features, machineMemory } = this.#options;
@@ -345,7 +345,10 @@ export class PodActions {
     }, uid);
   }
 
-  /** Starts to stop a container. If it is already stopping, this has an effect only if the new deadline is earlier. */
+  /**
+   * Stops a container in the background. If it is already stopping, this has an effect only if the new deadline is
+   * earlier.
+   */
   stopInBackground(record: PodRecord, action: StopAction): void {
     const { clock } = this.#options;
     const { id, graceMs, why, replaced } = action;

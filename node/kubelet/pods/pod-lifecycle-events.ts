@@ -29,7 +29,7 @@ export class PodLifecycleEvents {
   readonly #abort = new AbortController();
   readonly #seen = new Map<string, string>();
   #loops: Promise<unknown> = Promise.resolve();
-  #problem: string | undefined = 'the container runtime was not asked yet';
+  #problem: string | undefined = 'the container runtime has not been checked yet';
 
   constructor(options: PodLifecycleOptions) {
     this.#options = options;

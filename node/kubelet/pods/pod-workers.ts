@@ -302,7 +302,7 @@ export class PodWorkers {
   /** Writes the pod's status if it differs from the API server's. */
   async #report(record: PodRecord, pod: Pod, status: PodStatus): Promise<void> {
     const patch = statusPatch(pod.status, status);
-    // skip deleted pods: the pod may have been restored with the same uid, and this status is that of the old instance
+    // skip deleted pods: the pod may have been restored with the same uid, and this status belongs to the old instance
     if (patch === undefined || record.deleted) return;
     recordBackoffEvents(this.#options.recorder, pod, status);
     if (status.phase === 'Running' && pod.status?.phase === 'Pending') {

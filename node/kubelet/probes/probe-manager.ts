@@ -129,7 +129,7 @@ export class ProbeManager {
     const { kind, probe } = worker;
     // only readiness matters for a terminating pod
     if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
-    // Only the startup probe runs until it succeeds. Its success schedules the other probes, and it does not run again.
+    // Until the startup probe succeeds, no other probe runs. Its success schedules them, and it does not run again.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
     const beganMs = clock.monotonicMs();
     await this.#probe(watched, worker, beganMs);

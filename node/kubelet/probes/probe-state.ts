@@ -3,7 +3,10 @@ import type { Probe } from '../../../api/types/core-v1.ts';
 export type ProbeKind = 'startup' | 'liveness' | 'readiness';
 export const probeKinds: readonly ProbeKind[] = ['startup', 'liveness', 'readiness'];
 
-/** Counts equal consecutive outcomes. `ok` changes when they reach the probe's success or failure threshold. */
+/**
+ * Counts consecutive successes or failures. `ok` changes when the count reaches the probe's success or failure
+ * threshold.
+ */
 export interface ProbeState {
   readonly ok: boolean;
   readonly last: boolean | undefined;

@@ -52,7 +52,7 @@ class HeadFilter {
 
 /**
  * Go accepts a response with several equal Content-Length headers, and Node.js does not.
- * Returns a connection that shows only the first.
+ * Returns a connection that passes on only the first of these headers.
  */
 export function withSingleLength(socket: Socket, headBytesMax: number): Duplex {
   const filter = new HeadFilter(headBytesMax);

@@ -6,7 +6,7 @@ import type { ContainerEvent, CriMethodName, CriMethods } from '../../cri/types.
 import type { StringMap } from '../../cri/metadata-types.ts';
 import { asksForSimulation } from '../../simulator/simulated-process.ts';
 
-/** The simulator beside a runtime of real containers. */
+/** The simulator, when it runs alongside a runtime for real containers. */
 export interface SimulatorPart {
   readonly cri: CriClient;
   /** returns true if it has a sandbox or container with this id */

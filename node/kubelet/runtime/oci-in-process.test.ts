@@ -27,7 +27,7 @@ else {
       const hasPrinted = async (): Promise<boolean> => (await node.logOf(name)).endsWith('stdout F hello\n');
       await eventually(`the ${name} pod has printed`, hasPrinted);
     }
-    t.equal(node.statusOf('simulated')?.ready, false, 'its annotation answers the probe');
+    t.equal(node.statusOf('simulated')?.ready, false, 'the annotation sets the result of the probe');
     const lastOctet = (name: string): number =>
       Number(/^10\.9\.1\.(\d+)$/.exec(node.get(name)?.status?.podIP ?? '')?.[1]);
     t.ok(lastOctet('real') < 128 && lastOctet('simulated') >= 128, 'each runtime has its half of the addresses');

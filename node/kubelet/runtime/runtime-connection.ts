@@ -15,7 +15,7 @@ import { startEmbeddedRuntime } from '../../simulator/server.ts';
 
 /**
  * `embedded` simulates containers, and `oci` runs real ones with this machine's runc or crun, both in this process.
- * Otherwise it is another runtime's socket.
+ * Any other value is the socket of an external runtime.
  */
 export type RuntimeEndpoint = 'embedded' | 'oci' | `unix://${string}`;
 
@@ -41,7 +41,7 @@ export interface RuntimeConnection {
   readonly nameFor: (id: string) => string;
   /** the runtime's name and version, such as `containerd://1.6.20` */
   readonly version: string;
-  /** Returns the features that containers have lacked on this machine so far, one sentence for each. */
+  /** Returns the features that this machine could not give to containers so far, one sentence for each. */
   readonly limitations: () => readonly string[];
   close(): Promise<void>;
 }
@@ -122,7 +122,7 @@ async function removeFormerPods(cri: CriClient): Promise<void> {
 
 /**
  * Connects to the runtime, and starts it if it belongs to this process.
- * A runtime for real containers is joined with the simulator for pods that request it.
+ * A runtime for real containers is joined with the simulator, which runs the pods that request simulation.
  */
 export async function connectRuntime(options: RuntimeConnectionOptions): Promise<RuntimeConnection> {
   const { runtimeEndpoint, podCidr, clock, log } = options;

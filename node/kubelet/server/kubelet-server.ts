@@ -164,7 +164,7 @@ export class KubeletServer {
 
   async #admits(request: IncomingMessage, response: ServerResponse, nodeName: string, path: string): Promise<boolean> {
     const caller = await this.#authentication.callerOf(request).catch((error: unknown) => {
-      this.#options.log.warn({ error: messageOf(error) }, 'could not find out who sent a request');
+      this.#options.log.warn({ error: messageOf(error) }, 'could not authenticate a request');
       return undefined;
     });
     if (caller === undefined) {

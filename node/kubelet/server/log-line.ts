@@ -3,7 +3,7 @@ export interface LogLine {
   readonly time: string;
   readonly atMs: number;
   readonly stream: 'stdout' | 'stderr';
-  /** the text with its line break, which a partial line (`P`) lacks */
+  /** the text, with a line break unless the line is partial (`P`) */
   readonly text: Buffer;
 }
 

@@ -13,7 +13,7 @@ async function listParts(path: string): Promise<string[]> {
   return partsOf(basename(path), names).parts.map((name) => join(dirname(path), name));
 }
 
-/** Returns a part's name without `.gz`, which stays the same when a rotation compresses the part. */
+/** Returns a part's name without `.gz`. The result stays the same when a rotation compresses the part. */
 const identityOf = (part: string): string => (part.endsWith(compressed) ? part.slice(0, -compressed.length) : part);
 
 export interface OpenLog {

@@ -26,7 +26,7 @@ export function watchShutdown(act: () => Promise<void>, log: Log): ShutdownWatch
   const start = (program: string, args: readonly string[]): ChildProcess => {
     const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'ignore'] });
     child.on('error', () =>
-      log.warn({ program }, 'pods are not ended before a shutdown: systemd-logind cannot be asked'),
+      log.warn({ program }, 'cannot reach systemd-logind; pods will not stop gracefully at shutdown'),
     );
     children.push(child);
     return child;

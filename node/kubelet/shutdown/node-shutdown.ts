@@ -45,7 +45,7 @@ export class NodeShutdown {
     return shutdownMs(this.#options.settings) > 0;
   }
 
-  /** The reason to refuse new pods. Undefined without a shutdown. */
+  /** The reason to refuse new pods. Undefined until a shutdown begins. */
   get refusal(): Failure | undefined {
     return this.#running && rejection;
   }
@@ -59,7 +59,10 @@ export class NodeShutdown {
   async #endPods(): Promise<void> {
     const { clock, log, settings, pods, end, hasEnded, changed } = this.#options;
     const steps = planShutdown(pods(), settings);
-    log.info({ pods: steps.reduce((sum, step) => sum + step.pods.length, 0) }, 'the machine shuts down: ending pods');
+    log.info(
+      { pods: steps.reduce((sum, step) => sum + step.pods.length, 0) },
+      'the machine is shutting down; stopping pods',
+    );
     clock.soon(changed);
     for (const { pods: group, graceMs } of steps) {
       const endMs = clock.monotonicMs() + graceMs + reportMs;

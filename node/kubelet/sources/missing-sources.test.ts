@@ -12,7 +12,7 @@ import { mountVolumes } from '../volumes/volumes.ts';
 
 const mounting = (name: string) => [container('c', { volumeMounts: [{ name, mountPath: '/v' }] })];
 
-void t.test('a pod waits as ContainerCreating for a Secret that it mounts, without a sandbox', async (t) => {
+void t.test('a pod that mounts a missing Secret waits as ContainerCreating, and gets no sandbox', async (t) => {
   const { create, get, events, phase, condition, server } = await startNode(t);
   const volumes = [
     { name: 'cert', secret: { secretName: 'comes-later' } },

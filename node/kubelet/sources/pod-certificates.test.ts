@@ -71,7 +71,7 @@ void t.test('a denied request reports its reason', async (t) => {
   await t.rejects(certificates.get(pod, 'v/0', source), /permanently denied: reason="NotYou" message="no"/);
 });
 
-void t.test('the request for the kubelet’s own certificate survives a failed poll, but not its deletion', async (t) => {
+void t.test('requestCertificate retries a failed poll, but fails if its request was deleted', async (t) => {
   const clock = { ...systemClock, after: (_: number, action: () => void) => systemClock.after(0, action) };
   const after = (...errors: Error[]) => {
     const get = async () =>

@@ -50,7 +50,7 @@ export interface PodSources {
 }
 
 export interface ApiPodSources extends PodSources {
-  /** forgets the objects to which none of these pods refers */
+  /** drops the cached objects that none of these pods refers to */
   retain(pods: readonly Pod[]): void;
 }
 

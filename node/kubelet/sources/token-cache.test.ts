@@ -26,7 +26,7 @@ void t.test('TokenCache renews a token after four fifths of its life', async (t)
   t.equal(await get(), 'token 1');
   nowMs = 0.7 * hourMs;
   t.equal(await get(), 'token 1');
-  t.equal(await get('other'), 'token 2', 'every pod has its own');
+  t.equal(await get('other'), 'token 2', 'every pod has its own token');
   isDown = true;
   nowMs = 0.9 * hourMs;
   t.equal(await get(), 'token 1', 'the old token is used if the renewal fails');
@@ -44,7 +44,7 @@ void t.test('TokenCache renews a token after four fifths of its life', async (t)
   t.equal(await get('u', 1_000_000), 'token 7', 'setting the clock back does not delay the renewal');
 });
 
-void t.test('a token is renewed by the lifetime that the server granted, not the requested one', async (t) => {
+void t.test('token renewal follows the lifetime that the server granted, not the requested one', async (t) => {
   const cases: [name: string, answer: (nowMs: number) => object, lifeHours: number][] = [
     ['shorter', (nowMs) => ({ status: { expirationTimestamp: rfc3339(nowMs + hourMs / 2) } }), 0.5],
     ['longer', (nowMs) => ({ status: { expirationTimestamp: rfc3339(nowMs + 4 * hourMs) } }), 4],
@@ -70,7 +70,7 @@ void t.test('a token is renewed by the lifetime that the server granted, not the
   }
 });
 
-void t.test('while the API is down, a source keeps its last answer until its pod is deleted', async (t) => {
+void t.test('while the API is down, reads return the cached object until its pod is deleted', async (t) => {
   const random = seededRandom(1);
   const envFrom = [{ secretRef: { name: 'a' } }, { configMapRef: { name: 'a' } }];
   const pod = { metadata: { namespace: 'ns' }, spec: { runtimeClassName: 'a', containers: [{ name: 'c', envFrom }] } };

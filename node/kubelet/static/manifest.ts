@@ -34,7 +34,7 @@ function podIn(text: string): Pod {
     throw new ManifestError(`the file must hold a Pod of v1, not ${found}`);
   }
   const schema = schemaOf(gvk);
-  if (schema === undefined) throw new ManifestError('pods are not known here');
+  if (schema === undefined) throw new ManifestError('the schema of Pod is missing');
   const { object, strictErrors } = decodeStruct(value, schema);
   const [problem] = [...duplicates, ...strictErrors];
   if (problem !== undefined) throw new ManifestError(problem);

@@ -63,7 +63,7 @@ export class StaticPods {
     const { clock, log, periodMs, path } = this.#options;
     await this.#read();
     this.#run();
-    const what = 'show static pods to the API server';
+    const what = 'sync the mirrors of static pods';
     // without a manifest path there is nothing to poll.
     // Old mirror pods may still exist, and their events trigger a sync
     const options = { clock, log, what, periodMs: path === '' ? undefined : periodMs };
@@ -111,7 +111,7 @@ export class StaticPods {
     for (const [file, problem] of found.problems) {
       if (before.problems.get(file) !== problem) log.error({ file, problem }, 'cannot run the static pod of this file');
     }
-    // If a file is incomplete or invalid now, its last pod stays.
+    // If a file is incomplete or invalid now, the pod from its last valid version keeps running.
     const kept = [...this.#wanted].filter(([key]) => found.problems.has(this.#files.get(key) ?? ''));
     this.#wanted = new Map([...kept, ...found.pods]);
     this.#files = new Map([...this.#files, ...found.files]);

@@ -6,7 +6,7 @@ import type { PodFiles } from '../pod-files.ts';
 import { DiskStats } from './disk-stats.ts';
 import type { PodStats } from './summary-types.ts';
 
-void t.test('sizes are kept for a minute, and then forgotten even if nobody asks for their pod again', async (t) => {
+void t.test('cached sizes are dropped after a minute, even if their pod is never queried again', async (t) => {
   const folder = t.testdir({ app: { '0.log': 'x' } });
   let nowMs = 0;
   const clock = { ...systemClock, monotonicMs: () => nowMs };
@@ -28,5 +28,5 @@ void t.test('sizes are kept for a minute, and then forgotten even if nobody asks
   t.equal(await bytesOf('deleted'), first, 'kept');
   nowMs = 60_000;
   await bytesOf('another');
-  t.ok((await bytesOf('deleted', Infinity)) > first, 'read again, although any age would do');
+  t.ok((await bytesOf('deleted', Infinity)) > first, 'the sizes are read again, although maxAgeMs is Infinity');
 });

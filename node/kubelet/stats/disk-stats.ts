@@ -28,7 +28,7 @@ const isCounted = ({ emptyDir, configMap, secret, downwardAPI, projected }: Volu
 const isOwnFileSystem = ({ emptyDir, csi, persistentVolumeClaim, ephemeral }: Volume): boolean =>
   emptyDir?.medium === 'Memory' || (csi ?? persistentVolumeClaim ?? ephemeral) !== undefined;
 
-/** True for volumes on the node's disk that end with the pod, and so count as its usage. */
+/** True for volumes on the node's disk that are deleted with the pod, and so count toward its disk usage. */
 export const isLocalStorage = ({ emptyDir }: Volume): boolean => emptyDir !== undefined && emptyDir.medium !== 'Memory';
 
 const claimOf = ({ name, persistentVolumeClaim, ephemeral }: Volume, { metadata }: Pod): string | undefined =>

@@ -23,7 +23,7 @@ export interface UsageReaderOptions {
   readonly disks: DiskStats;
 }
 
-/** How long simultaneous scrapes share a reading. */
+/** Scrapes within this interval share one reading. */
 const sharedMs = 1000;
 
 /** Reads the usage of the node and its pods on demand. */

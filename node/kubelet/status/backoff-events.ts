@@ -8,7 +8,7 @@ const backingOff = ({ containerStatuses = [], initContainerStatuses = [] }: PodS
     .filter(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff')
     .map(({ name }) => name);
 
-/** Sends an event for each container that begins to wait for its restart in the new `status`. */
+/** Sends an event for each container that enters CrashLoopBackOff in the new `status`. */
 export function recordBackoffEvents(recorder: EventRecorder, pod: Pod, status: PodStatus): void {
   const before = backingOff(pod.status);
   for (const name of backingOff(status).filter((each) => !before.includes(each))) {

@@ -19,11 +19,11 @@ const phases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, endi
     'Pending',
   ],
   ['all run', {}, observed([found('c', running)]), false, 'Running'],
-  ['ended, to be restarted', {}, observed([found('c', exited)]), false, 'Running'],
+  ['a container exited and will restart', {}, observed([found('c', exited)]), false, 'Running'],
   ['all succeeded', { restartPolicy: 'Never' }, observed([found('c', exited)]), false, 'Succeeded'],
   ['one failed', { restartPolicy: 'Never' }, observed([found('c', exited, { exitCode: 1 })]), false, 'Failed'],
   [
-    'failed, to be tried again',
+    'a container failed and will restart',
     { restartPolicy: 'OnFailure' },
     observed([found('c', exited, { exitCode: 1 })]),
     false,

@@ -32,7 +32,7 @@ export interface LifecycleRuntime {
   readonly killSandbox?: (id: string) => Promise<unknown>;
 }
 
-/** Tests how containers start, restart and end, which is the same on each runtime. */
+/** Tests how containers start, restart and end. Every runtime must behave the same. */
 export async function testLifecycle(t: Test, { endpoint, killSandbox }: LifecycleRuntime): Promise<void> {
   const node = await startNode(t, { runtimeEndpoint: endpoint, podCidr: undefined, relistMs: 200 });
   const { create, get, phase, client, events } = node;
@@ -56,7 +56,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     client.resource(pods).delete(name, 'default', { gracePeriodSeconds });
 
   await t.test(
-    'sidecars end in reverse order after the containers, also when the kubelet restarts meanwhile',
+    'sidecars end in reverse order after the containers, even if the kubelet restarts meanwhile',
     async (t) => {
       for (const restarts of [false, true]) {
         const name = `sidecars-${restarts}`;
@@ -82,7 +82,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
   );
 
   await t.test(
-    'a pod whose sandbox dies ends before it starts again',
+    'if the sandbox of a pod dies, its containers stop before they start again',
     { skip: killSandbox === undefined && 'needs ctr of containerd' },
     async (t) => {
       const { volumes, lines } = await shared();
@@ -130,7 +130,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     await remove('all', 1);
   });
 
-  await t.test('a container starts when the postStart hook of the one before has ended', async (t) => {
+  await t.test('a container starts when the postStart hook of the previous container has ended', async (t) => {
     const { volumes, lines } = await shared();
     const lifecycle = { postStart: exec('sleep 1; echo a hook >> /all/log') };
     create('hooks', { volumes, containers: [loggingContainer('a', { lifecycle }), loggingContainer('b')] });
@@ -139,7 +139,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     await remove('hooks', 1);
   });
 
-  await t.test("a pod has its own DNS settings beside the host's", async (t) => {
+  await t.test("a pod gets its own DNS settings in addition to the host's", async (t) => {
     const { volumes, lines } = await shared();
     const dnsConfig = { searches: ['own.example'], options: [{ name: 'ndots', value: '3' }] };
     const containers = [loggingContainer('c', { command: ['sh', '-c', 'cat /etc/resolv.conf >> /all/log'] })];

@@ -17,7 +17,7 @@ const shell = (script: string, more = {}) => ({
   ...more,
 });
 
-/** Tests cgroups of pods, rotated logs and limits of disk space, which are the same on each runtime. */
+/** Tests pod cgroups, log rotation and disk limits. Every runtime must behave the same. */
 export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`): Promise<void> {
   const settings = {
     ...defaultSettings,
@@ -40,7 +40,7 @@ export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`
     await eventually('its cgroup is gone', () => !existsSync(cgroup));
   };
 
-  await t.test("a pod's cgroup has the limit of all its containers, and goes with the pod", async (t) => {
+  await t.test("a pod's cgroup has the total limit of its containers, and is removed with the pod", async (t) => {
     const resources = { limits: { cpu: '100m', memory: '64Mi' } };
     create('limited', { containers: [shell('sleep 1000', { resources })] });
     await eventually('the pod runs', () => phase('limited') === 'Running');
@@ -51,7 +51,7 @@ export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`
     await remove('limited');
   });
 
-  await t.test('a long log is rotated; old files are compressed, and some are kept', async (t) => {
+  await t.test('a long log is rotated; old files are compressed, and their number is limited', async (t) => {
     create('talker', { containers: [shell('i=0; while true; do echo "line $i"; i=$((i+1)); done')] });
     const folder = () => join(dataDir, 'logs', 'pods', `default_talker_${get('talker')?.metadata?.uid}`, 'c');
     const names = (): Promise<string[]> => readdir(folder()).catch(() => []);

@@ -21,5 +21,5 @@ export async function inOwnNetwork(t: Test, timeoutMs = 300_000): Promise<void> 
     (error: { code?: number; stdout: string }) => error,
   )) as { code?: number; stdout: string };
   for (const [, measured] of stdout.matchAll(/^ *# (measured: .*)$/gm)) if (measured) t.comment(measured);
-  t.equal(code, 0, code === 0 ? 'the file passes there' : stdout);
+  t.equal(code, 0, code === 0 ? 'the test file passes in its own namespaces' : stdout);
 }

@@ -99,13 +99,13 @@ void t.test('a volume is found by its name, and made only once', async (t) => {
   t.equal(
     await restored.folderOf(db),
     join(top, 'restored/node/volumes/of-db'),
-    'a volume of an older version is found in the node’s folder',
+    'a volume that an older release created is found in the node’s folder',
   );
   await rm(path, { recursive: true });
   await t.rejects(second.folderOf(db), { message: /is missing. Copy it to/ });
 });
 
-void t.test('the node removes the volume folders that its annotations list, and confirms that', async (t) => {
+void t.test('the node removes the volume folders that its annotations list, and marks them as removed', async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
   const server = new FakeApiServer([nodes]);
   const client = createKubeClient({ servers: [await server.listen()] });

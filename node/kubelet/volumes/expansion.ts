@@ -74,7 +74,8 @@ export async function expandVolume(
 }
 
 /**
- * Expands the `local` volumes of a running pod whose claims ask for more. Only a file system on a device needs work.
+ * Expands the `local` volumes of a running pod whose claims request more space. Only a file system on a device must be
+ * resized.
  */
 export async function expandLocalVolumes(options: ExpansionOptions, pod: Pod, podDir: string): Promise<void> {
   if (pod.status?.phase !== 'Running') return;

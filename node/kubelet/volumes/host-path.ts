@@ -39,7 +39,7 @@ async function create(path: string, type: string): Promise<void> {
 
 /**
  * Returns the path itself if it exists or can be created. If the node may not create it, creates and returns `standIn`,
- * a substitute among the node's own files. Nodes of kind behave alike.
+ * a substitute among the node's own files. In kind, such a path also stays inside the node.
  */
 async function locate(path: string, type: string, standIn: string): Promise<string> {
   if (await statOf(path)) return path;
@@ -60,7 +60,7 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
  */
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;
-  if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; write the whole path, from /`);
+  if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; use an absolute path`);
   // refuse paths that are hidden from pods. The runtime checks too, but only after this function has created the path
   const rules = await PathRules.ofThisNode();
   await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
@@ -78,7 +78,7 @@ export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, plac
   const advice = 'add it to nodes.writablePaths in cluster.yaml';
   if (located !== path) {
     place.note(
-      `The node cannot create ${path} on this machine, and keeps it among its own files. To use ${path}, create it and ${advice}`,
+      `The node cannot create ${path} on this machine, and uses a substitute in its data folder. To use ${path}, create it and ${advice}`,
     );
   } else if ((await access(path, constants.W_OK).then(() => '', codeOf)) === 'EROFS') {
     place.note(`${path} is read-only for this node. To let pods write there, ${advice}`);

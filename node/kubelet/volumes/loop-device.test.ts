@@ -9,8 +9,7 @@ import { deviceFolderOf, fileAsDevice, hasLoopDevices, releaseDevices } from './
 const skip = !hasLoopDevices() && 'needs root and loop devices';
 const mib = 2 ** 20;
 
-// Pods that use the same file share one loop device, which is detached when the last of these pods releases it.
-void t.test('pods share a file’s device, which disappears with the last one', { skip }, async (t) => {
+void t.test('pods share a file’s loop device until the last pod releases it', { skip }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-loop-'));
   t.teardown(() => rm(folder, { recursive: true }));
   const file = join(folder, 'content');

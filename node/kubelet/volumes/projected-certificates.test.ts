@@ -16,7 +16,7 @@ const sources = {
 } as Partial<PodSources> as PodSources;
 const anchorsIn = (text: string): string[] => ['one', 'two', 'three'].filter((word) => text.includes(anchor(word)));
 
-void t.test('trustAnchorsOf joins bundles with each certificate once, and nothing between them', (t) => {
+void t.test('trustAnchorsOf drops duplicate certificates and the text between certificates', (t) => {
   const text = trustAnchorsOf(bundles);
   t.equal(text.length, (anchor('one') + anchor('two') + anchor('three')).length);
   t.strictSame(anchorsIn(text), ['one', 'two', 'three']);

@@ -37,7 +37,7 @@ export async function placeSubPath(volume: string, subPath: string): Promise<str
     if ((await lstat(next).catch(() => undefined)) === undefined) {
       await makeFolder(next).catch((error: NodeJS.ErrnoException) => {
         if (error.code !== 'EROFS') throw error;
-        const advice = 'add that to nodes.writablePaths in cluster.yaml';
+        const advice = 'add that folder to nodes.writablePaths in cluster.yaml';
         throw new MissingSourceError(
           `cannot create the subPath ${subPath}, because ${root} is read-only for this node: ${advice}`,
         );

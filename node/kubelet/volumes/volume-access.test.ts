@@ -14,7 +14,7 @@ import { PodFiles } from '../pod-files.ts';
 import { placeSubPath, subPathOf } from './sub-path.ts';
 import { setGroupRecursively, mayWrite, onlyUserOf } from './volume-ownership.ts';
 
-const needsRoot = process.getuid?.() === 0 ? false : 'only root may give files away';
+const needsRoot = process.getuid?.() === 0 ? false : 'only root may change the owner of a file';
 
 async function folderOf(t: Test): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-access-'));
@@ -127,7 +127,7 @@ void t.test('mount points are created inside a volume of API objects, and surviv
 });
 
 void t.test(
-  'a hostPath that the node cannot create lives among its own files',
+  'a hostPath that the node cannot create gets a substitute in the data folder',
   { skip: process.platform !== 'linux' && 'needs Linux' },
   async (t) => {
     const notes: string[] = [];
@@ -156,7 +156,7 @@ void t.test('env files are parsed, and a symlink cannot lead to a file outside t
   await t.rejects(readEnvFile(volume, 'link'), { code: 'ENOENT' });
 });
 
-void t.test('writeAtomically completes a write that was interrupted before its links', async (t) => {
+void t.test('writeAtomically completes a write that was interrupted before it created symlinks', async (t) => {
   const folder = await folderOf(t);
   const files = new Map([['key', { data: Buffer.from('a'), mode: undefined }]]);
   await writeAtomically(folder, files, { mode: 0o644 });

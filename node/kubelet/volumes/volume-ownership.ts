@@ -26,7 +26,7 @@ export async function changeOwner(path: string, user: number, group: number): Pr
     const count = (await ownIds())[user === -1 ? 'gids' : 'uids'].reduce((sum, range) => sum + range.count, 0);
     if (count === 1) return undefined;
     const [id, file] = user === -1 ? [`group ${group}`, '/etc/subgid'] : [`user ${user}`, '/etc/subuid'];
-    throw new Error(`this node has too few ids for ${id}: choose a lower one, or give your user more in ${file}`);
+    throw new Error(`this node has too few ids for ${id}: choose a lower id, or give your user more ids in ${file}`);
   });
 }
 

@@ -52,7 +52,7 @@ const chainOf = (id: string): string => shortChain(chainPrefix, id);
 const bitsOf: Readonly<Record<Family, number>> = { IPv4: 32, IPv6: 128 };
 const targetOf = ({ ip, port }: EndpointPlace): string => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
 
-/** Where packets go: to the addresses of Services, or to ports of this node. */
+/** The destination of a packet: the address of a Service, or a port of this node. */
 type Destination = 'IPS' | 'PORTS';
 
 class RuleWriter {

@@ -44,7 +44,7 @@ void t.test('restoreScript turns the old rules into the new ones, and never refe
   t.end();
 });
 
-void t.test('readSaved finds the chains and hooks of an earlier process, which are removed with the last rule', (t) => {
+void t.test('readSaved finds the chains and hooks of an earlier process, so that a script can remove them', (t) => {
   const saved = '*nat\n:PREROUTING ACCEPT [0:0]\n:KUORUM-SVC - [0:0]\n-A PREROUTING -j KUORUM-SVC\nCOMMIT\n';
   const { rules, hooked } = readSaved(saved, servicesFrame);
   t.notOk(hookLines('-I', servicesFrame, hooked)['nat']?.includes('-I PREROUTING -j KUORUM-SVC'));

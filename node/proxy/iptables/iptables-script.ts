@@ -2,14 +2,14 @@ import { createHash } from 'node:crypto';
 
 export type TableName = 'raw' | 'mangle' | 'nat' | 'filter';
 
-/** table → chain → its rules. A chain comes after those to which its rules jump. */
+/** table → chain → its rules. Each chain is listed after the chains that it jumps to. */
 export type IptablesRules = Readonly<Record<TableName, ReadonlyMap<string, readonly string[]>>>;
 
 /** The names that distinguish our rules from those of other programs. */
 export interface IptablesFrame {
   /** the name prefix of all our chains */
   readonly prefix: string;
-  /** our chains to which the built-in chains, such as PREROUTING, jump */
+  /** the jumps from built-in chains, such as PREROUTING, to our chains */
   readonly hooks: readonly (readonly [table: TableName, kernelChain: string, own: string])[];
 }
 
@@ -27,7 +27,7 @@ export const tableNames = ['raw', 'mangle', 'nat', 'filter'] as const;
 const same = (a: readonly string[] | undefined, b: readonly string[]): boolean =>
   a !== undefined && a.length === b.length && a.every((rule, i) => rule === b[i]);
 
-/** Reads our chains in the output of `iptables-save`, and which hooks are there. */
+/** Finds our chains and the installed hooks in the output of `iptables-save`. */
 export function readSaved(
   text: string,
   { prefix }: IptablesFrame,

@@ -33,7 +33,7 @@ export class IptablesTables {
         this.#written = rules;
         return;
       } catch (error) {
-        this.#log.warn({ error: messageOf(error) }, 'could not change rules; writing all of them anew');
+        this.#log.warn({ error: messageOf(error) }, 'could not update the rules; rewriting all of them');
         this.#written = undefined;
       }
     }
@@ -47,7 +47,7 @@ export class IptablesTables {
 /** Removes the chains and hooks of these frames from this network namespace, whichever process wrote them. */
 export async function removeIptablesRules(...frames: readonly IptablesFrame[]): Promise<void> {
   for (const family of ['IPv4', 'IPv6'] as const) {
-    // without the program, or with one that the kernel does not support, there are no rules
+    // there are no rules if the program is missing, or if the kernel does not support it
     const text = await runRulesProgram(`${programs[family]}-save`, []).catch(() => '');
     for (const frame of frames) {
       const saved = readSaved(text, frame);

@@ -14,7 +14,7 @@ const differences: Readonly<Record<string, string | undefined>> = {
   'other UDP flows do not move': undefined,
   'open connections to a removed pod end': 'silence',
   'external connections to a removed pod end': 'silence',
-  // Linux reports a missing route at most once a second, and the two connections above may have used that up
+  // Linux reports a missing route at most once a second, and the two connections above may have reached that limit
   'new connections to a removed pod fail at once': undefined,
 };
 

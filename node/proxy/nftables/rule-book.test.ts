@@ -60,7 +60,7 @@ void t.test('transactions splits a script only between steps', (t) => {
   t.end();
 });
 
-void t.test('RuleTable keeps the table in effect, however often its replacement fails', async (t) => {
+void t.test('RuleTable keeps the active table, even if writing its replacement fails repeatedly', async (t) => {
   for (const live of ['t-a', 't-b']) {
     const tables = new Map([[live, 'type nat hook output priority -100;']]);
     const run = async (script: string): Promise<string> => {

@@ -1,10 +1,10 @@
-/** The rules of one Service on a node, in nft's syntax. */
+/** The rules of one Service, NetworkPolicy or pod on a node, in nft's syntax. */
 export interface RulePart {
   /** chain → its rules, in order */
   readonly chains: Readonly<Record<string, readonly string[]>>;
-  /** set → its declaration; only for dynamic sets, which the kernel fills */
+  /** set → its declaration, for the sets that belong to this part */
   readonly sets: Readonly<Record<string, string>>;
-  /** the elements of common maps and sets with their verdicts, which are '' in sets */
+  /** the elements that this part adds to maps and sets. The verdict is '' for a set */
   readonly elements: readonly (readonly [container: string, element: string, verdict: string])[];
 }
 

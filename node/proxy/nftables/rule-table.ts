@@ -70,7 +70,7 @@ export class RuleTable {
         await this.#write(this.#book.change(changed));
         return;
       } catch (error) {
-        this.#options.log.warn({ error: messageOf(error) }, 'could not change rules; writing all of them anew');
+        this.#options.log.warn({ error: messageOf(error) }, 'could not update the rules; rewriting all of them');
         this.#book = undefined;
       }
     }

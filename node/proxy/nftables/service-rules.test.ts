@@ -56,23 +56,20 @@ void t.test('chains of Services with long names are short enough for nft', (t) =
   t.end();
 });
 
-void t.test(
-  'serviceRules routes load balancers’ addresses on this machine to pods, including their fallback ports',
-  (t) => {
-    const ports = [{ port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-8080' }];
-    const balanced = (ipMode: string): Service => ({
-      ...service({ type: 'LoadBalancer', ports: [{ port: 80, protocol: 'TCP' }] }),
-      status: { loadBalancer: { ingress: [{ ip: '127.25.43.51', ipMode, ports }] } },
-    });
-    const tcp: EndpointSlice = { ...slice, ports: [{ name: '', port: 8080, protocol: 'TCP' }] };
-    const leads = (each: Service, more: object): string[] =>
-      serviceRules(each, [tcp], 'IPv4', { ...view, ...more })
-        .elements.filter(([container]) => container === 'service-ips')
-        .map(([, element]) => element);
-    const own = '10.96.0.9 . tcp . 80';
-    const inside = { machineRange: '127.25.43.0/24' };
-    t.strictSame(leads(balanced('Proxy'), inside), [own, '127.25.43.51 . tcp . 80', '127.25.43.51 . tcp . 8080']);
-    t.strictSame(leads(balanced('Proxy'), {}), [own], 'without machineRange, only the cluster IP is routed');
-    t.end();
-  },
-);
+void t.test('serviceRules routes the loopback address of a load balancer to pods, including its fallback port', (t) => {
+  const ports = [{ port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-8080' }];
+  const balanced = (ipMode: string): Service => ({
+    ...service({ type: 'LoadBalancer', ports: [{ port: 80, protocol: 'TCP' }] }),
+    status: { loadBalancer: { ingress: [{ ip: '127.25.43.51', ipMode, ports }] } },
+  });
+  const tcp: EndpointSlice = { ...slice, ports: [{ name: '', port: 8080, protocol: 'TCP' }] };
+  const leads = (each: Service, more: object): string[] =>
+    serviceRules(each, [tcp], 'IPv4', { ...view, ...more })
+      .elements.filter(([container]) => container === 'service-ips')
+      .map(([, element]) => element);
+  const own = '10.96.0.9 . tcp . 80';
+  const inside = { machineRange: '127.25.43.0/24' };
+  t.strictSame(leads(balanced('Proxy'), inside), [own, '127.25.43.51 . tcp . 80', '127.25.43.51 . tcp . 8080']);
+  t.strictSame(leads(balanced('Proxy'), {}), [own], 'without machineRange, only the cluster IP is routed');
+  t.end();
+});

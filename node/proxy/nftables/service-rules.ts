@@ -14,8 +14,7 @@ export interface ProxyView extends NodeView {
   /** the host machine's loopback range that routes to Services, if any, such as `127.25.43.0/24` */
   readonly machineRange?: string;
   /**
-   * cluster IPs that another server answers while their Service has no endpoints, such as the built-in nameserver's
-   * address
+   * cluster IPs at which another server, such as the built-in nameserver, answers while their Service has no endpoints
    */
   readonly answeredElsewhere?: readonly string[];
   /** false if the kernel lacks nft_hash. Then UDP flows keep their endpoint, even if it is gone */

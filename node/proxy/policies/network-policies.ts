@@ -73,7 +73,7 @@ export class NetworkPolicies {
     this.#loop = new SyncLoop({
       ready: () => this.#factory.synced(),
       sync: () => this.#sync(),
-      texts: { fails: 'NetworkPolicies have no effect', works: 'NetworkPolicies have effect again' },
+      texts: { fails: 'NetworkPolicies have no effect', works: 'NetworkPolicies are in effect again' },
       log,
     });
     const wake = (): void => this.#loop.wake();

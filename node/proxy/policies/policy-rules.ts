@@ -23,7 +23,7 @@ const shortened = (name: string): string =>
 
 const chainOf = (direction: Direction, { name }: AllowancesOfPolicy): string => `${direction}/${shortened(name)}`;
 
-/** Returns all parts for this node. Those of policies come first, because those of pods refer to them. */
+/** Returns all parts for this node. The policies' parts come first, because the pods' parts refer to them. */
 export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView): Map<string, RulePart> {
   const read = allowancesOf(policies, view);
   return new Map([

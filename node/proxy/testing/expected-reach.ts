@@ -1,6 +1,6 @@
 /**
- * The clients that reach pod a in namespace x, by policy. On the same node are b in x and c in y; r in x is on another
- * one, client x is not a pod, and the node itself always reaches its pods.
+ * The clients that reach pod a in namespace x, by policy. Pod b (namespace x) and pod c (namespace y) are on the same
+ * node as a. Pod r (namespace x) is on another node. Client x is not a pod. The node itself always reaches its pods.
  */
 export const expected = {
   'without a policy, all clients reach the pod': 'a,b,c,r,x,node',

@@ -1,4 +1,5 @@
-# A node and what is around it, in namespaces of its own. Pods a, b and c are on the node, r is on another one, x is not a pod.
+# Builds a node and its neighbors in network namespaces. Pods a, b and c are on the node, pod r is on another node, and
+# x is not a pod.
 set -e
 PATH=$PATH:/usr/sbin:/sbin
 mount -t tmpfs tmpfs /run
@@ -10,7 +11,7 @@ echo 0 >/proc/sys/net/ipv6/icmp/ratelimit
 echo 1 >/proc/sys/net/ipv6/conf/all/forwarding
 ip addr add 10.95.0.2/32 dev lo
 ip -6 addr add fd00:95::2/128 dev lo
-# other addresses lead away, as they do on machines with a network card
+# add a default route, like that of a machine with a network card
 ip link add world type veth peer name away
 ip link set away up
 ip link set world up

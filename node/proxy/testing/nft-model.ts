@@ -11,7 +11,8 @@ export class NftModel {
     for (const line of step) this.#run(line);
     for (const [element, verdict] of this.#elements) {
       const chain = /^goto (\S+)$/.exec(verdict)?.[1];
-      if (chain !== undefined && this.#chains.get(chain)?.length === 0) throw new Error(`${element} leads to nothing`);
+      if (chain !== undefined && this.#chains.get(chain)?.length === 0)
+        throw new Error(`${element} points to an empty chain`);
     }
   }
 
@@ -46,7 +47,7 @@ export class NftModel {
     const [element = '', verdict = ''] = braces.slice(2, -2).split(' : ');
     const key = `${container} ${element}`;
     if (this.#elements.has(key) === (verb === 'add'))
-      throw new Error(`${line}: it is ${verb === 'add' ? 'there' : 'not there'}`);
+      throw new Error(`${line}: the element ${verb === 'add' ? 'exists' : 'is missing'}`);
     if (verb === 'delete') this.#elements.delete(key);
     else {
       this.#check(verdict, line);
@@ -69,7 +70,7 @@ export class NftModel {
     if (user !== undefined) throw new Error(`${line}: it is used by ${user}`);
   }
 
-  /** The state, which is equal for equal rules in any order. */
+  /** The state, sorted so that it does not depend on the order of the changes. */
   get state(): unknown {
     const sorted = (all: Iterable<[string, unknown]>): [string, unknown][] =>
       [...all].sort(([a], [b]) => (a < b ? -1 : 1));

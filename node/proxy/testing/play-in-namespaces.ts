@@ -11,7 +11,7 @@ if (process.getuid?.() !== 0) namespaces.push('--user', '--map-root-user');
 /** The reason to skip tests in namespaces here, or false. */
 export const namespacesMissing =
   skipUnlessInstalled('unshare', 'ip', 'nft') ||
-  (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this machine lets this user make no namespaces');
+  (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this user may not create namespaces here');
 
 /** Runs a program of this folder on the node of `networks.sh`, and returns the JSON that it prints. */
 export async function play(program: string, ...args: readonly string[]): Promise<unknown> {

@@ -1,5 +1,6 @@
 # A machine, a node and a pod, each with a network of its own. Nothing here reaches the network of the real machine.
-# Runs in new namespaces. $PLACES: the program that plays each of the three; $RUN: the folder for sockets.
+# Runs in new namespaces. $PLACES is the program that acts as the machine, the node or the pod. $RUN is the folder for
+# sockets.
 set -e
 PATH=$PATH:/usr/sbin:/sbin
 mount -t tmpfs tmpfs /run

@@ -116,9 +116,9 @@ function seccompOf(input: ContainerSpecInput, capabilities: readonly string[]): 
   const { seccomp, privileged } = config.linux?.securityContext ?? {};
   const type = seccomp?.profileType ?? securityProfileType['Unconfined'];
   if (privileged || type === securityProfileType['Unconfined']) return undefined;
-  if (!machine.hasSeccomp) throw new Error('seccomp profiles are asked for, and this kernel has no seccomp');
+  if (!machine.hasSeccomp) throw new Error('the container requests a seccomp profile, but this kernel has no seccomp');
   if (type === securityProfileType['RuntimeDefault']) return defaultSeccompProfile(capabilities, machine.architecture);
-  if (localSeccomp === undefined) throw new Error(`the seccomp profile "${seccomp?.localhostRef}" is not there`);
+  if (localSeccomp === undefined) throw new Error(`the seccomp profile "${seccomp?.localhostRef}" does not exist`);
   return localSeccomp;
 }
 
@@ -126,7 +126,7 @@ function seccompOf(input: ContainerSpecInput, capabilities: readonly string[]): 
 function appArmorOf(profile: SecurityProfile | undefined, { hasAppArmor }: MachineLimits): string | undefined {
   if (profile === undefined || profile.profileType !== securityProfileType['Localhost']) return undefined;
   if (!hasAppArmor)
-    throw new Error(`the AppArmor profile "${profile.localhostRef}" is asked for, and this machine has no AppArmor`);
+    throw new Error(`cannot use the AppArmor profile "${profile.localhostRef}": this machine has no AppArmor`);
   return profile.localhostRef;
 }
 

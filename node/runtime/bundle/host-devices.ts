@@ -30,7 +30,7 @@ async function deviceAt(hostPath: string, path: string): Promise<OciDevice | und
 const ownFolders = ['pts', 'shm', 'mqueue', 'fd'];
 const ownDevices = ['console', 'ptmx'];
 
-/** Some folders, such as /dev/vboxusb, are closed to ordinary users, and devices come and go. */
+/** Some folders, such as /dev/vboxusb, are closed to ordinary users, and devices can disappear at any time. */
 function ignoreInaccessible(error: unknown): undefined {
   if (!['EACCES', 'EPERM', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   return undefined;
@@ -56,7 +56,7 @@ async function listed(asked: Device): Promise<OciDevice[]> {
   const path = await realpath(asked.hostPath);
   const one = await deviceAt(path, asked.containerPath);
   const found = one === undefined ? await below(path, asked.containerPath) : [one];
-  if (found.length === 0) throw new Error(`${asked.hostPath} is not a device, and has none in it`);
+  if (found.length === 0) throw new Error(`${asked.hostPath} is neither a device nor a folder with devices`);
   return found;
 }
 

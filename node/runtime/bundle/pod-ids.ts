@@ -16,15 +16,15 @@ function onlyRange(kind: string, mappings: readonly IdMapping[] = []): PodIds {
     throw refuse(`a pod with a user namespace needs exactly one mapping of ${kind}, not ${mappings.length}`);
   }
   const { hostId, containerId, length } = mapping;
-  if (containerId !== 0 || length < 1) throw refuse(`the mapping of ${kind} must have some ids and begin with 0`);
+  if (containerId !== 0 || length < 1)
+    throw refuse(`the mapping of ${kind} must have at least one id and begin with 0`);
   return { first: hostId, count: length };
 }
 
 /** Returns undefined if the pod uses the machine's users. Throws for mappings that are not supported. */
 export function podIdsOf({ usernsOptions }: Partial<NamespaceOption> = {}): PodIds | undefined {
   if (usernsOptions === undefined || usernsOptions.mode === namespaceMode.node) return undefined;
-  if (usernsOptions.mode !== namespaceMode.pod)
-    throw refuse('a user namespace can only be that of the pod or the node');
+  if (usernsOptions.mode !== namespaceMode.pod) throw refuse('the user namespace mode must be POD or NODE');
   const users = onlyRange('uids', usernsOptions.uids);
   const groups = onlyRange('gids', usernsOptions.gids);
   if (users.first !== groups.first || users.count !== groups.count) {

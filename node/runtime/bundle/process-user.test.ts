@@ -35,7 +35,7 @@ void t.test('the user comes from the pod or else from the image, with its groups
   t.end();
 });
 
-void t.test('no /etc/passwd or /etc/group changes a numeric user or group', (t) => {
+void t.test('/etc/passwd and /etc/group cannot override a numeric user or group', (t) => {
   const random = seededRandom(1);
   const number = (): string => ['0', '1', '01', '1000'][random.below(4)]!;
   const table = (): string => Array.from({ length: 4 }, () => `${number()}:x:${number()}:${number()}`).join('\n');

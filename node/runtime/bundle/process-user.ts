@@ -41,7 +41,8 @@ export function processUser(wanted: Wanted, imageUser: string, files: UserFiles)
   const ownChoice = wanted.runAsUser?.value.toString() ?? (wanted.runAsUsername || undefined);
   const [name = '', groupName = ''] = ownChoice === undefined ? imageUser.split(':') : [ownChoice];
   const asked = name === '' ? '0' : name;
-  // a number is never a name. Otherwise an image could give the name "1000" to root, and so bypass `runAsNonRoot`
+  // never look up a number as a name. Otherwise an image could give the name "1000" to root, and so bypass
+  // `runAsNonRoot`
   const id = numbered(asked);
   const entry = users.find((user) => (id === undefined ? user[0] === asked : user[2] === String(id)));
   const uid = id ?? (entry && Number(entry[2]));

@@ -6,7 +6,7 @@ import type { Clock } from '../../../base/clock.ts';
 
 export type OutputName = 'stdout' | 'stderr';
 
-/** Longer lines become several entries. The same as in containerd. */
+/** Longer lines become several entries. containerd has the same limit. */
 const entryBytesMax = 16 * 1024;
 const newline = 10;
 

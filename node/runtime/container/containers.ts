@@ -75,7 +75,7 @@ function nameFor(asked: string | undefined, { id, names }: StoredImage): string 
   return names.includes(full) ? full : (names[0] ?? id);
 }
 
-/** The containers of a runtime. They keep running without it, and the next runtime adopts them. */
+/** The containers of a runtime. They keep running when the runtime stops, and the next runtime adopts them. */
 export class Containers {
   readonly records = new Map<string, ContainerRecord>();
   readonly #options: ContainersOptions;
@@ -266,7 +266,7 @@ export class Containers {
     return {
       folder: this.folderOf(record.id),
       log: new ContainerLog(path, clock),
-      onLogError: (error) => log.warn({ err: error, path }, 'a part of a container log is lost'),
+      onLogError: (error) => log.warn({ err: error, path }, 'lost part of a container log'),
       ...(!ownsProcesses(record.config) && { onExit: () => killRemainingProcesses(record.id) }),
     };
   }
@@ -280,7 +280,7 @@ export class Containers {
     const { cgroups, commands, log, onEnd } = this.#options;
     const isOutOfMemory = cgroups.oomKills(record.cgroupsPath) > 0 && code !== 0;
     await commands.remove(record.id).catch((error: unknown) => {
-      log.warn({ err: error, container: record.id }, 'cannot remove what is left of a container');
+      log.warn({ err: error, container: record.id }, 'cannot clean up after an exited container');
     });
     this.#running.delete(record.id);
     await cgroups.removeEmpty(record.cgroupsPath);
@@ -292,7 +292,7 @@ export class Containers {
       ...(reason && { reason }),
     });
     await saveRecord(this.folderOf(record.id), record).catch((error: unknown) => {
-      log.error({ err: error, container: record.id }, 'cannot write how a container ended');
+      log.error({ err: error, container: record.id }, 'cannot save the exit status of a container');
     });
     onEnd(record);
   }

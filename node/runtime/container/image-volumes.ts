@@ -26,7 +26,8 @@ export async function withImageVolume(
   if (!wanted?.image) return mount;
   if (mount.readonly !== true) throw new Error(`the image volume at ${mount.containerPath} must be read-only`);
   const image = await images.resolve(wanted.image);
-  if (image === undefined) throw new GrpcError(grpcCode.notFound, `image "${wanted.image}" is not here`);
+  if (image === undefined)
+    throw new GrpcError(grpcCode.notFound, `image "${wanted.image}" is not present on this node`);
   const own = join(folder, folderName, String(index));
   await mkdir(own, { recursive: true });
   await images.use(ownerOf(containerId, String(index)), image.id);

@@ -12,7 +12,7 @@ void t.test('withSource creates a missing folder', async (t) => {
   t.ok(existsSync(hostPath));
 });
 
-void t.test('withSource gives a read-only mount an empty folder where it cannot create the missing one', async (t) => {
+void t.test('withSource gives a read-only mount an empty folder if it cannot create the source', async (t) => {
   const folder = t.testdir();
   const { hostPath } = await withSource({ hostPath: unwritable, containerPath: '/x', readonly: true }, 3, folder);
   t.equal(hostPath, join(folder, 'missing', '3'));

@@ -42,7 +42,7 @@ export async function ownedByPod(rootPath: string, mounts: readonly Mount[], own
     }
     const why = isInitialUserNamespace(machine.uids)
       ? await commands.whyNoMappedMounts()
-      : 'only root can map the ids of its files';
+      : 'only root can create id-mapped mounts';
     if (why !== undefined) {
       throw new Error(`a pod with \`hostUsers: false\` cannot have the volume at ${mount.containerPath}: ${why}`);
     }

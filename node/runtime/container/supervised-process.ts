@@ -58,7 +58,10 @@ export type OutputListener = (stream: OutputName, chunk: Buffer) => Promise<void
 const killedCode = 137;
 const pollMs = 200;
 
-/** A container's process that outlives this one. `start` launches it, and `resume` adopts it after a restart. */
+/**
+ * A container's process, which outlives the runtime's process. `start` launches it, and `resume` adopts it after a
+ * restart.
+ */
 export class SupervisedProcess {
   readonly pid: number;
   /** Resolves when the container has ended and all its output is in the log; never after `release`. */

@@ -20,7 +20,7 @@ export interface TerminalSize {
 export function withTerminal(command: readonly string[], nameFile: string): string[] {
   if (!isInstalled('script')) {
     throw new Error(
-      `terminals need the program script on the node's machine. Run \`${installCommand('bsdutils', undefined, false)}\``,
+      `terminals need script(1) on the node's machine. Run \`${installCommand('bsdutils', undefined, false)}\``,
     );
   }
   const inside = `stty raw -echo; tty >${shellQuote(nameFile)}; exec ${command.map(shellQuote).join(' ')}`;
@@ -47,6 +47,6 @@ export async function setTerminalSize(nameFile: string, { width, height }: Termi
   const terminal = await terminalNameIn(nameFile);
   if (terminal === undefined) return;
   const isSize = (number: number): boolean => Number.isInteger(number) && number >= 0 && number <= 0xffff;
-  if (!isSize(width) || !isSize(height)) throw new Error(`invalid size of a terminal: ${width}x${height}`);
+  if (!isSize(width) || !isSize(height)) throw new Error(`invalid terminal size: ${width}x${height}`);
   await run('stty', ['-F', terminal, 'cols', String(width), 'rows', String(height)]).catch(() => {});
 }

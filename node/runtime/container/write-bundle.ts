@@ -70,7 +70,7 @@ async function localSeccomp(profile: SecurityProfile | undefined): Promise<OciSe
 export function heldLimits(asked: OciResources, cgroups: Cgroups, shortcomings: MissingFeatures): OciResources {
   const { held, missing } = cgroups.heldLimits(asked);
   for (const name of missing) {
-    shortcomings.add(name, `limits of ${name} do not hold: this process may not use the machine's cgroups for it`);
+    shortcomings.add(name, `limits of ${name} do not hold: this process may not use that cgroup controller`);
   }
   return held;
 }
@@ -78,7 +78,7 @@ export function heldLimits(asked: OciResources, cgroups: Cgroups, shortcomings: 
 function checkSupported({ cdiDevices = [], linux }: ContainerConfig): void {
   if (cdiDevices.length > 0) {
     const names = cdiDevices.map(({ name }) => name).join(', ');
-    throw new Error(`devices by CDI (Container Device Interface) are not supported: ${names}`);
+    throw new Error(`CDI (Container Device Interface) devices are not supported: ${names}`);
   }
   const { runAsGroup, runAsUser, runAsUsername } = linux?.securityContext ?? {};
   if (runAsGroup && !runAsUser && !runAsUsername) throw new Error('runAsGroup is specified without runAsUser');
@@ -100,7 +100,7 @@ export async function writeBundle(input: WriteBundleInput): Promise<BundleFacts>
     inUserNamespace: !isInitialUserNamespace(uids),
     changesOwners: rest.ids !== undefined,
     onCopy(reason) {
-      shortcomings.add('overlayfs', `overlayfs refuses, so containers get a copy of their image: ${reason}`);
+      shortcomings.add('overlayfs', `overlayfs failed, so containers get a copy of their image: ${reason}`);
     },
   });
   const rootPath = join(folder, 'rootfs');

@@ -4,7 +4,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isAtOrBelow, isBelow } from '../../namespaces/machine-mounts.ts';
 
 /**
- * The paths of the machine that volumes of pods must not show. If several listed paths contain a file, the longest
+ * The paths of the machine that volumes of pods must not show. If several listed paths contain a file, the longest path
  * decides, and `shown` wins a tie.
  */
 export interface HiddenPaths {

@@ -117,7 +117,7 @@ export class OciCommands {
     const { name, path, version } = this.runtime;
     this.#supportsIdMappedMounts ??= supportsIdMappedMounts(path);
     if (await this.#supportsIdMappedMounts) return undefined;
-    return `${name} ${version} cannot map the ids of its files. Install runc 1.2 or crun 1.9, or newer ones`;
+    return `${name} ${version} does not support id-mapped mounts. Install runc 1.2 or crun 1.9, or newer`;
   }
 
   async #run(...args: string[]): Promise<void> {

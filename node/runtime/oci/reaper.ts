@@ -50,7 +50,7 @@ export const hasReaperProgram = (architecture: string): boolean => architecture 
  */
 export function reaperProgram(architecture: string): Buffer {
   const program = programs[architecture];
-  if (program === undefined) throw new Error(`pods cannot share processes on ${architecture}`);
+  if (program === undefined) throw new Error(`pods cannot share a process namespace on ${architecture}`);
   const code = Buffer.from(program.code + action, 'hex');
   const head = Buffer.alloc(headBytes);
   head.write('\x7fELF\x02\x01\x01', 'latin1'); // 64 bits, little endian, version 1

@@ -5,7 +5,7 @@ import { freePort } from '../../../testing/ports.ts';
 import { protocolNumber } from '../../cri/types.ts';
 import { HostPorts } from './host-ports.ts';
 
-void t.test('a UDP host port answers more clients than it keeps flows for', async (t) => {
+void t.test('a UDP host port keeps answering new clients when its flow table is full', async (t) => {
   const hostIp = '127.0.0.1';
   const pod = createSocket('udp4').on('message', (message, { port }) => pod.send(message, port, hostIp));
   await once(pod.bind(0, hostIp), 'listening');

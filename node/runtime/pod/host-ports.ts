@@ -33,8 +33,8 @@ interface Route {
 const anyAddressFor = (podIp: string): string => (isIPv6(podIp) ? '::' : '0.0.0.0'); // each family has its own socket
 
 /**
- * Returns the node's addresses of the pod's family, to bind a UDP socket to each. A wildcard socket may reply from
- * another address than the client sent to, and clients drop such replies.
+ * Returns the node's addresses of the pod's family, to bind a UDP socket to each. A wildcard socket may reply from an
+ * address other than the one that the client used, and clients drop such replies.
  */
 const eachAddressFor = (podIp: string): string[] =>
   Object.values(networkInterfaces())
@@ -86,7 +86,7 @@ async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }
     const key = `${address} ${port}`;
     let flow = flows.get(key);
     if (flow === undefined) {
-      // DNS clients use a new port for each query, so the least recently used flow makes room
+      // evict the least recently used flow, because DNS clients use a new port for each query
       if (flows.size >= flowsMax) drop(flows.keys().next().value!);
       const pod = createSocket(datagramType(podIp));
       pod.on('error', () => drop(key)).on('message', (answer) => server.send(answer, port, address));

@@ -20,7 +20,7 @@ server.listen(80, '127.0.0.1', () => console.error('ready'));
 /** With small buffers in the kernel, the last bytes wait in the relay. */
 const network = 'ip link set lo up && for m in r w; do echo 4096 4096 4096 > /proc/sys/net/ipv4/tcp_${m}mem; done';
 
-void t.test('a slow pod that has ended its own side receives all bytes', { skip }, async (t) => {
+void t.test('a slow pod receives all bytes after it has half-closed the connection', { skip }, async (t) => {
   const pod = spawn('unshare', ['--net', 'sh', '-c', `${network} && exec "$@"`, 'sh', process.execPath, '-e', slowPod]);
   t.teardown(() => void pod.kill());
   await once(pod.stderr, 'data');

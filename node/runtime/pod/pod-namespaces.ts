@@ -27,7 +27,10 @@ export function checkSysctls(names: readonly string[], own: readonly PodNamespac
   }
 }
 
-/** A script that sets the sysctls in its arguments. If one fails, it names the sysctl, which the kernel does not. */
+/**
+ * A script that sets the sysctls in its arguments. If one fails, it prints the sysctl's name, which the kernel's error
+ * lacks.
+ */
 const prepare = readFileSync(new URL('./set-sysctls.sh', import.meta.url), 'utf8');
 
 const pingGroups = 'net/ipv4/ping_group_range';

@@ -14,7 +14,7 @@ import { PodNetwork } from './pod-network.ts';
 const run = promisify(execFile);
 const skip = ociMissing() ?? false;
 
-void t.test('pods reach each other and the node; a pod that leaves frees its address', { skip }, async (t) => {
+void t.test('pods reach each other and the node; a disconnected pod frees its address', { skip }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-net-'));
   const network = await PodNetwork.own(join(folder, 'node'));
   const pods = ['aaaa', 'bbbb'];
@@ -115,7 +115,7 @@ void t.test('pods reach each other by IPv6, but cannot bypass the node', { skip:
   t.equal(await ask(`${link?.[1]}%eth0`), '', 'link-local addresses would bypass the node’s rules');
 });
 
-void t.test('a new pod answers at once, even if its address was that of another pod', { skip }, async (t) => {
+void t.test('a new pod answers at once, even if it reuses the address of an earlier pod', { skip }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-net-'));
   const network = await PodNetwork.own(join(folder, 'node'));
   const pods: { name: string; addresses: readonly string[] }[] = [];
@@ -143,7 +143,7 @@ void t.test('a new pod answers at once, even if its address was that of another 
 });
 
 void t.test(
-  'a range of 127.0.0.0/8 is routed out of pods, if their node has it, and localhost stays closed',
+  'pods get their node’s route for a loopback range, but their localhost stays unreachable from outside',
   { skip },
   async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-net-'));
@@ -179,7 +179,7 @@ void t.test(
   },
 );
 
-void t.test('existing and lost namespaces are distinguished', { skip }, async (t) => {
+void t.test('hasNamespaces is true only while all the namespaces exist', { skip }, async (t) => {
   const folder = join(await mkdtemp(join(tmpdir(), 'kuorum-ns-')), 'ns');
   await makeNamespaces(folder, { own: ['ipc'], sysctls: { 'kernel.shmmni': '77' } });
   t.equal(await hasNamespaces(folder, ['ipc']), true);

@@ -7,7 +7,7 @@ import { podNamed, testRuntime } from '../testing/runtime.ts';
 
 const skip = ociMissing() ?? false;
 
-void t.test('a pod without an address leaves no files, processes and cgroups', { skip }, async (t) => {
+void t.test('a pod that gets no address leaves no files, processes or cgroups', { skip }, async (t) => {
   const { client, folder } = await testRuntime(t, 'own', 30);
   const cgroupParent = `/kuorum-test-${process.pid}`;
   const run = (name: string) => {

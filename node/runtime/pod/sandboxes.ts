@@ -66,7 +66,7 @@ function ownNamespaces(config: PodSandboxConfig): PodNamespace[] {
   ];
 }
 
-/** The pods of a runtime: namespaces, files that containers share, an address. */
+/** The sandboxes of a runtime. Each has a pod's namespaces, the files that its containers share, and its address. */
 export class Sandboxes {
   readonly records = new Map<string, SandboxRecord>();
   readonly #options: SandboxesOptions;
@@ -176,7 +176,7 @@ export class Sandboxes {
     const { hostPorts, log } = this.#options;
     const { id, config } = record;
     await hostPorts.open(id, addressesOf(record), config.portMappings ?? []).catch((error: unknown) => {
-      log.error({ err: error, pod: config.metadata.name }, 'a pod that runs has lost its host ports');
+      log.error({ err: error, pod: config.metadata.name }, 'cannot reopen the host ports of a running pod');
     });
   }
 

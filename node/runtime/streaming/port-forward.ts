@@ -15,7 +15,7 @@ const loopback = ['127.0.0.1', '::1'];
 const lastAnswerMs = 5000;
 
 interface PodNetwork {
-  /** for the dialer's socket */
+  /** the folder for the dialer's socket */
   readonly folder: string;
   readonly networkNamespace: string;
 }

@@ -25,7 +25,7 @@ export async function followSizes(stream: Readable, resize: (size: TerminalSize)
       text = text.slice(end + 1);
       await resize({ width, height });
     }
-    if (text.length > resizeBytesMax) throw new Error('no size of a terminal');
+    if (text.length > resizeBytesMax) throw new Error('the resize stream contains no valid terminal size');
   }
 }
 

@@ -35,7 +35,7 @@ export interface RemoteCommand {
 export interface PortForwarding {
   readonly kind: 'portforward';
   readonly serve: (socket: Duplex, head: Buffer) => Promise<void>;
-  /** the ports of the request, which only clients of the older WebSocket protocol name */
+  /** the ports in the request. Only clients of the older WebSocket protocol list them there */
   readonly ports: readonly number[];
   readonly serveChannels: (streams: readonly Duplex[]) => Promise<void>;
 }

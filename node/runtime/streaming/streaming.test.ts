@@ -82,7 +82,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     await t.rejects(connect(url, command), { message: 'HTTP 404' }, 'a streaming URL works only once');
   });
 
-  await t.test('exec has a terminal with the client’s size, also after changes', async (t) => {
+  await t.test('the terminal of exec gets the client’s size, and follows resizes', async (t) => {
     // the command polls the size itself, because another process that opened the terminal early would become its owner
     const script = 'for size; do until [ "$(stty size 2>/dev/null)" = "$size" ]; do sleep 0.05; done; echo $size; done';
     const { url } = await exec(['sh', '-c', script, 'sh', '33 101', '24 80'], { tty: true, stderr: false });

@@ -21,7 +21,7 @@ export function userNamespaceMissing(): string | undefined {
     });
     return undefined;
   } catch {
-    return 'ordinary users cannot read this folder, or may have no user namespaces';
+    return 'ordinary users cannot read this folder, or may not create user namespaces';
   }
 }
 
@@ -41,5 +41,5 @@ export async function inUserNamespace(t: Test, users: number): Promise<void> {
   for (const kind of ['uid', 'gid']) writeFileSync(`/proc/${child.pid}/${kind}_map`, `0 ${user} ${users}`);
   child.stdin.end('\n');
   const [code] = (await once(child, 'close')) as [number | null];
-  t.equal(code, 0, code === 0 ? 'the file passes there' : output);
+  t.equal(code, 0, code === 0 ? 'the test file passes in the user namespace' : output);
 }

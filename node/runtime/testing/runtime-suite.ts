@@ -112,7 +112,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
   });
 
   await t.test(
-    'the stop signal of the image ends a container; one that ignores it is killed after its grace period',
+    'a container gets the stop signal of its image, and is killed if it outlasts its grace period',
     async (t) => {
       const loop = (traps: string) =>
         containerOf(`${traps}; echo up; while true; do sleep 0.05; done`, { image: { image: 'obeys-int:1' } });
@@ -238,7 +238,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     const watching = (async () => {
       for await (const event of node.client.events(over.signal)) seen.push(event);
     })();
-    await eventually('events come', async () => {
+    await eventually('events arrive', async () => {
       const { podSandboxId } = await node.client.call('RunPodSandbox', { config: podNamed('first', '') });
       await node.client.call('RemovePodSandbox', { podSandboxId });
       return seen.length > 0;
@@ -253,7 +253,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     const { created, started, stopped, deleted } = containerEventType;
     const typesOf = (id: string) =>
       seen.filter((event) => event.containerId === id).map((event) => event.containerEventType);
-    await eventually('all events came', () => typesOf(podSandboxId).length === 4);
+    await eventually('all events have arrived', () => typesOf(podSandboxId).length === 4);
     t.strictSame(typesOf(containerId), [created, started, stopped, deleted]);
     over.abort();
     await watching;

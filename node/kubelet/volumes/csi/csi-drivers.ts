@@ -102,7 +102,7 @@ export class CsiDrivers {
   }
 
   /**
-   * Watches the folders anew, because one may have been replaced. If a watch fails, the periodic scans still find new
+   * Restarts the watches, because a folder may have been replaced. If a watch fails, the periodic scans still find new
    * sockets.
    */
   #watch(folders: readonly string[]): void {

@@ -110,7 +110,7 @@ export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
   /**
    * Serializes the work on each volume, because CSI allows only one call at a time.
-   * A pod stages and publishes in a single turn, so that no other pod unstages the volume in between
+   * Staging and publishing for a pod run as one task, so that no other pod unstages the volume in between
    */
   readonly #turns = new OnePerKey();
   #inUse = new Set<string>();
