@@ -18,7 +18,7 @@ const firstKinds = ['Namespace', 'CustomResourceDefinition'];
 const rankOf = ({ object }: FoundObject): number => (firstKinds.includes(object.kind) ? 0 : 1);
 
 export const statusAdvice = 'the API ignores `status` in this request; use setStatus()';
-/** True if the second argument has a status that `stored` lacks, which means that the API ignored that status. */
+/** True if the API ignored the status in the request (the second argument), so that `stored` lacks it. */
 export const lacksStatus = (
   stored: object,
   { status }: { readonly kind?: string; readonly status?: unknown },
@@ -77,7 +77,7 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
     return await resource.patch(name, 'apply', object, namespace);
   } catch (error) {
     if (!(error instanceof ApiError) || !error.message.includes('failed to create typed patch object')) throw error;
-    // server-side apply responds 500 to an unknown field or a wrong type; report 400, as kubectl's users would get
+    // server-side apply responds 500 to an unknown field or a wrong type; report 400, as kubectl does
     if (/not declared|expected/.test(error.message) || !error.message.includes('duplicate entries for key'))
       throw new ApiError(400, 'BadRequest', error.message);
   }

@@ -230,7 +230,7 @@ class HostedCluster implements HostCalls {
   get #multiProcess(): Cluster {
     if (this.#processes !== undefined) return this.#processes;
     throw new UserError(
-      'this cluster is a single process. Start several with `replicas: 3`, or with `separateProcesses: true`',
+      'this cluster is a single process. Start several processes with `replicas: 3`, or with `separateProcesses: true`',
     );
   }
 
@@ -239,7 +239,7 @@ class HostedCluster implements HostCalls {
     for (;;) {
       const leader = await this.#multiProcess.leader();
       if (leader !== undefined) return leader;
-      if (systemClock.monotonicMs() > deadline) throw new UserError('no replica leads');
+      if (systemClock.monotonicMs() > deadline) throw new UserError('no replica is the leader');
       await sleep(pollMs);
     }
   }

@@ -118,19 +118,19 @@ export interface ScaleOptions {
 
 /** A cluster of several processes, to test how programs behave while one of them fails. */
 export interface ReplicatedCluster extends RunningCluster {
-  /** Kills the replica that leads, as a power cut would. Resolves with its name, for `start()`. */
+  /** Kills the leader replica, as a power cut would. Resolves with its name, for `start()`. */
   killLeader(): Promise<string>;
   /**
-   * Freezes a component such as `replica-2`, by default the replica that leads. Resolves with its name, for `resume()`.
+   * Freezes a component such as `replica-2`, by default the leader. Resolves with its name, for `resume()`.
    */
   pause(component?: string): Promise<string>;
   resume(component: string): Promise<void>;
   /**
-   * Cuts a replica's store member off from the other members. The default is the replica that leads.
+   * Cuts a replica's store member off from the other members. The default is the leader.
    * The others elect a new leader. Needs three replicas. Resolves with its name, for `heal()`.
    */
   partition(replica?: string): Promise<string>;
-  /** Connects a replica with the others again. */
+  /** Reconnects a replica to the others. */
   heal(replica: string): Promise<void>;
   /** Starts a component that was killed, and waits until it is ready. */
   start(component: string): Promise<void>;

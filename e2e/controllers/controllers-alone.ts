@@ -23,7 +23,7 @@ export async function startControllersAlone(test: Test) {
     settings: { rootCa: ca.cert },
   });
   test.teardown(() => manager.stop());
-  await eventually('leads', () => manager.isLeader());
+  await eventually('the controller manager is the leader', () => manager.isLeader());
   const list = async <T extends KubeObject>(ref: ResourceRef<T>, namespace = 'default'): Promise<T[]> =>
     (await admin.resource<T>(ref).list({ namespace })).items;
   const exists = async (ref: ResourceRef, name: string, namespace = 'default'): Promise<boolean> => {

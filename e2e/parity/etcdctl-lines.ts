@@ -163,7 +163,7 @@ const auths = [
   'get a',
 ].map((text) => line(text));
 
-/** The lines to run in this order with an empty store of one member. */
+/** The command lines, to be run in this order against a new single-member cluster. */
 export const etcdctlLines: readonly Line[] = [...gets, ...puts, ...txns, ...others, ...auths];
 
 /** Removes values that differ between runs: log lines, ids, ports, terms. */

@@ -26,7 +26,7 @@ async function runLinesOn(program: string, etcdctl: string, version: string): Pr
 }
 
 function compare(t: Test, printed: Transcripts, expected: Transcripts): void {
-  t.strictSame([...printed.keys()], [...expected.keys()], 'the same lines were typed');
+  t.strictSame([...printed.keys()], [...expected.keys()], 'the same commands ran');
   for (const [name, text] of printed) t.strictSame(text, expected.get(name), name);
 }
 

@@ -5,7 +5,7 @@ export interface CaseOptions {
   readonly differs?: string;
   /** the first release line of etcd that answers like the current one. Older ones skip the case */
   readonly since?: '3.6' | '3.7';
-  /** true if the answer's text comes from the gRPC library. Such a case is not compared with --grpc-server=grpc-js */
+  /** true if the answer's text comes from the gRPC library. With --grpc-server=grpc-js, such a case is skipped */
   readonly byLibrary?: true;
 }
 

@@ -25,7 +25,7 @@ const pick = (transcripts: Transcripts, picked: readonly ParityCase[]): Transcri
 
 async function rewriteAnswers(): Promise<void> {
   const program = findPeer(current);
-  if (program === undefined) throw new Error(`${current} is not here: \`npm run peers\``);
+  if (program === undefined) throw new Error(`${current} is not installed: run \`npm run peers\``);
   const transcripts = await playCases(program, [], cases);
   for (const [name, group] of Object.entries(allCases)) writeAnswers(name, pick(transcripts, group));
   const ours = cases.filter(({ differs }) => differs !== undefined);
@@ -55,5 +55,6 @@ void t.test('Kuorum answers like etcd', async (t) => {
   const other = cases.filter(({ differs }) => differs !== undefined);
   compareAnswers(t, transcripts, alike, answers);
   compareAnswers(t, transcripts, other, ownAnswers);
-  for (const { name } of other) t.strictNotSame(transcripts.get(name), answers.get(name), `${name}: it does differ`);
+  for (const { name } of other)
+    t.strictNotSame(transcripts.get(name), answers.get(name), `${name}: the answer differs from that of etcd`);
 });

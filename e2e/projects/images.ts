@@ -72,7 +72,7 @@ function imageOf(name: string): Omit<Image<typeof layers>, 'names'> {
     // the cart's manifest leaves the port to the image
     return { layers: ['shop'], config: { Env: ['PORT=7070'], Entrypoint: [`/${program}`] } };
   }
-  throw new Error(`no program stands for the image ${name}`);
+  throw new Error(`there is no stand-in for the image ${name}`);
 }
 
 /** Builds all images that the manifests name. Resolves with their OCI layout. */

@@ -24,7 +24,7 @@ import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 t.setTimeout(900_000);
 
 const needed = ['kubectl', 'go', 'redis-server', 'etcd-3.7', 'etcdctl-3.7', 'traefik', 'helm-4'];
-const skip = projectsFolder === undefined ? 'KUORUM_PROJECTS names no folder' : skipUnlessInstalled(...needed);
+const skip = projectsFolder === undefined ? 'KUORUM_PROJECTS is not set' : skipUnlessInstalled(...needed);
 const own = fileURLToPath(new URL('./', import.meta.url));
 const traefikImage = 'docker.io/traefik:v3.6.12';
 
@@ -113,8 +113,8 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     await untilReady('deployment/redis-master', 'deployment/redis-replica', 'deployment/frontend');
     const url = `${await urlOf('frontend')}/guestbook.php`;
     const ask = (query: string) => fetchText(`${url}?${query}`);
-    await eventually('a message is kept', async () => (await ask('cmd=set&key=messages&value=hello')).text === '+OK');
-    await eventually('a replica has it', async () => (await ask('cmd=get&key=messages')).text === 'hello');
+    await eventually('a message is stored', async () => (await ask('cmd=set&key=messages&value=hello')).text === '+OK');
+    await eventually('a replica has the message', async () => (await ask('cmd=get&key=messages')).text === 'hello');
     t.pass();
     await cluster.kubectl(['delete', '-f', '-'], { input: guestbook });
   });
@@ -143,7 +143,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     t.equal(
       (await fetchText(`http://shop.example.localhost:${names.port}`)).status,
       200,
-      'also as a subdomain of .localhost',
+      'the shop also answers at a subdomain of .localhost',
     );
     await cluster.kubectl(['delete', '-f', '-'], { input: boutique });
   });

@@ -30,7 +30,7 @@ export function coloured(text: string, columns: number): string {
   const open: string[] = [];
   let left = columns;
   let svg = '';
-  // eslint-disable-next-line no-control-regex -- that is how a terminal is told of colours
+  // eslint-disable-next-line no-control-regex -- colour codes start with ESC
   for (const part of text.split(/(\u001b\[[\d;]*m)/)) {
     const codes = part.startsWith('\u001b[') ? part.slice(2, -1).split(';') : undefined;
     if (codes === undefined) {

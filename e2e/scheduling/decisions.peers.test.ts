@@ -73,7 +73,10 @@ interface Choice {
   readonly scores: readonly string[];
 }
 
-/** Lets the real scheduler choose nodes, one pod at a time. Returns choices that ours could not make. */
+/**
+ * Lets the real scheduler choose nodes, one pod at a time. Returns the choices that are not among the best nodes of our
+ * scheduler.
+ */
 async function wrongChoices(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod[]): Promise<Choice[]> {
   const wrong: Choice[] = [];
   const own = new OurScheduler(api.stored, peer.profiles);

@@ -50,7 +50,7 @@ const normalize = (text: string): string =>
     .replace('deallocation and deletion of ResourceClaims completed, ', '')
     .replace(/found a placement for podgroup.*|ongoing preemption.*/, 'there are victims');
 
-/** Returns the user-visible state of each group and its pods, which are interchangeable. */
+/** Returns the user-visible state of each group and its pods. The pods of a group are interchangeable. */
 async function seen({ client }: ScratchApi): Promise<Record<string, string>> {
   const found: Record<string, string> = {};
   const texts = new Map<string, string[]>();
@@ -114,7 +114,7 @@ async function decisions(t: Test, gangs: RandomGangs): Promise<[real: Seen, ours
   return [real, ours];
 }
 
-void t.test('the same gangs get nodes as from kube-scheduler', { skip: schedulerMissing() }, async (t) => {
+void t.test('our scheduler and kube-scheduler place the same gangs', { skip: schedulerMissing() }, async (t) => {
   let bound = 0;
   for (let i = seed; i < seed + clusters; i++) {
     await t.test(`KUORUM_SEED=${i} KUORUM_CLUSTERS=1`, async (t) => {

@@ -69,7 +69,7 @@ export interface RandomStorage {
   readonly attachments: readonly VolumeAttachment[];
 }
 
-/** `id` is part of all names, so that each test cluster has different names. */
+/** Makes random storage objects. `id` is part of their names, so that no two test clusters share a name. */
 export function randomStorage(dice: Dice, id: string, hosts: readonly string[]): RandomStorage {
   const volumes = Array.from({ length: 5 }, (_, i) => volumeOf(dice, `pv${i}-${id}`, hosts));
   const claims = Array.from({ length: 8 }, (_, i) => claimOf(dice, `c${i}-${id}`, hosts));

@@ -88,7 +88,7 @@ void t.test('controllers sign certificates, aggregate roles and manage tokens', 
     await admin.resource(requests).create(asked);
     await approve('bad');
     const failure = async () => (await statusOf('bad'))?.conditions?.find(({ type }) => type === 'Failed');
-    await eventually('it has failed', async () => (await failure()) !== undefined);
+    await eventually('the request has failed', async () => (await failure()) !== undefined);
     t.match(await failure(), {
       reason: /^SignerValidationFailure$/,
       message: 'invalid usage for client certificate: server auth',
@@ -143,7 +143,7 @@ void t.test('controllers sign certificates, aggregate roles and manage tokens', 
     const metadata = { name: 'token', namespace: 'default', annotations };
     await admin.resource(secrets).create({ metadata, type: 'kubernetes.io/service-account-token' });
     const data = async () => (await admin.resource(secrets).get('token', 'default')).data ?? {};
-    await eventually('it is filled', async () => (await data())['token'] !== undefined);
+    await eventually('the Secret has a token', async () => (await data())['token'] !== undefined);
     const text = async (key: string): Promise<string> => Buffer.from((await data())[key] ?? '', 'base64').toString();
     t.equal(await text('ca.crt'), 'CA');
     t.equal(await text('namespace'), 'default');
@@ -155,7 +155,7 @@ void t.test('controllers sign certificates, aggregate roles and manage tokens', 
     });
     await admin.resource(serviceAccounts).delete('robot', 'default');
     const left = async (): Promise<Secret[]> => (await admin.resource(secrets).list({ namespace: 'default' })).items;
-    await eventually('it is gone', async () => (await left()).length === 0);
+    await eventually('the Secret is deleted', async () => (await left()).length === 0);
   });
 
   await t.test('bootstrap tokens sign cluster-info and are deleted when they expire', async (t) => {
@@ -174,14 +174,14 @@ void t.test('controllers sign certificates, aggregate roles and manage tokens', 
     const metadata = { name: 'cluster-info', namespace: 'kube-public' };
     await admin.resource(configMaps).create({ metadata, data: { kubeconfig: 'text' } });
     const map = async (): Promise<ConfigMap> => admin.resource(configMaps).get('cluster-info', 'kube-public');
-    await eventually('it is signed', async () => Object.keys((await map()).data ?? {}).length === 2);
+    await eventually('cluster-info is signed', async () => Object.keys((await map()).data ?? {}).length === 2);
     const [header, payload, signature] = ((await map()).data?.['jws-kubeconfig-abcdef'] ?? '').split('.');
     t.equal(Buffer.from(header ?? '', 'base64url').toString(), '{"alg":"HS256","kid":"abcdef"}');
     t.equal(payload, '');
     t.equal(signature?.length, 43);
     const names = async () =>
       (await admin.resource(secrets).list({ namespace: 'kube-system' })).items.map((own) => own.metadata?.name);
-    await eventually('the old one is gone', async () => (await names()).length === 1);
+    await eventually('the expired token is deleted', async () => (await names()).length === 1);
     t.strictSame(await names(), ['bootstrap-token-abcdef']);
   });
 });

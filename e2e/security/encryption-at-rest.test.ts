@@ -1,6 +1,6 @@
 /**
- * The real kube-apiserver and ours on one store with one EncryptionConfiguration: each reads what the other has
- * encrypted.
+ * Runs the real kube-apiserver and ours on one store with one EncryptionConfiguration. Each must read what the other
+ * has encrypted.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** Servers and clients that trust an intermediate CA but not its root. As in Go, that is enough. */
+/** As in Go, it is enough for a server or client to trust an intermediate CA without its root. */
 import * as grpc from '@grpc/grpc-js';
 import { once } from 'node:events';
 import { createServer } from 'node:https';
@@ -39,7 +39,7 @@ void t.test('API server: --client-ca-file may contain only an intermediate CA', 
     return (await client.request('POST', path, { body: review })).status;
   };
   t.equal(await statusFor(jane), 201);
-  t.equal(await statusFor(stranger), 401, 'another authority of the same root');
+  t.equal(await statusFor(stranger), 401, 'another CA under the same root');
 });
 
 void t.test('store: --trusted-ca-file and a client’s CA may be an intermediate CA without its root', async (t) => {
@@ -60,7 +60,7 @@ void t.test('store: --trusted-ca-file and a client’s CA may be an intermediate
     });
   };
   t.equal(await call(jane), 'x');
-  await t.rejects(call(stranger), { code: 14 }, 'another authority of the same root');
+  await t.rejects(call(stranger), { code: 14 }, 'another CA under the same root');
   const socketFor = (ca: string) => openSocket(`https://127.0.0.1:${port}`, clientTls({ ...jane, ca }));
   const own = socketFor(middle.cert);
   await once(own, 'secureConnect');
@@ -81,8 +81,8 @@ void t.test('kuorum snapshot: --cacert may be an intermediate CA without its roo
     t.teardown(() => connection.close());
     return connection.authenticate();
   };
-  await t.rejects(ask(middle.cert), { message: /nimplemented|unknown/i }, 'the server answers that it has no users');
-  await t.rejects(ask(sibling.cert), { code: 14, message: /issuer certificate/ }, 'another authority of the same root');
+  await t.rejects(ask(middle.cert), { message: /nimplemented|unknown/i }, 'the call reaches the server');
+  await t.rejects(ask(sibling.cert), { code: 14, message: /issuer certificate/ }, 'another CA under the same root');
 });
 
 void t.test('kubelet: its client CA may be an intermediate CA without its root', async (t) => {
@@ -107,7 +107,7 @@ void t.test('kubelet: its client CA may be an intermediate CA without its root',
     return (await client.request('GET', '/healthz')).status;
   };
   t.equal(await statusFor(middle), 200);
-  t.equal(await statusFor(sibling), 401, 'another authority of the same root');
+  t.equal(await statusFor(sibling), 401, 'another CA under the same root');
 });
 
 void t.test('kubeconfig: certificate-authority may contain only an intermediate CA', async (t) => {

@@ -35,7 +35,7 @@ async function settle(clusters: readonly [MixedCluster, MixedCluster], known: re
     if (now !== before) [before, sinceMs] = [now, nowMs];
     const isAsKnown = found.every((line) => known.includes(line));
     if (nowMs - sinceMs >= quietMs && (isAsKnown || nowMs >= endMs)) return found;
-    if (nowMs >= endMs + timeoutMs) return ['they do not settle', ...found];
+    if (nowMs >= endMs + timeoutMs) return ['the clusters do not settle', ...found];
     await sleep(pollMs);
   }
 }

@@ -1,8 +1,8 @@
 /**
  * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: runs the same user actions on all eight combinations of
- * our and upstream's store, API server and controllers, and prints whether each ends up like Kubernetes. Needs `npm run
- * peers -- kubernetes` and etcd. With `--nodes`, it tests the four combinations of our and upstream's kubelet and proxy
- * instead.
+ * our and upstream's store, API server and controllers, and prints whether each reaches the same state as Kubernetes.
+ * Needs `npm run peers -- kubernetes` and etcd. With `--nodes`, it tests the four combinations of our and upstream's
+ * kubelet and proxy instead.
  */
 import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../base/clock.ts';

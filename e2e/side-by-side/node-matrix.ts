@@ -26,11 +26,11 @@ async function tryParts(kubelet: Maker, proxy: Maker): Promise<string> {
 
 /**
  * Runs a session on clusters whose kubelets and Service proxies are ours or Kubernetes' own, on containerd, and prints
- * a line for each of the four mixes. Returns the number of those that failed.
+ * a line for each of the four mixes. Returns the number of mixes that failed.
  */
 export async function printNodeMatrix(): Promise<number> {
   const missing = containerdClusterMissing() ?? skipUnlessInstalled('kubelet');
-  if (missing) throw new Error(`no such nodes here: ${missing}`);
+  if (missing) throw new Error(`cannot run nodes on containerd here: ${missing}`);
   printRow('kubelet', 'proxy, nameserver', 'result');
   let failed = 0;
   for (const kubelet of makers) {

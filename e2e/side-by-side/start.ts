@@ -1,7 +1,7 @@
 /**
- * `npm run side-by-side -- [--seed 1] [--runs 1] [--steps 20] [--nodes 3]`: gives our controllers and scheduler, and
- * Kubernetes' own, the same random user actions, and prints where the clusters end up in different states. Needs
- * `npm run peers -- kubernetes`.
+ * `npm run side-by-side -- [--seed 1] [--runs 1] [--steps 20] [--nodes 3]`: runs the same random user actions on a
+ * Kuorum cluster and on a Kubernetes cluster, to compare their controllers and schedulers. Prints where the resulting
+ * states differ. Needs `npm run peers -- kubernetes`.
  */
 import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';

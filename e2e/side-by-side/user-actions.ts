@@ -24,7 +24,7 @@ export const namespace = 'play';
 const deploymentNames = ['web', 'api'] as const;
 const setNames = ['db', 'queue'] as const;
 const images = ['app:1', 'app:2', 'app:3'];
-/** the simulator lets such pods run, but never become ready */
+/** in the simulator, pods with this annotation run but never become ready */
 const unready = { 'kuorum.dev/simulate': 'ready=false' };
 
 const template = (app: string, more: object = {}): object => ({
@@ -182,7 +182,7 @@ const makers: readonly Maker[] = [
       if (name !== undefined)
         await client.resource(pods).patch(name, 'merge', { metadata: { labels: { app: 'debug' } } }, namespace);
     };
-    return { text: `take pod ${index + 1} of ${app} out by its label`, run };
+    return { text: `relabel pod ${index + 1} of ${app}`, run };
   },
   (random, nodeCount) => {
     const node = `n${random.below(nodeCount)}`;

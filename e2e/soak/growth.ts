@@ -16,8 +16,8 @@ export interface Trend extends Omit<Figure, 'value'> {
 }
 
 /**
- * How much a level may rise without counting as growth: this amount, or 5%. The work in progress differs from sample to
- * sample.
+ * How much a level may rise without counting as growth: this amount, or 5%. Some slack is needed because the load
+ * differs from sample to sample.
  */
 const slack: Readonly<Record<Unit, number>> = {
   'MB of memory': 8,
@@ -35,7 +35,7 @@ const slack: Readonly<Record<Unit, number>> = {
  */
 const levelOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 2] ?? 0;
 
-/** `samples` are at even intervals. */
+/** Returns the trend of each figure. `samples` must be evenly spaced in time. */
 export function trendsOf(samples: readonly (readonly Figure[])[]): Trend[] {
   const quarters = [0, 1, 2, 3].map((i) => samples.slice((samples.length * i) >> 2, (samples.length * (i + 1)) >> 2));
   const names = new Map(samples.flat().map(({ of, unit }) => [`${unit} ${of}`, { of, unit }]));

@@ -9,7 +9,7 @@ import type { Figure } from './growth.ts';
 
 const megabyte = 1024 * 1024;
 
-/** Files and processes come and go while we read them. */
+/** Returns [] if `read` throws, because files and processes may vanish while we read them. */
 function unlessGone<T>(read: () => T[]): T[] {
   try {
     return read();

@@ -1,7 +1,7 @@
 /** An upstream Go test suite, as `npm run peers` builds it. */
 export interface Suite {
   readonly program: string;
-  /** the tests' working directory, which is their Go package; relative to the folder above the test program's */
+  /** the tests' working directory, which is their Go package; relative to the parent of the program's folder */
   readonly folder: string;
   /** the files of the tests to run */
   readonly files: RegExp;

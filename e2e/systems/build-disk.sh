@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# build-disk.sh SYSTEM FOLDER CHECKOUT: a laptop with that root file system, and a copy of this checkout that its ordinary user owns.
-# Leaves disk.img, kernel and initrd in FOLDER.
+# build-disk.sh SYSTEM FOLDER CHECKOUT: builds the disk of an emulated laptop from the root file system SYSTEM.
+# The disk has a copy of CHECKOUT that an ordinary user owns. Leaves disk.img, kernel and initrd in FOLDER.
 set -euo pipefail
 system=$1 folder=$2 checkout=$3
-# jobs of the system that only take CPU time
+# system jobs that would only waste CPU time
 idle_units=(apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service fstrim.timer
   systemd-tmpfiles-clean.timer getty@tty1.service)
 
@@ -19,7 +19,7 @@ cp "$root"/boot/vmlinuz-* "$folder/kernel"
 cp "$root"/boot/initrd.img-* "$folder/initrd"
 echo laptop >"$root/etc/hostname"
 echo '127.0.0.1 localhost laptop' >"$root/etc/hosts"
-# the second mount stands for those of a running Docker container
+# the second mount imitates the mounts of a running Docker container
 printf '%s\n' '/dev/vda / ext4 rw 0 1' 'none /var/lib/misc tmpfs defaults 0 0' >"$root/etc/fstab"
 for unit in "${idle_units[@]}"; do ln -sf /dev/null "$root/etc/systemd/system/$unit"; done
 chroot "$root" useradd --create-home --shell /bin/bash user
@@ -27,7 +27,7 @@ chroot "$root" passwd --quiet --delete user
 chroot "$root" passwd --quiet --delete root
 cp "$(node -p process.execPath)" "$root/usr/local/bin/node"
 cp -L "$(command -v kubectl)" "$root/usr/local/bin/kubectl"
-# what a fresh clone has after `npm ci`: the network that this needs is missing in the machine
+# copy node_modules into a fresh clone, because the emulated machine has no network for `npm ci`
 git clone --quiet "$checkout" "$root/home/user/kuorum"
 cp -a "$checkout/node_modules" "$root/home/user/kuorum/node_modules"
 chroot "$root" chown -R user:user /home/user

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# build-system.sh RELEASE FOLDER: a Debian with systemd, a kernel and both OCI runtimes in FOLDER, unless it is there already.
+# build-system.sh RELEASE FOLDER: installs Debian with systemd, a kernel, crun and runc in FOLDER, unless FOLDER exists.
 set -euo pipefail
 release=$1 system=$2
 packages=systemd-sysv,dbus-user-session,libpam-systemd,login,linux-image-cloud-amd64,iproute2,uidmap,nftables,crun,runc,busybox-static

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # first-minutes.sh CHECKOUT: a new user starts a cluster in ~/project, runs an image of six layers as uid 1000, calls a Service, and mounts
-# the home in a pod. It creates files in the home, so the user must exist only for this test. Needs node, kubectl and a static busybox.
+# the home folder in a pod. It creates files in the home folder, so run it as a throwaway user. Needs node, kubectl and
+# a static busybox.
 set -u
 checkout=$1 image=localhost/six:1
 kuorum() { KUORUM_NO_BUILD=1 node "$checkout/bin/kuorum.cjs" "$@"; }
@@ -89,4 +90,4 @@ seen=$(kubectl exec web -c root -- sh -c "touch /project/written /project/data/w
 wanted='./.config/listed/file ./project/cluster.yaml ./project/data/written ./project/file ./project/six.tar'
 [ "${seen/ .\/project\/.kuorum\/.gitignore/}" = "$wanted" ] || fail "a pod sees these files in the home: $seen"
 until_prints nodes.readablePaths kubectl get events --field-selector involvedObject.name=keys
-echo "all is right with Node.js $(node --version)"
+echo "all checks passed with Node.js $(node --version)"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # other-system.sh CHECKOUT DIFFERENCE…: runs first-minutes.sh as a new ordinary user, in namespaces that look like another machine. Needs
-# root, and changes nothing outside of them. Node.js and the checkout are below dot entries of the home, and /etc has mounts below it.
+# root, and changes nothing outside of them. Node.js and the checkout are in hidden folders of the home folder, and /etc
+# contains mounts.
 #   docker             a file system is mounted below /var/lib, as while a Docker container runs
 #   habits             the umask is 027, and TMPDIR is in the home
 #   nft-1.0.9          nft refuses a socket as its input, as on Ubuntu 24.04
@@ -67,6 +68,6 @@ for each; do
     *) echo "unknown difference: $each" >&2 && exit 2 ;;
   esac
 done
-# this shell stays, because the init process must collect those that have ended
+# no exec: this shell is init, and must reap the processes that have exited
 setpriv --reuid $id --regid $id --clear-groups env -i HOME=$home USER=newcomer PATH=$home/bin:/usr/local/bin:/usr/bin:/bin \
   bash -c "$habits; bash ../flow.sh $home/.checkout" && exit

@@ -23,5 +23,5 @@ export async function onOtherSystem(differences: readonly string[]): Promise<{ i
   const args = [here('other-system.sh'), here('../..'), ...differences];
   const child = spawn('bash', args, { stdio: ['ignore', 'pipe', 'pipe'] });
   const [output, errors] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
-  return { isRight: child.exitCode === 0 && output.includes('all is right'), output: output + errors };
+  return { isRight: child.exitCode === 0 && output.includes('all checks passed'), output: output + errors };
 }

@@ -1,9 +1,9 @@
 /**
  * `npm run systems`: tests the main flow as an ordinary user of several releases of Debian, with a mount below
  * /var/lib. Each release runs first in namespaces of this machine, with crun, with runc and with each Node.js. Then it
- * boots in an emulator, with systemd and cgroup v2, again after a power cut, and once more for a system unit. The
- * emulator takes ten to thirty times as long as the namespaces; `--accel kvm` is faster, and `--no-emulator` leaves it
- * out.
+ * boots three times in an emulator with systemd and cgroup v2: normally, after a power cut, and to test a system unit.
+ * The emulator takes ten to thirty times as long as the namespaces; `--accel kvm` is faster, and `--no-emulator` leaves
+ * it out.
  */
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';

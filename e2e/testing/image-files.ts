@@ -17,7 +17,7 @@ async function copy(from: string, to: string, mode = 0o755): Promise<void> {
 /** Copies a program that needs no libraries. */
 export async function placeProgram(name: string, path: string, mode?: number): Promise<void> {
   const program = findPeer(name);
-  if (program === undefined) throw new Error(`${name} is not here: npm run peers -- conformance`);
+  if (program === undefined) throw new Error(`${name} is not installed: run npm run peers -- conformance`);
   await copy(program, path, mode);
 }
 

@@ -26,7 +26,7 @@ export function converged(status: ClusterStatus): boolean {
 }
 
 /**
- * Returns the duration of a write without a fault, to compare with outages, because both take longer on a busy machine.
+ * Returns the median duration of a write. Tests compare outages with it, because a busy machine slows both.
  */
 export const usualWriteMs = (writers: readonly Writer[]): number =>
   median(writers.flatMap(({ acknowledged }) => acknowledged.map(({ startedMs, endedMs }) => endedMs - startedMs)));
@@ -56,7 +56,7 @@ export async function faultLeader(
   struck.catch(() => {}); // awaited below
   const deadline = performance.now() + recoveryTimeoutMs;
   for (; reached() === undefined; await pause(pollMs)) {
-    if (performance.now() > deadline) throw new Error(`kuorum ${command} leader reached nobody`);
+    if (performance.now() > deadline) throw new Error(`kuorum ${command} leader did not affect any replica`);
   }
   const replica = reached()?.name ?? '';
   const sinceMs = performance.now();

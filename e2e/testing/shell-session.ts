@@ -115,7 +115,7 @@ export async function untilPrints(
     const { stdout, stderr } = await session.run(line);
     if (expected.test(stdout)) return stdout;
     if (Date.now() > deadline)
-      throw new Error(`not within ${ms} ms: ${line} prints ${expected}, but ${stdout}${stderr}`);
+      throw new Error(`${line} did not print ${expected} within ${ms} ms, but ${stdout}${stderr}`);
     // each attempt starts processes, which slow the cluster down
     await new Promise((resolve) => setTimeout(resolve, 400));
   }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# test-machine.sh FOLDER NAME ID CHECKOUT: the init process of a machine with one ordinary user, whose home is FOLDER/NAME. It runs as root in new
-# namespaces, and ends with its standard input.
+# test-machine.sh FOLDER NAME ID CHECKOUT: the init process of a machine with one ordinary user, whose home is
+# FOLDER/NAME. It runs as root in new namespaces, and exits when its standard input closes.
 set -eu
 folder=$1 name=$2 id=$3 checkout=$4 node=$(realpath "$(command -v node)")
 hostname "$name"
@@ -25,5 +25,5 @@ mount --rbind . /home
 # crun refuses cgroup v1 beside v2, and an ordinary user has no use for it
 [ ! -d /sys/fs/cgroup/unified ] || mount --bind /sys/fs/cgroup/unified /sys/fs/cgroup
 echo ready
-# this shell stays, because the init process must collect those that have ended
+# no exec: this shell is init, and must reap the processes that have exited
 cat >/dev/null && exit

@@ -156,7 +156,7 @@ export class TestMachine {
     return stdout.trim();
   }
 
-  /** Repeats a line until its output matches, and returns that. */
+  /** Repeats a line until its output matches, and returns the output. */
   async until(line: string, expected: RegExp): Promise<string> {
     for (const endMs = Date.now() + timeoutMs; ; await new Promise((resolve) => setTimeout(resolve, 700))) {
       const { stdout, stderr } = await this.run(line);
@@ -175,7 +175,7 @@ export interface TestMachines<Name extends string> {
   readonly machines: Readonly<Record<Name, TestMachine>>;
   /** contains the machines' folders */
   readonly folder: string;
-  /** ends all machines */
+  /** powers all machines off */
   readonly powerOff: () => Promise<void>;
   /** stops all machines, and deletes their folders */
   readonly stop: () => Promise<void>;

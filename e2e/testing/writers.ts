@@ -17,7 +17,7 @@ export interface Acknowledged {
 /** Writes until it is stopped, and then checks that the store has kept all acknowledged writes. */
 export interface Writer {
   readonly acknowledged: readonly Acknowledged[];
-  /** ends the loop after the current write. Throws errors that no writer should ever get */
+  /** ends the loop after the current write. Throws if the writer got an unexpected error */
   stop(): Promise<void>;
   /** returns the problems that the writer finds in the cluster's current data */
   faults(): Promise<string[]>;

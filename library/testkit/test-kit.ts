@@ -61,8 +61,8 @@ function presence({ object, version, absence }: ObservedState): string | undefin
   if (object === undefined) return version === 'absent' ? undefined : absence;
   const { deletionTimestamp, finalizers = [] } = object.metadata ?? {};
   if (deletionTimestamp === undefined) return 'it exists, and nothing has deleted it';
-  if (finalizers.length === 0) return `it is being deleted since ${deletionTimestamp}`;
-  return `it is being deleted since ${deletionTimestamp}, but has the finalizers ${finalizers.join(', ')}`;
+  if (finalizers.length === 0) return `its deletion began at ${deletionTimestamp}`;
+  return `its deletion began at ${deletionTimestamp}, but it still has the finalizers ${finalizers.join(', ')}`;
 }
 
 const withDetails = (text: string, details: string): Error =>

@@ -19,7 +19,7 @@ void t.test('a result can be assigned to the type of a client library, and to St
   t.strictSame([plain, inferred, stored, ...plainList, ...storedList], Array.from({ length: 5 }, sent));
   const created: string | undefined = stored.metadata?.creationTimestamp;
   t.equal(created, time);
-  // @ts-expect-error Stored knows that times are strings
+  // @ts-expect-error in Stored, times are strings
   t.equal(stored.metadata?.creationTimestamp?.getTime, undefined);
 });
 

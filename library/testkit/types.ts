@@ -122,8 +122,8 @@ export interface ObjectHelpers {
   /** Waits until the object does not exist. */
   waitUntilGone(target: Target, options?: WaitOptions): Promise<void>;
   /**
-   * Writes the cluster into one file: its objects with their history, events and all logs. `kuorum replay FILE` opens
-   * it as a cluster at this moment. The file contains the cluster's Secrets.
+   * Saves a recording of the cluster to one file: its objects with their history, events and all logs. `kuorum replay
+   * FILE` opens it as a cluster at this moment. The file contains the cluster's Secrets.
    */
   record(file: string): Promise<void>;
   /** Calls the function until it returns a truthy value without an error, and resolves with that value. */

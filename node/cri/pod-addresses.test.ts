@@ -9,7 +9,7 @@ void t.test('PodAddresses gives each pod an address of each range', (t) => {
   t.end();
 });
 
-void t.test('PodAddresses allocates addresses in order, and reuses a released one after the last', (t) => {
+void t.test('PodAddresses allocates addresses in order, and reuses a released one after wrapping around', (t) => {
   const addresses = new PodAddresses('10.244.1.0/29');
   const all = Array.from({ length: 5 }, () => addresses.take()?.[0]);
   t.strictSame(all, ['10.244.1.2', '10.244.1.3', '10.244.1.4', '10.244.1.5', '10.244.1.6']);

@@ -56,7 +56,7 @@ export function failureOf(query: Buffer): Buffer {
 
 export const isTruncated = (answer: Buffer): boolean => ((answer[2] ?? 0) & flagTruncated) !== 0;
 
-/** Returns a message for a stream, with its length at the start. */
+/** Prefixes a message with its length, for DNS over TCP. */
 export function framed(message: Buffer): Buffer {
   const frame = Buffer.allocUnsafe(message.length + 2);
   frame.writeUInt16BE(message.length, 0);

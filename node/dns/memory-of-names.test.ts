@@ -39,7 +39,7 @@ const sliceOf = (i: number): object => ({
   endpoints: [{ addresses: ['10.9.9.1'], conditions: { ready: true } }],
 });
 
-/** Answers lists as a server does: objects share no strings. */
+/** A fake client whose lists go through JSON, so that objects share no strings, as in a server's response. */
 const client = {
   resource: (ref: { resource: string }) => ({
     ref,

@@ -39,7 +39,7 @@ function isSettled(pod: Pod): boolean {
   if (pod.metadata?.deletionTimestamp !== undefined) return false;
   // a failed init container fails the pod before its sidecars have stopped
   if (isFinal(pod)) return !pod.status?.initContainerStatuses?.some(({ state }) => state?.running);
-  // a pod stays ready only while its gates are open
+  // a readiness gate can make a ready pod unready at any time
   if (pod.spec?.readinessGates?.length) return false;
   const deadline = pod.spec?.activeDeadlineSeconds;
   return isReady(pod) && deadline === undefined && (pod.spec?.containers ?? []).every((c) => !processOf(pod, c).exit);

@@ -56,7 +56,10 @@ export class FleetServer {
         this.#ports.set(name, port);
         this.#atPort.set(port, name);
       } catch (error) {
-        this.#log.warn({ error: messageOf(error), nodes: this.#ports.size }, 'no more nodes can have a port for logs');
+        this.#log.warn(
+          { error: messageOf(error), nodes: this.#ports.size },
+          'cannot open a log port for the remaining nodes',
+        );
         return;
       }
       this.#listeners.push(listener);

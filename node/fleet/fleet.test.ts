@@ -39,7 +39,7 @@ async function start(t: Test, nodeCount: number) {
   return { server, client, fleet, halted, create, get };
 }
 
-void t.test('a fleet runs the pods of its nodes, but not of one that is halted', async (t) => {
+void t.test('a fleet runs the pods of its nodes, except those of a halted node', async (t) => {
   const { server, client, fleet, halted, create, get } = await start(t, 60);
   await eventually('all nodes are there', () => server.store.list(nodes, '').length === 60);
   await eventually('all nodes have a Lease', () => server.store.list(leases, 'kube-node-lease').length === 60);
@@ -87,7 +87,7 @@ const endings: Readonly<Record<string, [spec: Partial<PodSpec>, phase: string, r
   'if an init container fails beside a sidecar': [{ initContainers: [sidecar, exiting('i', 1)] }, 'Failed'],
 };
 for (const [name, [spec, phase, reason]] of Object.entries(endings)) {
-  void t.test(`a pod of a fleet ends with all its containers ${name}`, async (t) => {
+  void t.test(`a pod of a fleet ends, and all its containers stop, ${name}`, async (t) => {
     const { create, get } = await start(t, 1);
     const whole = { restartPolicy: 'Never', terminationGracePeriodSeconds: 1, ...spec } as const;
     create('quick', 'node-0', whole);
@@ -105,7 +105,7 @@ for (const [name, [spec, phase, reason]] of Object.entries(endings)) {
   });
 }
 
-void t.test('start=fail fails a pod that does not restart, and only a probe that exists can fail', async (t) => {
+void t.test('start=fail fails a pod that never restarts, and ready=false needs a probe to take effect', async (t) => {
   const { create, get } = await start(t, 1);
   const probed = { containers: [{ name: 'c', image: 'web', readinessProbe: { tcpSocket: { port: 80 } } }] };
   create('unstarted', 'node-0', { restartPolicy: 'Never' }, { 'kuorum.dev/simulate': 'start=fail' });

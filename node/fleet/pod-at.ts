@@ -25,7 +25,7 @@ export interface PodMoment {
   readonly waiting: ReadonlyMap<string, Waiting>;
   /** the time of its next state change; undefined if there is none */
   readonly nextMs: number | undefined;
-  /** when its main containers ended for good, or an init container failed for good */
+  /** when its main containers ended, or an init container failed, with no restart to follow */
   readonly doneMs?: number | undefined;
 }
 
@@ -202,7 +202,7 @@ export function podAfterStop(
 }
 
 export interface PodState extends PodMoment {
-  /** true if all its containers have ended for good */
+  /** true if all its containers have ended and none will restart */
   readonly hasEnded: boolean;
   readonly failure?: Failure | undefined;
 }

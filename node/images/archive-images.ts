@@ -14,7 +14,7 @@ const blobPath = (digest: string): string => `blobs/sha256/${hexOf(digest)}`;
 async function readBlob(files: ArchiveFiles, digest: string): Promise<Buffer | undefined> {
   const bytes = await files.read(blobPath(digest));
   if (bytes !== undefined && digestOf(bytes) !== digest)
-    throw new ImageError('invalid', `the archive has other content under ${digest}`);
+    throw new ImageError('invalid', `the archive's blob ${digest} does not match its digest`);
   return bytes;
 }
 
@@ -41,7 +41,7 @@ async function findImage(
     const config = await readBlob(files, parsed.config.digest);
     return config === undefined ? undefined : { manifest: parsed, config };
   }
-  if (depth >= indexDepthMax) throw new ImageError('invalid', `${label}: too many indexes inside each other`);
+  if (depth >= indexDepthMax) throw new ImageError('invalid', `${label}: indexes are nested too deeply`);
   for (const candidate of choosePlatform(parsed.manifests, platform, label)) {
     const found = await findImage(files, candidate, platform, label, depth + 1);
     if (found !== undefined) return found;

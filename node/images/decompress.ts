@@ -23,7 +23,7 @@ function compressionOf(start: Buffer): Compression {
 /** Node.js has zstd from 22.15 on. */
 const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: { chunkSize: number }) => Transform };
 
-/** A frame with the one byte `a`. */
+/** A zstd frame whose content is the single byte `a`. */
 const shortFrame = Buffer.from('28b52ffd200109000061', 'hex');
 
 /**

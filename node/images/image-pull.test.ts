@@ -67,7 +67,7 @@ void t.test('pull chooses this machine’s image from an index, and downloads on
   await t.rejects(store.pull(`${name}:absent`), { code: 'not-found', message: 'manifest unknown' });
 });
 
-void t.test('pulls of one image, and images that share a layer, share the downloads', async (t) => {
+void t.test('concurrent pulls download each layer once, even if several images share it', async (t) => {
   const { registry, store, root } = await setup(t);
   const one = makeImage([['base'], ['one']]);
   const two = makeImage([['base'], ['two']]);
@@ -337,7 +337,7 @@ void t.test('invalid answers end a pull with a reason, and leave no files behind
     'a captive portal page': ['<html>Please log in</html>', { code: 'invalid', message: /the manifest is not JSON/ }],
     nothing: ['', { code: 'invalid', message: /the manifest is not JSON/ }],
     null: ['null', { code: 'invalid', message: /not an object/ }],
-    'another document': ['{"name":"app"}', { code: 'invalid', message: /not one of an image/ }],
+    'another document': ['{"name":"app"}', { code: 'invalid', message: /does not describe an image/ }],
     'an empty index': ['{"manifests":[]}', { code: 'no-platform', message: /it has none at all/ }],
     'a layer without a size': [
       `{"config":{"digest":"${digest}","size":2},"layers":[{"digest":"${digest}"}]}`,

@@ -357,7 +357,7 @@ export class ImageStore {
       });
       if (image !== undefined) return image;
     }
-    throw new ImageError('unavailable', `${label}: its layers were removed again and again while it was added`);
+    throw new ImageError('unavailable', `${label}: its layers kept being removed while it was being added`);
   }
 
   async #diffIdsOf(ids: Iterable<string>): Promise<Set<string>> {

@@ -143,7 +143,7 @@ export class LayerEntries {
       if (part === '' || part === '.' || part === '..') continue;
       const passed = [...parts, part].join('/');
       if (passed.length > pathBytesMax)
-        throw new ImageError('invalid', `too long a path in the layer: ${text.slice(0, 100)}`);
+        throw new ImageError('invalid', `a path in the layer is too long: ${text.slice(0, 100)}`);
       const target = this.#links.get(passed);
       if (target === undefined) {
         parts.push(part);

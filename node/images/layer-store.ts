@@ -152,7 +152,7 @@ export class LayerStore {
     try {
       const { lowerLinks, ...layer } = await unpackLayer(source, files, this.#rules);
       if (layer.diffId === diffId) return { ...layer, ...(lowerLinks.length > 0 && { lowerLinks }) };
-      throw new ImageError('invalid', `a layer has other content than its image says: ${layer.diffId}, not ${diffId}`);
+      throw new ImageError('invalid', `a layer has the digest ${layer.diffId}, but its image lists ${diffId}`);
     } catch (error) {
       source.destroy();
       throw error;

@@ -72,9 +72,9 @@ export function parseManifest(bytes: Buffer): Manifest | { readonly manifests: r
   if (!isObject(value)) throw invalid('the manifest is not an object');
   if (Array.isArray(value['manifests'])) return { manifests: value['manifests'].map(descriptor) };
   if (value['schemaVersion'] === 1)
-    throw invalid('the image has a manifest of version 1, which Docker gave up in 2017: push it again');
+    throw invalid('the image has a manifest of version 1, which Docker replaced in 2017: push it again');
   if (!Array.isArray(value['layers']) || value['layers'].length > layersMax)
-    throw invalid('the manifest is not one of an image');
+    throw invalid('the manifest does not describe an image');
   return { config: descriptor(value['config']), layers: value['layers'].map(descriptor) };
 }
 

@@ -20,12 +20,12 @@ function invalid(reference: string, reason: string): ImageError {
   return new ImageError('invalid', `not an image name: ${JSON.stringify(reference.slice(0, 300))} ${reason}`);
 }
 
-/** Reads a name like Docker and containerd, and refuses the same ones. */
+/** Parses an image name. Accepts and refuses the same names as Docker and containerd. */
 export function parseReference(reference: string): ImageReference {
   const at = reference.indexOf('@');
   const digest = at < 0 ? undefined : reference.slice(at + 1);
   const named = at < 0 ? reference : reference.slice(0, at);
-  if (digest !== undefined && !isDigest(digest)) throw invalid(reference, 'has no sha256 digest behind the @');
+  if (digest !== undefined && !isDigest(digest)) throw invalid(reference, 'has no sha256 digest after the @');
   const colon = named.lastIndexOf(':');
   const hasTag = colon > named.lastIndexOf('/');
   const tag = hasTag ? named.slice(colon + 1) : 'latest';
@@ -39,7 +39,7 @@ export function parseReference(reference: string): ImageReference {
   const repository = registry === 'docker.io' && !rest.includes('/') ? `library/${rest}` : rest;
   if (!registryPattern.test(registry)) throw invalid(reference, 'has a malformed registry');
   if (!repository.split('/').every((component) => componentPattern.test(component))) {
-    throw invalid(reference, 'has a malformed repository: it takes small letters, digits and separators');
+    throw invalid(reference, 'has a malformed repository: use lowercase letters, digits and separators');
   }
   if (registry.length + repository.length >= nameLengthMax) throw invalid(reference, 'is too long');
   return { registry, repository, tag: digest === undefined ? tag : undefined, digest };

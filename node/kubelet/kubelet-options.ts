@@ -59,7 +59,7 @@ export interface KubeletOptions {
   readonly capacity?: Readonly<Record<string, string>>;
   /** changes a pod from the API before this node runs it */
   readonly adaptPod?: (pod: Pod) => Pod;
-  /** the settings of the kubelet's port; absent for none */
+  /** the settings of the kubelet's HTTPS server; absent if it has none */
   readonly server?: KubeletServerSettings;
   /** resolves when no Service sends new connections to a deleted pod. If absent, the kubelet does not wait for that */
   readonly untilUnused?: (pod: Pod) => Promise<void>;

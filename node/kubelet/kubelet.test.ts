@@ -231,13 +231,13 @@ void t.test('a pod may require a label that its node has just received', async (
   t.equal(get('strays')?.status?.reason, 'NodeAffinity');
 });
 
-void t.test('a pod is accepted as soon as its node has lost a taint', async (t) => {
+void t.test('a pod is accepted as soon as a taint is removed from its node', async (t) => {
   const { create, phase, server, kubelet } = await startNode(t, { statusUpdateMs: 3_600_000 });
   await kubelet.registered;
   const taint = { key: 'maintenance', effect: 'NoExecute' };
   server.store.patch(nodes, '', 'n1', { spec: { taints: [taint] } }, '');
   create('strays', { nodeSelector: { disk: 'tape' } }); // makes the kubelet read its Node again
-  await eventually('it is refused', () => phase('strays') === 'Failed');
+  await eventually('the pod is refused', () => phase('strays') === 'Failed');
   create('early');
   await eventually('the taint rejects the pod', () => phase('early') === 'Failed');
   server.store.patch(nodes, '', 'n1', { spec: { taints: null } }, '');
@@ -250,7 +250,7 @@ void t.test('a container waits for a missing ConfigMap', async (t) => {
   const { create, phase, get, server } = await startNode(t);
   create('a', { containers: [container([], { envFrom: [{ configMapRef: { name: 'settings' } }] })] });
   const waiting = () => get('a')?.status?.containerStatuses?.[0]?.state?.waiting;
-  await eventually('it waits', () => waiting()?.reason === 'CreateContainerConfigError');
+  await eventually('the container waits', () => waiting()?.reason === 'CreateContainerConfigError');
   t.equal(waiting()?.message, 'configmap "settings" not found');
   server.store.create(configMaps, 'default', { metadata: { name: 'settings' } });
   await eventually('the pod runs', () => phase('a') === 'Running');

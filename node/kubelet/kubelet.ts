@@ -163,7 +163,7 @@ class NodeKubelet implements Kubelet {
     this.#files.deletedLogs.start();
     await this.#csi?.drivers.start();
     this.#missingImages?.start(this.#workers);
-    this.#background(this.#removeLeftovers(), "cannot look for earlier pods' remains");
+    this.#background(this.#removeLeftovers(), 'cannot check for leftovers of deleted pods');
     this.#cancelHealth = clock.every(periodsFor(this.#options.runtimeEndpoint).healthMs, () =>
       this.#background(this.#checkHealth(), "cannot write the node's status"),
     );
@@ -262,7 +262,7 @@ class NodeKubelet implements Kubelet {
     this.#podCidr = given;
     const request = { runtimeConfig: { networkConfig: { podCidr: given } } };
     const updated = this.#surroundings.runtime.cri.call('UpdateRuntimeConfig', request).then(() => this.#checkHealth());
-    this.#background(updated, 'the runtime does not take the pod CIDR');
+    this.#background(updated, 'cannot pass the pod CIDR to the runtime');
   }
 
   #background(work: Promise<void>, what: string): void {

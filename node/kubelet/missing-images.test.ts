@@ -64,7 +64,7 @@ const realPods: Readonly<Record<string, [Pod, Registry]>> = {
   'its image is under kuorum.dev/, but is not a built-in image': [podWith('kuorum.dev/other'), {}],
 };
 for (const [name, [pod, registry]] of Object.entries(realPods)) {
-  void t.test(`reasonFor lets a pod run for real where ${name}`, async (t) => {
+  void t.test(`reasonFor does not simulate a pod if ${name}`, async (t) => {
     t.equal(await setup(registry).missing.reasonFor(pod), undefined);
   });
 }

@@ -95,7 +95,7 @@ export class MissingImages {
     return this.isOffline ? failures.find((failure) => failure !== undefined) : undefined;
   }
 
-  /** Restarts simulated pods as soon as they can run for real. */
+  /** Restarts simulated pods as soon as they can run in real containers. */
   start(workers: { simulated(): Iterable<Pod>; startAnew(uid: string): void }): void {
     const check = async (): Promise<void> => {
       for (const pod of workers.simulated()) {

@@ -28,5 +28,5 @@ void t.test('an image store pulls images through the balancer, and receives pull
   t.equal((await store.pull(`${registry.host}/app`)).id, digestOf(image.config));
   await t.rejects(store.pull(`${registry.host}/app:2`), { code: 'not-found', message: 'manifest unknown' });
   const cut = await ImageStore.open(join(root, 'store'), { pullsThrough: socketIn(runDir, 'none') });
-  await t.rejects(cut.pull(`${registry.host}/app:2`), { code: 'unavailable', message: /cannot be reached/ });
+  await t.rejects(cut.pull(`${registry.host}/app:2`), { code: 'unavailable', message: /cannot reach .*balancer/ });
 });

@@ -31,14 +31,14 @@ export class AutoscalerCases {
     return choices[this.#random.below(choices.length)] as T;
   }
 
-  /** True in one of `of` cases. */
+  /** Returns true with a probability of 1 / `of`. */
   #rarely(of: number): boolean {
     return this.#random.below(of) === 0;
   }
 
   /**
-   * No state changes by itself during the comparison: pod starts and readiness changes are either long past, or so
-   * recent that they still count as recent at the end.
+   * Makes a pod whose state does not depend on how long the comparison takes. Its start and its last readiness change
+   * are either long past, or so recent that they still count as recent at the end.
    */
   #pod(): PodState {
     const isReady = !this.#rarely(4);

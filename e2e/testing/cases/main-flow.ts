@@ -56,7 +56,7 @@ export async function mainFlow(
   ]);
   t.comment(`ten replicas available after ${Date.now() - startedMs} ms`);
   const firstGeneration = await session.ok("kubectl get deployment web -o jsonpath='{.metadata.generation}'");
-  t.equal(firstGeneration, '1', 'nobody but its author has changed the specification');
+  t.equal(firstGeneration, '1', 'no controller has changed the spec');
   await session.play(t, [
     ['kubectl wait deployment/web --for=condition=Available --timeout=150s', /condition met/],
     ['kubectl get deployment web', /^web +10\/10 +10 +10 +\w+$/m],
@@ -89,7 +89,7 @@ export async function mainFlow(
   await untilPrints(session, 'kubectl get pods -l app=web --no-headers', /^(web-\S+ +1\/1 +Running .*\n?){4}$/);
   await untilPrints(session, "kubectl get deployment web -o jsonpath='{.status.availableReplicas}'", /^4$/);
   const survivors = (await session.ok(podNames)).split('\n');
-  t.equal(survivors.length, 4, 'another pod took its place');
+  t.equal(survivors.length, 4, 'the deleted pod was replaced');
   t.notOk(survivors.includes(victim));
 
   await session.play(t, [['kubectl delete deployment web', /deployment.apps "web" deleted/]]);

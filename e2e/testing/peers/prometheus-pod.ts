@@ -7,7 +7,7 @@ const kubeletLabels = { 'app.kubernetes.io/name': 'kubelet', 'k8s-app': 'kubelet
 const kubeletPorts = [{ name: 'https-metrics', port: 10_250 }];
 
 /**
- * Returns the objects that kube-prometheus-stack and its operator create around Prometheus, with a pod that runs this
+ * Returns the objects that kube-prometheus-stack and its operator create for Prometheus, with a pod that runs this
  * machine's Prometheus binary.
  */
 export const prometheusObjects = (

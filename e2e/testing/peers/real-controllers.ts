@@ -164,7 +164,7 @@ export async function playRealControllers(t: Test, types: ContentTypes): Promise
   for (const component of components) {
     t.ok(component.isAlive(), 'the component runs');
     const complaints = [...new Set(component.complaints())];
-    t.strictSame(serverFaults(complaints), [], 'it found no fault in the API server');
+    t.strictSame(serverFaults(complaints), [], 'its log reports no fault of the API server');
     for (const complaint of complaints) t.comment(complaint.slice(0, commentLengthMax));
   }
 }

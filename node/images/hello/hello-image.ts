@@ -45,7 +45,7 @@ export const isHello = ({ registry, repository, digest }: ImageReference): boole
 
 /**
  * Returns an image with a web server that shows its pod, node and image.
- * It uses this machine's Node.js, so it needs no registry. Every tag exists.
+ * It uses this machine's Node.js, so it needs no registry. Any tag is accepted.
  */
 export function helloImage(reference: ImageReference): BuiltInImage {
   const { repository, tag = 'latest' } = reference;

@@ -42,7 +42,7 @@ function tokenOf(body: string): unknown {
 async function tokenIn(answer: Answer, host: string): Promise<string> {
   const body = await readBounded(answer, tokenBytesMax, `the token from ${host}`);
   if (answer.statusCode >= 500 || answer.statusCode === 429) {
-    throw new ImageError('unavailable', `${host} gives no token now: status ${answer.statusCode}`);
+    throw new ImageError('unavailable', `${host} cannot issue a token now: status ${answer.statusCode}`);
   }
   if (answer.statusCode !== 200)
     throw new ImageError('unauthorized', `${host} refuses the credentials: status ${answer.statusCode}`);
@@ -66,7 +66,8 @@ export async function authorizationFor(
   if (challenge.scheme !== 'bearer') return undefined;
   if (auth?.registryToken !== undefined && auth.registryToken !== '') return `Bearer ${auth.registryToken}`;
   const { realm = '', service, scope = `repository:${repository}:pull` } = challenge.parameters;
-  if (!URL.canParse(realm)) throw new ImageError('invalid', 'the registry names no address for tokens');
+  if (!URL.canParse(realm))
+    throw new ImageError('invalid', 'the challenge of the registry has no valid token URL (realm)');
   const url = new URL(realm);
   const tokenParams = { ...(service !== undefined && { service }), scope };
   if (auth?.identityToken !== undefined && auth.identityToken !== '') {

@@ -82,7 +82,7 @@ export class Http {
     if (url.protocol !== 'https:' && !(url.protocol === 'http:' && this.#allowsPlainHttp)) {
       throw new ImageError(
         'invalid',
-        `refusing ${url.protocol}//${url.host}: only registries that are set to plain HTTP, or on this machine, may use it`,
+        `refusing ${url.protocol}//${url.host}: HTTPS is required unless the registry is local or configured for plain HTTP`,
       );
     }
     const dispatcher = this.#agentFor(url);

@@ -26,7 +26,7 @@ export async function pullThrough(socketPath: string, request: PullRequest): Pro
     socket.write(`${JSON.stringify(request)}\n`);
     for await (const chunk of socket) answer += String(chunk);
   } catch (error) {
-    const reason = `this machine's balancer pulls images for its nodes, and cannot be reached: ${messageOf(error)}`;
+    const reason = `cannot reach this machine's balancer, which pulls images for its nodes: ${messageOf(error)}`;
     throw new ImageError('unavailable', reason, { cause: error });
   } finally {
     socket.destroy();

@@ -31,7 +31,7 @@ async function manifestFor(
     const [chosen] = choosePlatform(parsed.manifests, platform, label);
     if (chosen !== undefined) ({ bytes } = await client.manifest(chosen.digest));
   }
-  throw new ImageError('invalid', `${label}: too many indexes inside each other`);
+  throw new ImageError('invalid', `${label}: indexes are nested too deeply`);
 }
 
 export interface RegistryImage extends ImageContent {

@@ -72,7 +72,7 @@ void t.test('a registry’s certificate chain may end at a trusted certificate t
   t.ok(trustedAuthorities({ SSL_CERT_DIR: `${root}/none:${root}/trusted` }).includes(pair.cert), 'SSL_CERT_DIR');
 });
 
-void t.test('a download gives up on a registry that keeps breaking off', async (t) => {
+void t.test('a download gives up on a registry that keeps ending its responses early', async (t) => {
   const folder = t.testdir();
   const blob = { mediaType: '', digest: digestOf(Buffer.from('blob')), size: 4 };
   const fetched = (name: string, statusCode: number) => {

@@ -6,7 +6,7 @@ import { ImageStore } from '../image-store.ts';
 
 /**
  * Tests run this as a separate process. It loads archives into a store, or pulls images whose names begin with an
- * address. Prints each result, and how many layers, temporary files and leases there are then.
+ * address. Prints each result, and the number of layers, temporary files and leases that remain after it.
  */
 const [folder = '', ...archives] = process.argv.slice(2);
 const store = await ImageStore.open(folder);

@@ -83,7 +83,7 @@ export async function requestCertificate(need: CertificateNeed, options: Request
   for (;;) {
     const found = await resource.get(name).catch((error: unknown) => {
       if (error instanceof ApiError && error.code < 500 && error.code !== 429) throw error;
-      return created; // the request outlasts an outage, and an administrator may approve it afterwards
+      return created; // keep polling during an outage: the request stays stored, and may be approved later
     });
     const cert = certificateIn(found);
     if (cert !== undefined) return { cert, key };

@@ -94,7 +94,7 @@ export class PodCgroups {
     } catch (error) {
       log.info(
         { error: messageOf(error) },
-        'pods have no cgroups of their own here, so limits hold for containers only',
+        'pods have no cgroups of their own here, so limits apply only to containers',
       );
       return false;
     }

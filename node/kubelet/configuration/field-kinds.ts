@@ -31,13 +31,13 @@ function plainField<T>(fallback: T, wanted: string, isRight: (value: unknown) =>
 
 const isText = (value: unknown): value is string => typeof value === 'string';
 
-export const text = (fallback = ''): Field<string> => plainField(fallback, 'a text', isText);
+export const text = (fallback = ''): Field<string> => plainField(fallback, 'a string', isText);
 export const yesOrNo = (fallback: boolean): Field<boolean> =>
   plainField(fallback, 'true or false', (value): value is boolean => typeof value === 'boolean');
 export const texts = (...fallback: string[]): Field<readonly string[]> =>
   plainField<readonly string[]>(
     fallback,
-    'a list of texts',
+    'a list of strings',
     (value): value is string[] => Array.isArray(value) && value.every(isText),
   );
 export const oneOf = <T extends string>(...choices: readonly [T, ...T[]]): Field<T> =>

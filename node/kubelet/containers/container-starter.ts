@@ -120,7 +120,7 @@ async function imageVolumesOf(context: PullContext): Promise<Map<string, string>
   return images;
 }
 
-/** Adds advice for a cluster that has never reached a registry. */
+/** Adds advice to a pull error, for a cluster that has never reached a registry. */
 function adviseToLoad(error: unknown): never {
   if (!(error instanceof StartError) || error.reason !== 'ErrImagePull') throw error;
   const advice = 'No registry has answered yet. To run without a network, load the image with `kuorum image load`';

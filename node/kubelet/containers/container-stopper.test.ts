@@ -120,7 +120,7 @@ void t.test('a shorter grace period applies without calling hooks again', async 
   isCurrent = false;
   const now = stop('side', {}, 3000);
   clock.pass(3000);
-  await eventually('it is stopped', () => calls.length === 2);
+  await eventually('the sidecar is stopped', () => calls.length === 2);
   t.strictSame(calls, ['hook side', 'side 2 s']);
   end('side');
   end('hook side');
@@ -131,7 +131,7 @@ void t.test('a shorter grace period applies without calling hooks again', async 
 void t.test('a stop for a restart of all containers skips the preStop hook', async (t) => {
   const { calls, stop, end } = runtime();
   const stopped = stop('side', { withoutHook: true }, 0);
-  await eventually('it is stopped', () => calls.length === 1);
+  await eventually('the sidecar is stopped', () => calls.length === 1);
   t.strictSame(calls, ['side 2 s']);
   end('side');
   await stopped;

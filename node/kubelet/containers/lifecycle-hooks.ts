@@ -5,7 +5,7 @@ import type { StarterOptions } from './container-starter.ts';
 import { getHttp } from '../probes/http-action.ts';
 import type { ProbeTarget } from '../probes/probe-runner.ts';
 
-/** True for OpenSSL's error if a server answers HTTPS with HTTP. */
+/** True for the error that OpenSSL reports when a server answers HTTPS with HTTP. */
 const isPlainAnswer = (error: unknown): boolean =>
   error instanceof Error && /wrong version number|packet length too long/i.test(error.message);
 

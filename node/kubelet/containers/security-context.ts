@@ -57,7 +57,7 @@ function withTarget(options: NamespaceOption, targetId: string | undefined): Nam
 }
 
 export interface SecurityFacts {
-  /** the container whose processes it can see */
+  /** the container whose processes this one can see */
   readonly targetId?: string;
   readonly userNamespace?: UserNamespace;
   /** the image's user as a number or name */

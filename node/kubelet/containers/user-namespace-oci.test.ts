@@ -65,7 +65,7 @@ else {
     }
     const { node } = await runWithHostPath(t);
     const state = () => node.statusOf('own')?.state?.waiting;
-    await eventually('it is refused', () => state()?.reason === 'CreateContainerError');
+    await eventually('the pod is refused', () => state()?.reason === 'CreateContainerError');
     t.match(state()?.message, /the volume at \/v: runc \S+ does not support id-mapped mounts/);
     await node.end('own');
   });
@@ -101,13 +101,13 @@ else {
     ];
     node.create('own', { hostUsers: false, containers, volumes });
     await eventually('the pod runs', () => node.phase('own') === 'Running');
-    await eventually('it has printed all', async () => (await node.logOf('own')).includes('again'));
+    await eventually('the script has finished', async () => (await node.logOf('own')).includes('again'));
     const log = (await node.logOf('own')).replace(/^\S+ stdout F /gm, '');
     t.match(log, /^uid=0 gid=0/);
     const first = Number(/^ +0 +(\d+) +65536$/m.exec(log)?.[1]);
     t.ok(first >= 65_536, 'its IDs map to different host IDs');
     t.match(log, /-rwxr-xr-x +1 0 +0 .*busybox/, "the pod's root owns the image's files");
-    t.match(log, /secretwrote\nagain\n/, 'it reads its volumes, and writes');
+    t.match(log, /secretwrote\nagain\n/, 'the pod can read and write its volumes');
     await node.end('own');
   });
 }

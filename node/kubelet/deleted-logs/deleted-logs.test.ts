@@ -16,7 +16,7 @@ void t.test('planRetention removes old logs, and the oldest beyond the size limi
   t.end();
 });
 
-void t.test('DeletedLogs keeps the logs of a pod for an hour, also across a restart', async (t) => {
+void t.test('DeletedLogs keeps the logs of a pod for an hour, even across a restart', async (t) => {
   const dir = await mkdtemp(join(tmpdir(), 'kuorum-deleted-'));
   t.teardown(() => rm(dir, { recursive: true }));
   let nowMs = systemClock.nowMs();

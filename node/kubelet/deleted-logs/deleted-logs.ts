@@ -20,7 +20,9 @@ export interface DeletedPod {
 
 const factsFile = 'pod.json';
 
-/** Returns the pod whose logs are in a folder. Undefined if it was not deleted, or if its logs were just removed. */
+/**
+ * Returns the pod whose logs are in a folder. Undefined if the pod was not deleted, or if its logs were just removed.
+ */
 export function readDeletedPod(folder: string): DeletedPod | undefined {
   return maybeReadJson(join(folder, factsFile)) as DeletedPod | undefined;
 }

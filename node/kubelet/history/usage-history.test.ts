@@ -9,7 +9,7 @@ import type { Summary } from '../stats/summary-types.ts';
 import { seriesMax, UsageHistory } from './usage-history.ts';
 import { UsageRing } from './usage-ring.ts';
 
-void t.test('UsageRing keeps one value for each period, and gaps where there was none', (t) => {
+void t.test('UsageRing keeps one value for each period, and NaN for periods without a value', (t) => {
   const ring = new UsageRing({ periodMs: 10, slots: 4 });
   t.strictSame(ring.read(5), [NaN, NaN, NaN, NaN]);
   ring.set(21, 1);

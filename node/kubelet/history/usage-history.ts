@@ -96,11 +96,11 @@ export class UsageHistory {
     const queue = (what: string, action: () => Promise<void>): void => {
       this.#work = this.#work
         .then(action)
-        .catch((error: unknown) => log.debug({ error: messageOf(error) }, `could not ${what} the history of use`));
+        .catch((error: unknown) => log.debug({ error: messageOf(error) }, `could not ${what} the usage history`));
     };
     queue('load', () => this.#load());
     this.#cancels = [
-      clock.every(usageRanges.hour.periodMs, () => queue('continue', async () => this.add(await this.#options.read()))),
+      clock.every(usageRanges.hour.periodMs, () => queue('update', async () => this.add(await this.#options.read()))),
       clock.every(saveMs, () => queue('save', () => this.#save())),
     ];
   }

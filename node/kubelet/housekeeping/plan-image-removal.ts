@@ -36,8 +36,7 @@ export interface DiskUse {
 }
 
 /**
- * Returns how much to free if the disk is above the upper threshold, to get below the lower one.
- * Both are percentages of its size.
+ * If disk usage has reached `highPercent`, returns the bytes to free to get down to `lowPercent`. Otherwise returns 0.
  */
 export function bytesToFree(
   { capacityBytes, availableBytes }: DiskUse,

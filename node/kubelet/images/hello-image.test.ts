@@ -42,6 +42,6 @@ void t.test(
     t.match(Buffer.from(stdout).toString(), new RegExp(`hello\\.cjs\n[^]*${process.version}\n1\nhello\n$`));
 
     await node.client.resource(pods).delete('hello', 'default', { gracePeriodSeconds: 0 });
-    await eventually('nothing of it is left', async () => (await cri.call('ListPodSandbox', {})).items.length === 0);
+    await eventually('the sandbox is removed', async () => (await cri.call('ListPodSandbox', {})).items.length === 0);
   },
 );

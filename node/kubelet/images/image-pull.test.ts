@@ -15,7 +15,7 @@ import { criServices } from '../../simulator/cri-services.ts';
 import { EmbeddedRuntime } from '../../simulator/embedded-runtime.ts';
 import { startKubelet } from '../kubelet.ts';
 
-void t.test('a deletion does not wait for an image, and no container starts after it', async (t) => {
+void t.test('deleting a pod does not wait for its image pull, and no container starts afterwards', async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-pull-'));
   const statePath = join(dataDir, 'state.json');
   const podCidr = '10.9.1.0/24';

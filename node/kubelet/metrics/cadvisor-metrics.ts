@@ -105,7 +105,7 @@ function specColumns(machineMemory: number): Column[] {
     ),
     gauge(
       'container_spec_memory_limit_bytes',
-      'Memory limit for the container; 0: none.',
+      'Memory limit for the container, or 0 if it has none.',
       resource(({ memoryLimitInBytes }) => memoryLimitInBytes),
     ),
     gauge('container_spec_memory_reservation_limit_bytes', 'Memory that the container requests.', reserved),

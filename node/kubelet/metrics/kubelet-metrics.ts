@@ -76,7 +76,7 @@ export function kubeletMetrics({ nodeName, clock, activity, pods, summary }: Kub
   const containers = running.reduce((sum, pod) => sum + pod.containers.length, 0);
   return [
     metric('kubelet_node_name', 'gauge', "The node's name. The count is always 1.", [[{ node: nodeName }, 1]]),
-    metric('kubelet_desired_pods', 'gauge', 'Pods that this node is to run.', [[{ static: '' }, pods.length]]),
+    metric('kubelet_desired_pods', 'gauge', 'Pods that this node should run.', [[{ static: '' }, pods.length]]),
     metric('kubelet_running_pods', 'gauge', 'Pods whose sandbox runs.', [[{}, running.length]]),
     metric('kubelet_running_containers', 'gauge', 'Containers by their state.', [
       [{ container_state: 'running' }, containers],
@@ -94,9 +94,9 @@ export function kubeletMetrics({ nodeName, clock, activity, pods, summary }: Kub
       [...activity.terminations.values()].map(({ labels, count }) => [labels, count] as const),
     ),
     operationsText(activity),
-    histogram('kubelet_pleg_relist_duration_seconds', 'How long lists of all pods took.', activity.relists),
-    histogram('kubelet_pleg_relist_interval_seconds', 'Time between such lists.', activity.relistIntervals),
-    histograms('kubelet_pod_worker_duration_seconds', 'How long steps for a pod took.', [
+    histogram('kubelet_pleg_relist_duration_seconds', 'Duration of relisting all pods.', activity.relists),
+    histogram('kubelet_pleg_relist_interval_seconds', 'Time between relists of all pods.', activity.relistIntervals),
+    histograms('kubelet_pod_worker_duration_seconds', 'Duration of syncing a single pod.', [
       [{ operation_type: 'sync' }, activity.podSteps],
     ]),
     histogram('kubelet_pod_start_duration_seconds', 'Time from the arrival of a pod until it ran.', activity.podStarts),

@@ -143,7 +143,7 @@ else {
     const endOf = (name: string): string => node.statusOf(name)?.state?.terminated?.finishedAt ?? '';
     for (const name of ['web', 'dns']) {
       t.hasStrict(node.get(name)?.status, { phase: 'Failed', reason: 'Terminated', message });
-      t.equal(node.statusOf(name)?.state?.terminated?.exitCode, 0, 'it had time to end by itself');
+      t.equal(node.statusOf(name)?.state?.terminated?.exitCode, 0, 'the container had time to exit gracefully');
     }
     t.ok(endOf('web') <= endOf('dns'), `${endOf('web')} ${endOf('dns')}`);
     const { status } = await node.client.resource(nodes).get('n1');

@@ -20,7 +20,7 @@ const notes: readonly Note[] = [
     type: 'kuorum.dev/Limited',
     textOf: ({ limitations = [] }) => (limitations.length > 0 ? limitations.join('; ') : undefined),
     reason: 'NotPossible',
-    otherwise: ['NoLimitation', 'containers have had all that they asked for since the kubelet started'],
+    otherwise: ['NoLimitation', 'no container has needed an unavailable feature since the kubelet started'],
   },
 ];
 

@@ -21,7 +21,7 @@ export type Action =
   | { readonly type: 'create-sandbox'; readonly attempt: number }
   | {
       readonly type: 'start-container';
-      /** a regular, init or ephemeral container. It has this type because that includes `targetContainerName` */
+      /** a regular, init or ephemeral container. Only the type `EphemeralContainer` has `targetContainerName` */
       readonly container: EphemeralContainer;
       readonly attempt: number;
       readonly sandboxId: string;
@@ -41,6 +41,6 @@ export interface Plan {
   readonly wakeAtMs: number;
   /** true if the pod must end and has no running process */
   readonly finished: boolean;
-  /** true if no container will run again, so that the pod must end with its sidecars */
+  /** true if no container will run again, so the pod's sidecars must stop too */
   readonly isOver?: boolean;
 }
