@@ -1,5 +1,5 @@
 import t from 'tap';
-import { defaultSettings } from './fields.ts';
+import { defaultSettings, unsupported } from './fields.ts';
 import { readConfiguration, shownSettings } from './read-configuration.ts';
 
 const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n';
@@ -76,6 +76,16 @@ void t.test('readConfiguration names fields that it cannot use', (t) => {
 void t.test('an unsupported field may be set to its default, and tuning fields are listed as ignored', (t) => {
   const { ignored } = readConfiguration(`${head}cpuManagerPolicy: none\nkubeAPIQPS: 7\n`);
   t.strictSame(ignored, ['kubeAPIQPS']);
+  t.end();
+});
+
+void t.test('no switch is ignored in silence, even if it is set to false', (t) => {
+  for (const [name, accepted] of unsupported) {
+    if (typeof accepted !== 'boolean') continue;
+    t.doesNotThrow(() => readConfiguration(`${head}${name}: ${accepted}`), name);
+    t.throws(() => readConfiguration(`${head}${name}: ${!accepted}`), { message: /is not supported/ }, name);
+  }
+  t.strictSame(readConfiguration(`${head}failSwapOn: false`).ignored, ['failSwapOn']);
   t.end();
 });
 

@@ -21,13 +21,12 @@ type Values = Readonly<Record<string, unknown>>;
 const apiVersion = 'kubelet.config.k8s.io/v1beta1';
 const kind = 'KubeletConfiguration';
 
-/** True for a zero value, which counts as unset, because kubeadm writes every field of the file. */
+/** True for a zero value, which counts as unset, because kubeadm writes zeros. It writes no `false` by itself. */
 const isEmpty = (value: unknown): boolean =>
   value === null ||
   value === '' ||
   value === 0 ||
   value === '0s' ||
-  value === false ||
   (Array.isArray(value) && value.length === 0) ||
   (isObject(value) && Object.values(value).every(isEmpty));
 

@@ -4,7 +4,7 @@ import { defaultSettings } from '../configuration/fields.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 import type { PodStats } from '../stats/summary-types.ts';
 import { evictionMessage, limitsStorage, storageExcess } from './eviction-messages.ts';
-import type { Observations } from './observations.ts';
+import { type Observations, observationsOf } from './observations.ts';
 import { noEviction, planEviction } from './plan-eviction.ts';
 import { rankPods } from './rank-pods.ts';
 import { thresholdsOf } from './thresholds.ts';
@@ -13,6 +13,12 @@ const Mi = 1024 * 1024;
 const time = '2026-01-02T00:00:00Z';
 const settings = (more: Partial<KubeletSettings>): KubeletSettings => ({ ...defaultSettings, ...more });
 const memoryFree = (available: number): Observations => ({ 'memory.available': { available, capacity: 1000 * Mi } });
+
+void t.test('a node without free memory keeps its capacity, from which percentages are computed', (t) => {
+  const found = observationsOf({ memory: { availableBytes: 0, workingSetBytes: Mi } } as never);
+  t.strictSame(found, { 'memory.available': { available: 0, capacity: Mi } });
+  t.end();
+});
 
 void t.test('thresholdsOf reads sizes and percentages, and names invalid ones', (t) => {
   t.equal(thresholdsOf(defaultSettings).length, 5);

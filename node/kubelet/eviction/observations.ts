@@ -21,7 +21,7 @@ export function observationsOf({ memory, fs, runtime, rlimit }: NodeStats): Obse
   const { availableBytes, workingSetBytes = 0 } = memory ?? {};
   const { maxpid, curproc = 0 } = rlimit ?? {};
   const all = {
-    'memory.available': observation(availableBytes, availableBytes && availableBytes + workingSetBytes),
+    'memory.available': observation(availableBytes, (availableBytes ?? 0) + workingSetBytes),
     ...ofFs('nodefs', fs),
     ...ofFs('imagefs', runtime?.imageFs),
     ...ofFs('containerfs', runtime?.containerFs),
