@@ -21,7 +21,7 @@ import type { Reading } from './read-cluster.ts';
 const logLinesMax = 10;
 const logBytesMax = 262_144;
 const logsAtOnceMax = 4;
-/** The log of a node that does not answer must not hold up the report. */
+/** The timeout for reading a log, so that an unresponsive node does not delay the report. */
 const logTimeoutMs = 5000;
 const severities = { bad: 'broken', wait: 'warning', good: 'note' } as const;
 

@@ -44,7 +44,7 @@ const pod = (name: string, owner: object, parts: Parts = {}): AnyObject =>
     status: { phase: 'Running', containerStatuses: [running], ...conditions('Ready', 'True'), ...parts.podStatus },
   });
 
-/** Returns a workload with all that its controllers create. */
+/** Returns a workload with the ReplicaSet and pods that its controllers would create. */
 function workload(parts: Parts = {}): AnyObject[] {
   const { kind = 'Deployment', replicas = 1 } = parts;
   const isDaemon = kind === 'DaemonSet';

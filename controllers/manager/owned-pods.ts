@@ -38,7 +38,7 @@ export interface OwnedPodsOptions<O extends KubeObject> {
   readonly delayMs?: number;
   /** added to adopted pods and removed from released ones */
   readonly finalizer?: string;
-  /** the messages of events, if they differ from those of ReplicaSets */
+  /** builds event messages; the default is the ReplicaSet controller's wording */
   readonly words?: (verb: 'Create' | 'Delete', owner: O, pod: string) => string;
 }
 

@@ -52,7 +52,7 @@ function start(test: Test, options: Partial<ReconcilerOptions<Deployment>> = {})
   return { informers, reconciled, runs };
 }
 
-void t.test('the example of the docs gives each team a quota, and replaces a deleted one', async (test) => {
+void t.test('the example controller gives each team a quota, and replaces a deleted one', async (test) => {
   const informers = new FakeInformers();
   const created: string[] = [];
   const client = { resource: () => ({ create: async (_: object, namespace: string) => created.push(namespace) }) };
@@ -75,7 +75,7 @@ void t.test('architecture.md and reconciler.ts quote the example controller exac
   test.ok(comment.includes(example.slice(example.indexOf('export const'))));
 });
 
-void t.test('reconciler handles new and updated objects, and no deleted ones', async (test) => {
+void t.test('reconciler handles new and updated objects, but not deleted ones', async (test) => {
   const { informers, runs } = start(test);
   test.strictSame(await runs(() => informers.set(deployments, web())), ['default/web']);
   test.strictSame(await runs(() => informers.set(deployments, web())), ['default/web']);

@@ -13,8 +13,8 @@ import { informerOf, watch } from './watch.ts';
 import type { Selection, Source } from './watch.ts';
 
 /**
- * Most controllers make the cluster match what the objects of one kind ask for. Such a controller declares the kind,
- * the changes that wake it, and a `reconcile` function. This example gives each team's namespace a quota:
+ * Most controllers make the cluster match the desired state in the objects of one kind. Such a controller declares the
+ * kind, the changes that wake it, and a `reconcile` function. This example gives each team's namespace a quota:
  *
  *     export const teamQuotaController = (context: ControllerContext): Controller =>
  *       reconciler(context, {
@@ -25,8 +25,8 @@ import type { Selection, Source } from './watch.ts';
  *         reconcile: (_, name) => ensureCreated(context.client.resource(resourceQuotas), quota, name),
  *       });
  *
- * `reconcile` runs once for all changes since its last run, so it compares states and does not ask which event woke it.
- * After an error it runs again.
+ * `reconcile` runs once for all changes since its last run, so it must compare states rather than react to single
+ * events. After an error it runs again.
  */
 export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconcilerOptions, 'reconcile'> {
   /** New and updated objects are reconciled. */

@@ -109,15 +109,16 @@ export class RevisionHistory<O extends RevisionedOwner> {
   }
 
   /**
-   * True if an earlier release, which ignored empty objects, used the revision for this generation of the owner.
-   * The owner keeps it until its spec changes, so that an upgrade starts no rollout.
+   * True if an earlier Kuorum release used the revision for this generation of the owner. That release ignored empty
+   * objects when it compared templates. The owner keeps the revision until its spec changes, so that an upgrade starts
+   * no rollout.
    */
   async #wasAccepted(owner: O, revision: ControllerRevision): Promise<boolean> {
     const { metadata, spec, status } = owner;
     const template = spec?.template ?? {};
     if (status?.observedGeneration !== metadata?.generation) return false;
     if (!semanticEqual(revision.data, patchOf(template))) return false;
-    // the cache may lack an exact revision that we have just created
+    // we may have just created a revision that matches exactly, and the cache may not show it yet
     const name = revisionName(owner, templateHash(template, status?.collisionCount));
     return (await ifFound(this.#client.get(name, metadata?.namespace))) === undefined;
   }

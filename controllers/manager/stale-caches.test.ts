@@ -69,7 +69,7 @@ void t.test('a volume is not released while its new claim is missing from the ca
   volume('of-an-earlier-claim', 'gone');
   const phaseOf = (name: string): string | undefined =>
     (store.get(persistentVolumes, '', name) as { status?: { phase?: string } }).status?.phase;
-  await eventually('the other is released', () => phaseOf('of-an-earlier-claim') === 'Released');
+  await eventually('the volume of the earlier claim is released', () => phaseOf('of-an-earlier-claim') === 'Released');
   test.equal(phaseOf('kept'), undefined);
 });
 

@@ -14,7 +14,7 @@ void t.test('TriggerTimes returns the time of the earliest change since the last
   t.equal(times.next(service, [pod('a', 2)]), at(1), 'a new Service');
   t.equal(times.next(service, [pod('a', 2)]), undefined, 'no change');
   t.equal(times.next(service, [pod('a', 5), pod('b', 4), pod('c', 6)]), at(4));
-  t.equal(times.next(service, [pod('a', 5)]), undefined, 'pods that are gone have no time');
+  t.equal(times.next(service, [pod('a', 5)]), undefined, 'removed pods give no trigger time');
   times.forget('n/s');
   t.equal(times.next(service, []), at(1));
   t.end();

@@ -14,8 +14,8 @@ const readySince = ({ status }: Pod): string =>
 
 /**
  * Finds the time of the change that triggered an update of Endpoints or EndpointSlices. Monitoring uses it to measure
- * how long pod changes take to reach Services. The times are those of the API, such as `2026-12-24T07:33:40Z`, which
- * sort as text.
+ * how long pod changes take to reach Services. The times are API timestamps such as `2026-12-24T07:33:40Z`, which can
+ * be compared as strings.
  */
 export class TriggerTimes {
   readonly #seen = new Map<string, Seen>();

@@ -13,7 +13,8 @@ export type Enqueue = (key: string, delayMs?: number) => void;
 
 /**
  * Changes that wake a reconciler.
- * Most sources come from `watch(…)`. Some classes implement this too, such as OwnedPods, which also tracks the changes.
+ * Most sources come from `watch(…)`. Some classes implement this too, such as OwnedPods, which also tracks pending
+ * creations and deletions.
  */
 export interface Source {
   subscribe(enqueue: Enqueue, informers: InformerFactory): void;

@@ -9,7 +9,7 @@ export class WrittenVersions {
     this.#versions.set(keyOf(object), { uid: object.metadata?.uid, version: versionOf(object) });
   }
 
-  /** True if the object is older than our last write. The informer will bring the newer version. */
+  /** True if the object is older than our last write. The informer will deliver the newer version. */
   isStale(object: KubeObject): boolean {
     const written = this.#versions.get(keyOf(object));
     return written !== undefined && written.uid === object.metadata?.uid && versionOf(object) < written.version;

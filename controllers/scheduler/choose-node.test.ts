@@ -240,7 +240,7 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
   ],
   ['anti-affinity', zoned(), [on('a1')], pod({ spec: required('podAntiAffinity', zone, 'a') }), 'b1'],
   [
-    "others' anti-affinity",
+    'anti-affinity of an existing pod',
     [node('n1')],
     [on('n1', { labels: { app: 'shy' }, spec: required('podAntiAffinity', host, 'a') })],
     pod(),
@@ -271,7 +271,7 @@ void t.test('an assumed pod uses its node’s resources until the cache forgets 
   t.equal(outcomesOf(cache, pod({ requests: { cpu: '2' } })), 'n1');
   cache.setPod({ ...big, spec: { ...big.spec, containers: big.spec?.containers ?? [], nodeName: 'n1' } });
   cache.forget(big.metadata?.uid ?? '');
-  t.match(outcomesOf(cache, pod({ requests: { cpu: '2' } })), /Insufficient cpu/, 'a bound one is not forgotten');
+  t.match(outcomesOf(cache, pod({ requests: { cpu: '2' } })), /Insufficient cpu/, 'a bound pod is not forgotten');
   t.end();
 });
 
@@ -370,7 +370,7 @@ void t.test('a pod gets a node that can use its volumes', (t) => {
     outcomesOf(taken, pod(using('one-pod'))),
     '3 node(s) unavailable due to PersistentVolumeClaim with ReadWrite',
   );
-  t.equal(outcomesOf(taken, pod(using('new'))), 'a2 b1', 'other claims may have several pods');
+  t.equal(outcomesOf(taken, pod(using('new'))), 'a2 b1', 'several pods may share a ReadWriteOnce claim');
   t.end();
 });
 

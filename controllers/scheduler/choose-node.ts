@@ -50,7 +50,7 @@ export function unavailableMessage(nodes: number, reasons: ReadonlyMap<string, n
 /** The nodes that passed the filters, and why the others did not. */
 export interface Feasible {
   readonly nodes: readonly NodeInfo[];
-  /** how many nodes have each reason */
+  /** the number of refused nodes, by reason */
   readonly reasons: Map<string, number>;
   /** the plugins that refused nodes */
   readonly plugins: Set<string>;

@@ -102,7 +102,7 @@ export class Extender {
       const { pods, numpdbviolations } = lowerKeys(value);
       const uids = ((pods ?? []) as unknown[]).map((each) => lowerKeys(each)['uid']);
       const victims = podsOn(node).filter(({ metadata }) => uids.includes(metadata?.uid));
-      if (victims.length < uids.length) throw new Error(`an extender names a pod on node ${node} that is not there`);
+      if (victims.length < uids.length) throw new Error(`an extender names a victim that is not on node ${node}`);
       if (victims.length > 0) accepted.set(node, { pods: victims, violations: Number(numpdbviolations ?? 0) });
     }
     return accepted;

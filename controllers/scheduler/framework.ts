@@ -76,7 +76,7 @@ export interface FilterPlugin<S = unknown> {
   /** why the pod cannot run on the node, as Kubernetes' messages; undefined if it can */
   filter(state: S, node: NodeInfo): string | readonly string[] | undefined;
   /**
-   * Updates the state when another pod comes to the node (1) or leaves it (-1).
+   * Updates the state when another pod is added to the node (1) or removed from it (-1).
    * Optional for plugins that ignore other pods.
    */
   update?(state: S, node: NodeInfo, other: PodInfo, sign: 1 | -1): void;

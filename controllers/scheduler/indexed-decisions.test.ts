@@ -117,7 +117,7 @@ class RandomObjects {
   }
 }
 
-/** The scheduler's cache beside plain lists of the same objects. */
+/** Holds the same objects in the scheduler's cache and in plain lists. */
 class CacheWithLists {
   readonly maker: RandomObjects;
   readonly nodes = new Map<string, Node>();

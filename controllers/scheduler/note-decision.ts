@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { AttemptResult, SchedulerMetrics } from '../metrics/scheduler-metrics.ts';
 import { profileNameOf } from './profile.ts';
 
-/** Counts a decision about a pod, with the time that it took, and the age of a pod that gets its node. */
+/** Records a decision and its duration in the metrics. If the pod was scheduled, also records the pod's age. */
 export function noteDecision(
   { metrics, clock }: { readonly metrics?: SchedulerMetrics | undefined; readonly clock: Clock },
   pod: Pod,

@@ -63,7 +63,7 @@ export class PodFilter {
     this.#update(node, other, -1);
   }
 
-  /** Returns the names of the only nodes that can pass, and the plugins that say so. */
+  /** Returns the names of the only nodes that can pass, and the plugins that impose this restriction. */
   onlyNodes(): { readonly names: ReadonlySet<string>; readonly plugins: readonly string[] } | undefined {
     let names: ReadonlySet<string> | undefined;
     const plugins: string[] = [];

@@ -64,7 +64,7 @@ export interface ClaimDecision {
 
 const refused = (refusal: string): PodVolumes => ({ refusal, bound: [], waiting: [] });
 
-/** Returns the reason why the pod cannot use the claim, whatever its node; undefined if it can. */
+/** Returns why the pod cannot use the claim on any node; undefined if the claim is usable. */
 function unusable(pod: Pod, name: string, claim: PersistentVolumeClaim | undefined): string | undefined {
   const isOwn = pod.spec?.volumes?.some((volume) => volume.ephemeral && ephemeralClaimName(pod, volume) === name);
   const what = `persistentvolumeclaim "${name}"`;

@@ -10,7 +10,7 @@ import type { PreemptionBounds } from './profile.ts';
 import { budgetViolations, byImportance, protectedFirst, startedSeconds, victimsAmong } from './victims.ts';
 import type { Victim } from './victims.ts';
 
-/** The pods to evict for another one, most important first. */
+/** The node for the preemptor, and the pods to evict, most important first. */
 export interface Preemption {
   readonly node: string;
   readonly victims: readonly Pod[];

@@ -10,7 +10,7 @@ import type { NodeInfo, PodInfo } from './framework.ts';
 export interface Reservation {
   /** Resolves once the pod may be bound, and rejects to refuse it. `signal` aborts if the pod is deleted. */
   permit?(signal: AbortSignal): Promise<void>;
-  /** writes what the pod needs on its node */
+  /** makes the API writes that must precede the binding, such as binding the pod's claims */
   preBind?(): Promise<void>;
   bound?(): void;
   /** releases the reservation, because the pod will not be bound to the node */
@@ -20,7 +20,7 @@ export interface Reservation {
 export interface ReservePlugin {
   readonly name: string;
   /**
-   * Reserves what the pod needs on the node, before the scheduler decides about the next pod. Returns undefined if the
+   * Reserves resources for the pod on the node, before the scheduler takes the next pod. Returns undefined if the
    * pod needs nothing, and throws if the node can no longer serve it.
    */
   reserve(pod: PodInfo, node: NodeInfo): Reservation | undefined;
@@ -96,7 +96,7 @@ export class Reservations {
       try {
         await each.unreserve?.();
       } catch (error) {
-        this.#log.warn({ error: messageOf(error) }, 'could not give back what was reserved for a pod');
+        this.#log.warn({ error: messageOf(error) }, 'could not release the reservation of a pod');
       }
     };
     await Promise.all([...this.#held].reverse().map(giveBack));

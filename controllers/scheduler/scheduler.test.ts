@@ -10,7 +10,7 @@ import { node, scheduledCluster as cluster } from './testing/scheduled-cluster.t
 
 const { events, leases, namespaces, nodes, pods } = refs;
 
-void t.test('a pod is bound to a node that has room, and an event says so', async (t) => {
+void t.test('a pod is bound to a node that has room, and gets a Scheduled event', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   create('a', '1');
   await eventually('the pod is bound', () => isBound('a'));
@@ -131,7 +131,7 @@ void t.test('a pod of higher priority preempts others, and the freed resources a
   ]);
   t.equal(get('high').status?.nominatedNodeName, 'n1');
   create('next', '3');
-  await eventually('the next is refused', () => get('next').status?.conditions !== undefined);
+  await eventually('the next pod is refused', () => get('next').status?.conditions !== undefined);
   setFinalizers([]);
   await eventually('the important pod is bound', () => isBound('high'));
   t.notOk(isBound('next'));
@@ -215,7 +215,7 @@ void t.test('an unschedulable pod is tried again after each change that may help
   });
 });
 
-void t.test('a pod does not inherit the refusal of a similar pod that needs a feature of the node', async (t) => {
+void t.test('a cached refusal for a missing node feature does not apply to pods that do not need it', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '1' } } }];
   const spec = { hostNetwork: true, hostUsers: false, containers };
@@ -244,7 +244,7 @@ async function provisioningCluster(test: Parameters<typeof cluster>[0], status: 
   return started;
 }
 
-void t.test('a pod follows a volume that was provisioned for another node', async (t) => {
+void t.test('a pod is rescheduled if its volume is provisioned on a different node', async (t) => {
   const { server, get, isBound } = await provisioningCluster(t);
   server.store.create(nodes, '', node('n2'));
   const bound = { metadata: { annotations: { [bindCompleted]: 'yes' } }, spec: { volumeName: 'pv' } };

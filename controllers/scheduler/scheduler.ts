@@ -85,7 +85,7 @@ export interface Scheduler {
   stop(): Promise<void>;
 }
 
-/** Assigns nodes to pods while it leads. */
+/** Starts a scheduler, which assigns nodes to pods while it is the leader. */
 export function startScheduler(options: SchedulerOptions): Scheduler {
   if (options.leaderElect === false) {
     const abort = new AbortController();
@@ -141,7 +141,7 @@ const nodeHandlers = (cache: ClusterCache, loop: SchedulingLoop): InformerHandle
   },
 });
 
-/** Follows namespaces, because affinity terms can select them by labels. */
+/** Tracks namespaces, because affinity terms can select them by labels. */
 function namespaceHandlers(cache: ClusterCache, loop: SchedulingLoop): InformerHandlers<Namespace> {
   const changed = (): void => {
     cache.namespaceChanged();

@@ -55,12 +55,12 @@ export interface SchedulingLoopOptions {
 /** the limit of concurrent requests, for bindings and conditions */
 const requestsMax = 32;
 const flushPeriodMs = 30_000;
-/** the number of decisions before other work of the process gets a turn */
+/** the number of decisions before the scheduler yields to the event loop */
 const decisionsPerTurn = 16;
 
 /**
- * Decides for one pod or group after another, and binds in the background. A decision waits for no request, except
- * those to extenders.
+ * Chooses nodes for one pod or group at a time, and binds pods in the background. A decision waits for no request,
+ * except those to extenders.
  */
 export class SchedulingLoop {
   readonly #options: SchedulingLoopOptions;

@@ -124,10 +124,10 @@ void t.test('a waiting pod that is deleted releases its resources', async (t) =>
   const { create, get, isBound, server } = await scheduledCluster(t, ['n1'], { reservePlugins: [gang] });
   create('a', '3');
   create('b', '3');
-  await eventually('the second has no room', () => get('b').status !== undefined);
+  await eventually('the second pod does not fit', () => get('b').status !== undefined);
   t.notOk(isBound('a'));
   server.store.delete(pods, 'default', 'a', undefined);
-  await eventually('the first is unreserved', () => gang.unreserved.length > 0);
+  await eventually('the first pod is unreserved', () => gang.unreserved.length > 0);
   t.strictSame(gang.unreserved, ['a']);
 });
 

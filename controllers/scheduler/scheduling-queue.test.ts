@@ -96,7 +96,7 @@ void t.test('pop never returns a removed pod', (t) => {
   t.end();
 });
 
-void t.test('pods without a wake-up are tried again after five minutes', (t) => {
+void t.test('an unschedulable pod that no event wakes is tried again after five minutes', (t) => {
   const queue = new SchedulingQueue();
   queue.set(pod('a'), 0);
   popped(queue, 0);
@@ -108,7 +108,7 @@ void t.test('pods without a wake-up are tried again after five minutes', (t) => 
   t.end();
 });
 
-void t.test('an event is checked once for all pods with the same reason', (t) => {
+void t.test('an event is checked once for all pods that share a queueing hint', (t) => {
   const queue = new SchedulingQueue();
   let asked = 0;
   const wakenBy: QueueingHint = () => ++asked < 0;

@@ -17,10 +17,10 @@ export interface QueueOptions {
  */
 export type QueueingHint = (event: ClusterEvent) => boolean;
 
-/** the most events to record while a pod is in flight. If more arrive, the pod is retried whatever they are */
+/** the most events to record while a pod is in flight. If more arrive, the pod is always retried */
 const missedEventsMax = 64;
 
-/** An entry of the queue: a pod that needs a node, or a group whose pods need theirs together. */
+/** An entry of the queue: a pod that needs a node, or a group whose pods are scheduled together. */
 export type Waiting = Pod | PodGroup;
 
 /** Says how a change affects an object that is already in the queue. */

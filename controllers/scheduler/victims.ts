@@ -15,7 +15,7 @@ export interface Victim {
   readonly isOfGroup: boolean;
 }
 
-/** Joins pods that can only be evicted together. */
+/** Returns the pods as victims. Pods that can only be evicted together form one victim. */
 export function victimsAmong(pods: Iterable<PodInfo>, view: ClusterView): Victim[] {
   const joined = new Set<string>();
   const victims: Victim[] = [];
@@ -40,7 +40,10 @@ export const startedSeconds = ({ status }: Pod): number =>
 
 const since = ({ pods }: Victim): number => Math.min(...pods.map(({ pod }) => startedSeconds(pod)));
 
-/** Sorts the most important first: by priority, groups before pods, larger groups, and those that run for longer. */
+/**
+ * Sorts the most important first: by priority, then groups before single pods, then larger groups, then by earlier
+ * start.
+ */
 export function byImportance(a: Victim, b: Victim): number {
   const difference =
     b.priority - a.priority || Number(b.isOfGroup) - Number(a.isOfGroup) || b.pods.length - a.pods.length;

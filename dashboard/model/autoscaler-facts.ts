@@ -54,7 +54,10 @@ function arithmetic(metric: Metric, current: Metric, replicas: number): string {
   return `${pods} × ${now.text} ÷ ${wanted.text} = ${result}${isClose ? `, which is close enough to ${replicas}` : ''}`;
 }
 
-/** Shows how an autoscaler calculates the number of pods. The highest result counts, within the limits. */
+/**
+ * Shows how an autoscaler calculates the number of pods. The autoscaler takes the highest result, clamped to its
+ * minimum and maximum.
+ */
 export function autoscalerFacts(object: AnyObject): readonly Fact[] {
   const { spec, status, metadata } = object as HorizontalPodAutoscaler;
   const { kind = '', name = '' } = spec?.scaleTargetRef ?? {};

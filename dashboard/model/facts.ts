@@ -82,7 +82,7 @@ const facts = lookupTable<Facts>({
   Node: ({ spec = {}, status = {} }) => [
     ['Version', text(record(status['nodeInfo'])['kubeletVersion'])],
     ['Runtime', text(record(status['nodeInfo'])['containerRuntimeVersion'])],
-    ['Room for pods', pairs(status['allocatable'])],
+    ['Allocatable', pairs(status['allocatable'])],
     [
       'Taints',
       ((spec['taints'] ?? []) as readonly Record<string, string>[])

@@ -80,7 +80,8 @@ const tableOf = (title: string, rows: readonly RelatedRow[], none: string): Rela
 });
 
 /**
- * Returns where a Service or an Ingress sends requests. `slices` are those of a Service; undefined if they are unknown.
+ * Returns tables that show where a Service or an Ingress sends requests. `slices` are those of a Service; undefined if
+ * they are unknown.
  */
 export function networkTables(
   kind: string,
@@ -96,7 +97,13 @@ export function networkTables(
       ? []
       : [tableOf('Endpoints', endpointRows(namespace, slices), 'None, so connections fail')]),
     ...(cluster.knows(policyKind, namespace)
-      ? [tableOf('Network policies', policyRows(object as Service, cluster), 'None limits the traffic to its pods')]
+      ? [
+          tableOf(
+            'Network policies',
+            policyRows(object as Service, cluster),
+            'None, so traffic to its pods is unrestricted',
+          ),
+        ]
       : []),
   ];
 }

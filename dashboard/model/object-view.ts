@@ -66,7 +66,7 @@ export interface ObjectView {
   readonly conditions: readonly Condition[];
   readonly events: readonly EventNote[];
   readonly owners: readonly Relative[];
-  /** the first few of its descendants; those that need attention come first */
+  /** the first few of the object's descendants; those that need attention come first */
   readonly children: readonly Relative[];
   readonly childCount: number;
   /** true if the object is a pod or has pods */

@@ -11,7 +11,7 @@ export interface ProblemList {
   readonly problems: readonly Problem[];
   /** how many objects were checked so far */
   readonly objects: number;
-  /** how many pods the cluster has, as far as it is known */
+  /** the number of pods known so far */
   readonly pods: number;
   /** problems that are not in the list because there are too many */
   readonly more: number;

@@ -122,7 +122,7 @@ export function subscribe<T extends TopicName>(
   };
 }
 
-/** Asks once. Rejects with the text of the failure. */
+/** Sends a request and resolves with the first response. Rejects with the failure's message. */
 export function ask<T extends TopicName>(topic: T, input: InputOf<T>): Promise<ValueOf<T>> {
   return new Promise((resolve, reject) => {
     const subscription = subscribe(

@@ -13,7 +13,7 @@ look.subscribe((chosen) => {
 });
 
 export const lookWords: Readonly<Record<Look, string>> = {
-  '': 'Light or dark: as the system',
+  '': 'Light or dark: system setting',
   light: 'Light',
   dark: 'Dark',
 };

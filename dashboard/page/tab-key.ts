@@ -12,7 +12,7 @@ export function keepForReload(key: () => string): void {
   addEventListener('pagehide', () => {
     if (key() !== '') sessionStorage.setItem(storageName, key());
   });
-  // the page was only hidden, and is back
+  // the browser restored the page without a reload, so the key is still in memory
   addEventListener('pageshow', () => sessionStorage.removeItem(storageName));
 }
 
@@ -25,7 +25,7 @@ export function keyFromReload(): string | undefined {
 const question = 'who has a key?';
 const channel = new BroadcastChannel(channelName);
 
-/** Answers new tabs. Only pages of this origin can ask. */
+/** Sends the key to new tabs that ask for it. Only pages of this origin can ask. */
 export function shareKey(key: () => string): void {
   channel.addEventListener('message', ({ data }: MessageEvent<unknown>) => {
     if (data === question && key() !== '') channel.postMessage({ key: key() });

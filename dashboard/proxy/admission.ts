@@ -38,7 +38,7 @@ export class Admission {
   #link: Buffer | undefined;
   readonly #keys: Buffer[] = [];
 
-  /** Returns the secret of a new link. The link before it stops working. */
+  /** Returns the secret of a new link. The previous link stops working. */
   newLink(): string {
     const secret = newSecret();
     this.#link = digest(secret);

@@ -8,7 +8,7 @@ import type { ClientConfig, KubeClient, ResourceRef } from '../../client/types.t
 import { kindId } from '../../diagnosis/model/kinds.ts';
 import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 
-/** Groups whose names end like this, and those without a dot, belong to Kubernetes. */
+/** Groups that end in `.k8s.io` or have no dot belong to Kubernetes. */
 const isBuiltIn = (group: string): boolean => !group.includes('.') || group.endsWith('.k8s.io');
 /** How long the list of kinds is cached. A new CustomResourceDefinition appears after this time at the latest. */
 const kindsMaxAgeMs = 10_000;
@@ -21,7 +21,7 @@ const refOf = ({ group, version, resource, kind, isNamespaced }: KindInfo): Reso
   namespaced: isNamespaced,
 });
 
-/** The API server, with the identity of the user who started the dashboard. */
+/** Access to the API server, with the identity of the user who started the dashboard. */
 export class ApiAccess {
   readonly client: KubeClient;
   readonly transport: Transport;

@@ -95,7 +95,7 @@ export class DashboardServer {
     return this.#port;
   }
 
-  /** Returns a URL that works once. Its secret is behind the `#`, which browsers do not send. */
+  /** Returns a URL that works once. Its secret is in the fragment, which browsers do not send. */
   newLink(): string {
     return `${originOf(this.#port)}/#${linkPrefix}${this.#admission.newLink()}`;
   }

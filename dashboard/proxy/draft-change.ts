@@ -34,7 +34,7 @@ export function rolledBack(deployment: AnyObject, sets: readonly AnyObject[]): A
   const current = revisionOf(deployment);
   const [before] = own.filter((set) => revisionOf(set) < current).sort((a, b) => revisionOf(b) - revisionOf(a));
   const template = (before as ReplicaSet | undefined)?.spec?.template;
-  if (template === undefined) throw new UserError('there is no revision before this one');
+  if (template === undefined) throw new UserError('there is no earlier revision');
   const labels = { ...template.metadata?.labels };
   delete labels[hashLabel];
   return {
@@ -60,7 +60,7 @@ function edited(live: AnyObject, yaml: string): AnyObject {
   try {
     object = readYamlFile(yaml) as AnyObject | null;
   } catch (error) {
-    throw new UserError(`this is not YAML: ${(error as Error).message}`);
+    throw new UserError(`this is not valid YAML: ${(error as Error).message}`);
   }
   const { name, namespace } = object?.metadata ?? {};
   if (object === null || name !== live.metadata?.name || namespace !== live.metadata?.namespace) {

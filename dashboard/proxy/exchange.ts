@@ -10,7 +10,9 @@ export interface Exchange<T extends TopicName> {
   readonly onMore: (listener: (input: InputOf<T>) => void) => void;
 }
 
-/** Sends values until it resolves, which ends the exchange. It must stop when the signal aborts. */
+/**
+ * A handler sends values to the page. The exchange ends when its promise resolves. It must stop when the signal aborts.
+ */
 export type Handler<T extends TopicName> = (input: InputOf<T>, exchange: Exchange<T>) => Promise<void>;
 
 export type Handlers = { readonly [T in TopicName]: Handler<T> };

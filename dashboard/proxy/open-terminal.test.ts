@@ -8,7 +8,7 @@ import type { TerminalRequest } from '../model/terminal.ts';
 import type { ApiAccess } from './api-access.ts';
 import { openTerminal } from './open-terminal.ts';
 
-void t.test('a terminal uses the login and the proxy of its kubeconfig', async (t) => {
+void t.test('a terminal uses the credentials and the proxy of its kubeconfig', async (t) => {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 }).on('connection', (socket, { headers }) => {
     socket.send(Buffer.from(`\x01${headers.authorization}`));
     socket.close();

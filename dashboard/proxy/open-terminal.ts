@@ -51,7 +51,7 @@ function endText(message: string): string | undefined {
   return status === 'Success' ? undefined : text;
 }
 
-/** Runs a shell in a container, with the rights of the user. */
+/** Runs a shell in a container, with the user's permissions. */
 export const openTerminal =
   (api: ApiAccess, config: ClientConfig): Handler<'terminal'> =>
   async (first, { signal, send, onMore }) => {

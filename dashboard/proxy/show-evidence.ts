@@ -52,7 +52,9 @@ function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceReq
   return object === undefined ? {} : { excerpt: excerptOf(object, field), excerptOf: of };
 }
 
-/** Collects the evidence for a problem: the wrong field, events, the last log lines, and each node's reason. */
+/**
+ * Collects the evidence for a problem: the faulty field, events, the last log lines, and why each node refuses the pod.
+ */
 export const showEvidence =
   (api: ApiAccess, record: ClusterRecord, knows: HasAllObjects): Handler<'evidence'> =>
   async (request, { send }) => {

@@ -25,7 +25,7 @@ interface Source {
   readonly container: string;
 }
 
-/** Reads the logs of a workload's pods at the same time, and sends their lines in the order of time. */
+/** Reads the logs of a workload's pods at the same time, and sends their lines in chronological order. */
 class LogReader {
   readonly #api: ApiAccess;
   readonly #record: ClusterRecord;
@@ -85,7 +85,7 @@ class LogReader {
         this.#failures.set(source.pod, `${source.pod}: ${messageOf(error)}`);
       }
       if (previous) return;
-      // the container may start again, or not run yet
+      // retry later, because the container may restart or may not have started yet
       await sleep(againMs, systemClock, this.#signal).catch(() => {});
     }
     this.#reading.delete(id);

@@ -109,7 +109,7 @@ function withOthers(view: ObjectView, { record, knows, slices }: Others, atMs: n
   };
 }
 
-/** Returns the object as the record has it at a moment of the past. */
+/** Returns the view of an object at a past moment, from the record. */
 function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectView {
   const { record } = others;
   for (const recorded of record.objects.values()) {
@@ -155,7 +155,7 @@ function followSlices(
   return () => (isKnown ? [...slices.values()] : undefined);
 }
 
-/** Sends an object with all that belongs to it, and again when any of that changes. */
+/** Sends an object with its owners, descendants and events, and again when any of these change. */
 export const showObject =
   (api: ApiAccess, record: ClusterRecord, knows: HasAllObjects): Handler<'object'> =>
   async (request, { signal, send }) => {

@@ -28,7 +28,8 @@ export function rememberReplicas(source: ReplicaSource): KnownReplicas {
 export const showReplicas =
   (source: KnownReplicas | undefined): Handler<'replicas'> =>
   async (_input, { signal, send }) => {
-    if (source === undefined) throw new Error('only clusters that Kuorum runs on this machine show their replicas');
+    if (source === undefined)
+      throw new Error('replicas can be shown only for clusters that Kuorum runs on this machine');
     const known = source.latest();
     if (known !== undefined) await send(known);
     let sent = JSON.stringify(known);

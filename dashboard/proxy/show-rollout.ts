@@ -20,6 +20,6 @@ function readRollout(record: ClusterRecord, of: ObjectRef): Rollout {
   return rolloutOf(workload, owners, pods.slice(-podsMax).map(lifeOf), record.beginMs);
 }
 
-/** Sends the last rollout of a workload, and again while it continues. */
+/** Sends the last rollout of a workload, and sends updates while it is in progress. */
 export const showRollout = (record: ClusterRecord): Handler<'rollout'> =>
   sendChanges(record, { read: (of) => readRollout(record, of), againMs });

@@ -55,7 +55,7 @@ export class Tab {
     try {
       message = JSON.parse(isBinary ? '' : String(data)) as FromPage;
     } catch {
-      this.#socket.close(1003, 'messages are JSON');
+      this.#socket.close(1003, 'messages must be JSON');
       return;
     }
     const { id } = message;

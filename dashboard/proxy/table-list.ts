@@ -43,7 +43,7 @@ export interface TableSource {
 
 /**
  * One list of the API server as a table, with the server's own columns, kept up to date by a watch.
- * It arrives in pages, so the first rows are there at once.
+ * It is read in pages, so the first rows can be shown at once.
  */
 export class TableList implements Follower<ApiTable>, TableSource {
   readonly #changed: () => void;

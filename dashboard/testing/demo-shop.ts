@@ -1,5 +1,6 @@
 /**
- * A shop with several programs, some of them broken. It only needs an API server: the objects come with their status.
+ * A demo shop with several workloads, some of them broken. It needs only an API server, because it writes each object's
+ * status itself.
  */
 import type { KubeObject } from '../../client/types.ts';
 import type { RestClient } from '../../client/rest-client.ts';

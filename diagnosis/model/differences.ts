@@ -118,7 +118,7 @@ function managerOf(object: AnyObject, steps: readonly Step[]): string | undefine
   return owners.sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''))[0]?.manager;
 }
 
-/** Returns the fields that differ, those of the status last. Fields that change with every write do not count. */
+/** Returns the fields that differ, with status fields last. Fields that change with every write do not count. */
 export function differencesOf(before: AnyObject, after: AnyObject, textOf = yamlValue): Difference[] {
   const found: Difference[] = [];
   compare(before, after, [], (steps, old, now) => {

@@ -32,7 +32,7 @@ export interface NodeVerdict {
 /** The proxy sends the evidence several times, each time with more of these fields. */
 export interface Evidence {
   readonly excerpt?: readonly YamlLine[];
-  /** where the field can be changed: in the Deployment, not in its pod */
+  /** the object that the excerpt is from. It is the one to edit, for example the Deployment rather than its pod */
   readonly excerptOf?: ObjectLink;
   readonly events?: readonly EventNote[];
   readonly log?: readonly string[];
@@ -40,7 +40,7 @@ export interface Evidence {
   /** why there is no log */
   readonly logFailure?: string;
   readonly nodes?: readonly NodeVerdict[];
-  /** nodes that would take the pod now */
+  /** the number of nodes on which the pod would fit now */
   readonly suitable?: number;
 }
 

@@ -27,7 +27,7 @@ function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause
   }
   if (health === 'unreachable') {
     const advice = machine
-      ? `Check whether the machine ${machine} runs, and its network. If it is gone, run \`kuorum machine remove ${machine}\`.`
+      ? `Check that the machine ${machine} is up and reachable. If it is gone, run \`kuorum machine remove ${machine}\`.`
       : `${command('logs')} It may say why.`;
     return { id: health, level: 'bad', what: 'does not answer', why, advice };
   }

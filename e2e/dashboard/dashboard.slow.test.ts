@@ -56,7 +56,7 @@ const causes = [
   {
     object: podOf('no-label', {}, { spec: { nodeSelector: { disk: 'ssd' } } }),
     says: /no-label cannot start: no node has the label/,
-    shows: 'not the labels that the pod wants',
+    shows: 'labels that the pod does not select',
   },
 ];
 

@@ -8,7 +8,7 @@ import type { ServedKinds } from './served-kinds.ts';
 
 const triesMax = 5;
 
-/** The scale of an autoscaler's target, which can be of any kind that has one. */
+/** The scale of an autoscaler's target. The target can be of any kind with a scale subresource. */
 export interface TargetScale {
   readonly path: string;
   readonly scale: Scale;

@@ -1,4 +1,4 @@
-/** Settings of all autoscalers, by the names of kube-controller-manager's flags `--horizontal-pod-autoscaler-…`. */
+/** Settings for all autoscalers, named after kube-controller-manager's flags `--horizontal-pod-autoscaler-…`. */
 export interface AutoscalerSettings {
   readonly syncPeriodMs: number;
   readonly downscaleStabilizationMs: number;

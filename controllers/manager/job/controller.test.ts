@@ -42,7 +42,7 @@ void t.test('a Job creates pods until enough succeed, and counts each once', asy
   );
 });
 
-void t.test('a pod that is deleted before it is counted counts as a failure, and then disappears', async (test) => {
+void t.test('a Job counts a deleted, unfinished pod as a failure before the pod disappears', async (test) => {
   const { list, store, condition, job } = await start(test, { backoffLimit: 0 });
   await eventually('a pod', () => list(pods).length === 1);
   store.delete(pods, 'default', list(pods)[0]?.metadata?.name ?? '', undefined);

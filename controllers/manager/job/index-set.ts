@@ -1,5 +1,5 @@
 /**
- * Completion indexes as ascending intervals that never touch. Their text is the format in a Job's status:
+ * Completion indexes as ascending, non-adjacent intervals. `toString` returns the format of a Job's status:
  *
  *     {0, 1, 2, 4, 7, 8}   ↔   [0,2] [4,4] [7,8]   ↔   "0-2,4,7,8"
  */

@@ -98,7 +98,7 @@ export type PodsPlan =
   | { readonly action: 'delete'; readonly pods: readonly Pod[] }
   | { readonly action: 'create'; readonly pods: readonly NewPod[] };
 
-/** Plans the pods to create or delete for a Job that continues. */
+/** Plans the pods to create or delete for a Job that has no verdict yet. */
 export function planPods(view: JobView): PodsPlan {
   const { job, active } = view;
   if (isSuspended(job)) return active.length === 0 ? { action: 'none' } : { action: 'delete', pods: active };

@@ -149,7 +149,7 @@ class Simulation {
       const fate = mayFail ? this.#random.below(4) : 3;
       if (fate === 0 && isPodActive(pod)) {
         this.#change(pod, { deletionTimestamp: timeOf(this.#nowMs) });
-        this.log.push(`another deletes ${uidOf(pod)}`);
+        this.log.push(`another client deletes ${uidOf(pod)}`);
         continue;
       }
       const hasSucceeded = fate > 1 && isPodActive(pod);
@@ -167,7 +167,7 @@ class Simulation {
     if (new Set(indexes).size < indexes.length) return `an index runs twice: ${indexes.join(' ')}`;
     const again = active.find((pod) => this.#succeeded.has(indexOf(job, pod) ?? ''));
     if (again) return `index ${indexOf(job, again)} runs again after its success`;
-    if (this.#sideBySide > (job.spec?.parallelism ?? 1)) return `${this.#sideBySide} pods run side by side`;
+    if (this.#sideBySide > (job.spec?.parallelism ?? 1)) return `${this.#sideBySide} pods run in parallel`;
     this.#sideBySide = 0;
     if (!isJobFinished(job)) return undefined;
     const { succeeded } = job.status ?? {};

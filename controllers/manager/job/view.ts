@@ -26,7 +26,7 @@ export interface JobFacts {
   readonly correct?: CorrectTime;
 }
 
-/** A Job during a sync, with everything that follows from its pods. */
+/** A Job during a sync, with the state derived from its pods. */
 export interface JobView extends JobFacts {
   readonly active: readonly Pod[];
   readonly terminating: readonly Pod[];

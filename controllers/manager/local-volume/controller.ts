@@ -47,7 +47,7 @@ const hasWork = (claim: PersistentVolumeClaim): boolean => isOurs(claim) || want
 function volumeRemover({ client, informers }: ControllerContext): (name: string) => Promise<void> {
   const volumes = informers.informer(persistentVolumes).lister;
   const machines = informers.informer(nodes).lister;
-  // A volume that was deleted before its claim disappears as soon as it is released, so keep its last state.
+  // If a volume was deleted before its claim, it disappears as soon as it is released. So keep its last state.
   const deleted = new Map<string, PersistentVolume>();
   informers.informer(persistentVolumes).addHandlers({
     added: (volume) => void deleted.delete(keyOf(volume)),

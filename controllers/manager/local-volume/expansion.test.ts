@@ -28,7 +28,7 @@ void t.test('a claim of a local volume can grow', async (t) => {
   t.strictSame(volume().spec?.capacity, requests);
 });
 
-void t.test('a volume that is deleted before its claim loses its folder, unless it is retained or bound', async (t) => {
+void t.test('the folder of a deleted volume is removed, unless the volume is retained or bound', async (t) => {
   const controllers = ['local-volume-provisioner-controller'];
   const { server, store, create, patch } = await startCluster(t, { controllers, leaderElect: false });
   create(nodes, { metadata: { name: 'n1' } });

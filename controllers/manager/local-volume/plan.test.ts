@@ -93,7 +93,7 @@ void t.test('planRemoval deletes a volume only after its node has removed the fo
   const cases: [string, PersistentVolume, Node | undefined, string][] = [
     ['in use', volume('Bound'), ready, 'none'],
     ['retained', volume('Released', 'Retain'), ready, 'none'],
-    ["another provisioner's", { ...volume('Released'), metadata: { name } }, ready, 'none'],
+    ['a volume of another provisioner', { ...volume('Released'), metadata: { name } }, ready, 'none'],
     ['released', volume('Released'), ready, 'ask-node'],
     ['the node was asked to remove the folder', volume('Released'), asked('remove'), 'wait'],
     ['the node has removed the folder', volume('Released'), asked('removed'), 'delete'],

@@ -26,7 +26,7 @@ void t.test('a node gets an IPv4 and an IPv6 pod CIDR, which are freed when the 
   const ranges = (name: string): string => String((store.get(nodes, '', name) as Node).spec?.podCIDRs ?? '');
   await eventually('an existing node gets ranges', () => ranges('first') === '10.244.1.0/24,fd00:244::/64');
   test.equal((store.get(nodes, '', 'first') as Node).spec?.podCIDR, '10.244.1.0/24');
-  test.equal(ranges('old'), '10.244.0.0/24', 'others keep theirs');
+  test.equal(ranges('old'), '10.244.0.0/24', 'a node keeps the range that it already has');
 
   create(nodes, { metadata: { name: 'second' } });
   await eventually('a new node gets different ranges', () => ranges('second') === '10.244.2.0/24,fd00:244:0:1::/64');

@@ -71,7 +71,7 @@ void t.test('a node’s conditions become Unknown after a grace period without a
   test.end();
 });
 
-void t.test('planEvictions starts on one node at a time, and on none if all nodes are down', (test) => {
+void t.test('planEvictions allows evictions on one more node at a time, and none if all nodes are down', (test) => {
   const names = (nodes: Node[], secondsLater = 0): string[] => {
     const input = { nodes, budgets: new Map(), allowed: new Set<string>(), nowMs: 0, rate: 0.1 };
     const { mayEvict, budgets } = planEvictions(input);
@@ -95,8 +95,16 @@ void t.test('planEvictions starts on one node at a time, and on none if all node
     metadata: { ...each.metadata, labels: { ...each.metadata?.labels, 'node.kubernetes.io/exclude-disruption': '' } },
   });
   test.strictSame(names([a, b, excluded(ok)]), [], 'an excluded node does not count as healthy');
-  test.strictSame(names([a, b, excluded(node('ok', 'True', { zone: 'b' }))]), [], 'nor does its zone');
-  test.strictSame(names([excluded(a), excluded(b), node('c', 'Unknown'), ok]), ['a'], 'or as broken');
+  test.strictSame(
+    names([a, b, excluded(node('ok', 'True', { zone: 'b' }))]),
+    [],
+    'a zone of excluded nodes does not count as healthy',
+  );
+  test.strictSame(
+    names([excluded(a), excluded(b), node('c', 'Unknown'), ok]),
+    ['a'],
+    'an excluded node does not count as broken',
+  );
   test.strictSame(
     names([node('a', 'Unknown', { taints: unreachable })]),
     [],

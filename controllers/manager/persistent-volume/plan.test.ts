@@ -181,7 +181,11 @@ void t.test('planClaim reports why a claim waits', (t) => {
   }
   const chosen = claim({ storageClassName: 'later', annotations: { [selectedNode]: 'n1' } });
   const asked = planClaim(chosen, view([])).claim?.metadata?.annotations;
-  t.hasStrict(asked, { [storageProvisioner]: 'example.com/disk' }, 'its provisioner is asked once it has a node');
+  t.hasStrict(
+    asked,
+    { [storageProvisioner]: 'example.com/disk' },
+    'a claim with a selected node gets the provisioner annotation',
+  );
   const unclassed = planClaim(claim({ storageClassName: undefined }), view([], [], 'now'));
   t.equal(unclassed.claim?.spec?.storageClassName, 'now', 'a claim without a class gets the default class');
   t.end();
@@ -198,9 +202,9 @@ void t.test('planVolume derives a volume’s phase from its claim and its reclai
     ['bound', held(), [claim({ volumeName: 'v', annotations: bound })], 'Bound'],
     ['about to be bound', held(), [claim()], undefined],
     ['its claim is gone: Retain', held(), [], 'Released'],
-    ['its claim is gone: Delete, for its provisioner', held(dynamic), [], 'Released'],
+    ['its claim is gone: Delete, left to its provisioner', held(dynamic), [], 'Released'],
     [
-      'its claim is gone: Delete, for its CSI driver',
+      'its claim is gone: Delete, left to its CSI driver',
       held({ persistentVolumeReclaimPolicy: 'Delete', csi: { driver: 'd', volumeHandle: 'h' } }),
       [],
       'Released',
@@ -212,7 +216,12 @@ void t.test('planVolume derives a volume’s phase from its claim and its reclai
       'Failed',
       'VolumeFailedDelete',
     ],
-    ['its claim is gone, and another has its name', held(), [{ metadata: { name: 'c', uid: 'u2' } }], 'Released'],
+    [
+      'its claim is gone, and a new claim has the same name',
+      held(),
+      [{ metadata: { name: 'c', uid: 'u2' } }],
+      'Released',
+    ],
     [
       'its claim is bound to another volume',
       held({ annotations: { [boundByController]: 'yes' } }),

@@ -191,7 +191,8 @@ function release(volume: PersistentVolume): Binding {
 }
 
 /**
- * Plans the next step for a volume. It plans nothing while the volume's claim is being bound: `planClaim` does that.
+ * Plans the next step for a volume. Plans nothing while the volume's claim is being bound, because `planClaim`
+ * completes the binding.
  */
 export function planVolume(volume: PersistentVolume, view: StorageView): Binding {
   const ref = volume.spec?.claimRef;

@@ -13,8 +13,8 @@ const forced: Disruption = { fail: true, gracePeriodSeconds: 0 };
 const orphaned: Disruption = { ...forced, reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' };
 
 /**
- * Deletes pods that no other component handles: those on nodes that are deleted or out of service, those deleted before
- * scheduling, and surplus finished ones.
+ * Deletes pods that no other component handles: pods on deleted nodes, terminating pods that are unscheduled or on
+ * out-of-service nodes, and surplus finished pods.
  */
 export function podGcController(context: ControllerContext): Controller {
   const { client, clock, settings, log } = context;

@@ -1,6 +1,6 @@
 import type { SchemaNode } from '../../../api/cel/schema-shape.ts';
 
-/** A schema of the OpenAPI document, where other schemas are named by references. */
+/** A schema in the OpenAPI document. It may contain references to other schemas. */
 interface DocumentNode extends Omit<SchemaNode, 'properties' | 'additionalProperties' | 'items'> {
   readonly $ref?: string;
   readonly allOf?: readonly DocumentNode[];

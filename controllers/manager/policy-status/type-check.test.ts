@@ -50,7 +50,7 @@ void t.test('typeWarnings names fields that a matched kind does not have', (t) =
   t.end();
 });
 
-void t.test('typeWarnings knows the types of variables, and leaves parameters without a schema alone', (t) => {
+void t.test('typeWarnings infers the types of variables, and does not check parameters without a schema', (t) => {
   const variables = [{ name: 'count', expression: 'object.spec.replicas' }];
   const validations = [{ expression: 'variables.count == "one"' }, { expression: 'params.any.thing == 1' }];
   const paramKind = { apiVersion: 'v1', kind: 'ConfigMap' };

@@ -39,7 +39,7 @@ const costOf = (device: Device): string =>
     .sort()
     .join(',');
 
-/** Groups the devices that use counters. Returns the problem if they cannot be counted. */
+/** Groups the devices that use counters. Returns an error message if they cannot be counted. */
 function partitionsOf(
   { driver, name, slices }: DevicePool,
   attributeOf: (declared: string | undefined) => string | undefined,
@@ -71,7 +71,7 @@ function partitionsOf(
 /**
  * Counts the partitions of each type, and how many of them can still be allocated, given the devices in use. A slice
  * names the device attribute that holds the partition type; `fallback` is the attribute for pools whose slices name
- * none. Returns an error message if they cannot be counted, and undefined for a pool without types.
+ * none. Returns an error message if the partitions cannot be counted, and undefined for a pool without types.
  */
 export function partitionSummary(
   pool: DevicePool,

@@ -15,8 +15,8 @@ export type ReplicaPlan =
   | { readonly action: 'delete'; readonly pods: Pod[] };
 
 /**
- * Plans how to get from the active pods to the wanted number. `related` returns the pods that count when `podsToDelete`
- * looks for crowded nodes.
+ * Plans how to get from the active pods to the wanted number. `related` returns the pods that `podsToDelete` counts per
+ * node, to delete from the fullest nodes first.
  */
 export function planReplicas(
   set: ReplicaOwner,

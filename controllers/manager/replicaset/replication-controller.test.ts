@@ -22,10 +22,10 @@ void t.test(
     const [pod] = list(pods);
     test.hasStrict(pod?.metadata?.ownerReferences, [{ apiVersion: 'v1', kind: 'ReplicationController', name: 'rc' }]);
     patch(pods, pod?.metadata?.name ?? '', { metadata: { labels: { app: 'other' } } });
-    await eventually('one is released and another made', () => {
+    await eventually('one pod is released and replaced', () => {
       const released = list(pods).find(({ metadata }) => metadata?.name === pod?.metadata?.name);
       return list(pods).length === 3 && (released?.metadata?.ownerReferences ?? []).length === 0;
     });
-    await eventually('its status counts the two that it has', () => status()?.replicas === 2);
+    await eventually('the status counts only the two matching pods', () => status()?.replicas === 2);
   },
 );

@@ -74,7 +74,7 @@ class PodClaims {
   readonly #recorder: EventRecorder;
   /** the names of claims that we created, which the cache may not show yet, by `podUid/entryName` */
   readonly #created = new Map<string, string>();
-  /** the uids of pods whose deletion we have seen, so that we need not ask the server about them */
+  /** the uids of pods whose deletion we have seen, so that we need not look them up on the server */
   readonly #gone = new Set<string>();
 
   constructor({ client, informers, recorder }: ControllerContext) {

@@ -48,7 +48,7 @@ export const isPod = ({ apiGroup, resource }: ResourceClaimConsumerReference): b
 export interface ClaimPlan {
   /** the new status, if it changes; when no consumer remains, it has no allocation, which frees the devices */
   readonly status?: ResourceClaim['status'];
-  /** nothing is allocated any more, so the finalizer can go */
+  /** true if nothing is allocated any more, so the finalizer can be removed */
   readonly release: boolean;
 }
 

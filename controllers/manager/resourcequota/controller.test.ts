@@ -16,7 +16,7 @@ void t.test('the controllers can stop while a quota waits for a list request tha
   server.intercept = (method, path) =>
     method === 'GET' && isList(path) ? new FakeStatus(503, 'ServiceUnavailable', 'not now') : undefined;
   create(resourceQuotas, { metadata: { name: 'q' }, spec: { hard: { 'count/configmaps': '1' } } });
-  await eventually('asked for', () => server.requests.some((line) => isList(line.split(/[ ?]/)[1] ?? '')));
+  await eventually('a list request', () => server.requests.some((line) => isList(line.split(/[ ?]/)[1] ?? '')));
   await manager.stop();
   test.pass('stopped');
 });
@@ -31,7 +31,7 @@ void t.test('a kind that cannot be listed does not delay other quotas', async (t
   const counting = (name: string): object =>
     create(resourceQuotas, { metadata: { name }, spec: { hard: { 'count/configmaps': '1' } } });
   counting('q1');
-  await eventually('asked for', () => server.requests.some((line) => line.startsWith('GET /api/v1/configmaps')));
+  await eventually('a list request', () => server.requests.some((line) => line.startsWith('GET /api/v1/configmaps')));
   for (const name of ['q2', 'q3', 'q4', 'q5']) counting(name);
   create(resourceQuotas, { metadata: { name: 'other' }, spec: { hard: { pods: '1' } } });
   await eventually('the other quota has its usage', () => used('other') !== undefined, 20_000);

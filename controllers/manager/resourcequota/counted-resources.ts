@@ -3,7 +3,7 @@ import { ResourceInformer } from '../../../client/informer.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../../client/types.ts';
 import type { ControllerContext } from '../controller-context.ts';
 
-/** the shortest time between two API discoveries that an unknown resource triggers */
+/** an unknown resource triggers API discovery, but at most once in this time */
 const refreshMsMin = 10_000;
 /** the longest wait for a first list: it may never arrive, and the wait blocks one of the few workers */
 const firstListMsMax = 2_000;
@@ -41,7 +41,7 @@ export class CountedResources {
     const watched = await this.#watched(group, resource);
     if (watched === undefined) return undefined;
     await watched.listed;
-    if (!watched.isListed) throw new Error('the first list is not in yet');
+    if (!watched.isListed) throw new Error('the initial list has not arrived yet');
     return watched.informer.lister.list(namespace);
   }
 

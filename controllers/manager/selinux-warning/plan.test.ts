@@ -20,7 +20,7 @@ void t.test('labelsOf looks only at the containers that mount the volume', (t) =
   t.end();
 });
 
-void t.test('conflictsOf tells both pods why only one can use the volume', (t) => {
+void t.test('conflictsOf returns an event for each of two pods that cannot share a volume', (t) => {
   const use = (name: string, label: string, policy?: string) => useOf(podOf(name, {}, policy), label);
   const reasons = (a: string, b: string, policy?: string): string =>
     conflictsOf(use('a', a), use('b', b, policy))

@@ -45,13 +45,13 @@ void t.test('planRange protects a range with a finalizer until it is deleted and
       { action: 'report', ready: { status: 'False', reason: 'Terminating' } } as RangeStep,
     ],
     [
-      'an address that another range covers does not block it',
+      'an address that another range covers does not block the deletion',
       range('old', '10.96.7.0/24', gone),
       [address('10.96.7.9')],
       { action: 'release' },
     ],
     [
-      'an address with another manager does not block it',
+      'an address with another manager does not block the deletion',
       range('old', '10.97.0.0/16', gone),
       [address('10.97.0.9', 'me')],
       { action: 'release' },

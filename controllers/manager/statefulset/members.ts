@@ -62,8 +62,8 @@ export const hasOtherController = (set: StatefulSet, pod: Pod, claim: Persistent
 
 /**
  * Computes a claim's owners, by which the garbage collector applies the retention policy: the claim is deleted with the
- * set (whenDeleted), or with a pod that was scaled away (whenScaled). Returns undefined if the owners are correct, or
- * if the claim belongs to an earlier set or pod of the same name.
+ * set (whenDeleted), or with a pod that a scale-down removes (whenScaled). Returns undefined if the owners are correct,
+ * or if the claim belongs to an earlier set or pod of the same name.
  */
 export function claimOwners(
   set: StatefulSet,

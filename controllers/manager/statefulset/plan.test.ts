@@ -70,14 +70,14 @@ void t.test('planPods changes a StatefulSet’s pods one at a time, or all at on
   test.end();
 });
 
-void t.test('statefulSetStatus makes the update the current revision when all pods have it', (test) => {
+void t.test('statefulSetStatus makes the update revision current once all pods have it', (test) => {
   const during = statefulSetStatus(view(setOf(), '0o 1o 2x'), 0);
   test.hasStrict(during, { currentRevision: 'old', updateRevision: 'new', replicas: 3, readyReplicas: 2 });
   test.match(during, { currentReplicas: 2, updatedReplicas: 1 });
   const onDelete = setOf({ updateStrategy: { type: 'OnDelete' } });
   for (const set of [setOf(), onDelete])
     test.hasStrict(statefulSetStatus(view(set, '0 1 2'), 0), { currentRevision: 'new', currentReplicas: 3 });
-  test.hasStrict(statefulSetStatus(view(setOf(), '0 1'), 0), { currentRevision: 'old' }, 'the third is missing');
+  test.hasStrict(statefulSetStatus(view(setOf(), '0 1'), 0), { currentRevision: 'old' }, 'one pod is missing');
   test.end();
 });
 

@@ -61,11 +61,11 @@ class Simulation {
     if (doomed.length > 0) this.#delete(doomed);
     else for (const step of steps) if (step.action === 'create') this.#create(step.ordinal, step.revision);
     if (!this.#isParallel && steps.length > 1 && !this.#isUpdating(doomed))
-      return 'an ordered set did several things at once';
+      return 'an ordered set took several steps in one sync';
     const { replicas = 1, updateStrategy } = this.#set.spec ?? {};
     const least = replicas - Number(updateStrategy?.rollingUpdate?.maxUnavailable);
     const after = this.#serving();
-    return after < Math.min(before, least) ? `${after} pods serve, not ${least}` : undefined;
+    return after < Math.min(before, least) ? `${after} pods are ready, expected at least ${least}` : undefined;
   }
 
   /** Only an update may delete several pods at once. */

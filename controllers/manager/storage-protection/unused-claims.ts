@@ -21,7 +21,7 @@ const isOver = (pod: Pod): boolean =>
   (pod.metadata?.deletionTimestamp !== undefined &&
     !(pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined));
 
-/** A claim that was created for another pod's ephemeral volume is not this pod's. */
+/** True if the pod names or owns the claim. A pod cannot use the claim of another pod's ephemeral volume. */
 const mayUse = (pod: Pod, claim: PersistentVolumeClaim): boolean => {
   const names = (pod.spec?.volumes ?? []).map(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName);
   return names.includes(claim.metadata?.name) || controllerOf(claim)?.uid === pod.metadata?.uid;
@@ -50,7 +50,7 @@ export function unusedClaimController(context: ControllerContext): Controller {
   return reconciler(context, {
     name: 'pvcunused',
     for: persistentVolumeClaims,
-    // While a claim is being bound, its status belongs to the binder.
+    // Until a claim is bound, only the binder writes its status.
     only: ({ metadata, status }) => status?.phase === 'Bound' && metadata?.deletionTimestamp === undefined,
     when: ({ status }) => !status?.conditions?.some((condition) => condition.type === type),
     watches: [watch(pods, { when: changed(isOver), wakes: claimKeysOf })],

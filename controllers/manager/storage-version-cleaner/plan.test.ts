@@ -16,6 +16,6 @@ void t.test('cleanedStatus keeps the reports of live servers', (t) => {
     commonEncodingVersion: 'v2',
     conditions: [{ status: 'True', reason: 'CommonEncodingVersionSet', lastTransitionTime: now }],
   });
-  t.equal(cleanedStatus({}, new Set(), now), undefined, 'nobody has reported yet');
+  t.equal(cleanedStatus({}, new Set(), now), undefined, 'no server has reported yet');
   t.end();
 });

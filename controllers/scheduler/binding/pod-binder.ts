@@ -91,7 +91,10 @@ export class PodBinder {
         return;
       } catch (error) {
         if (!binder.settings.ignorable) throw error;
-        log.warn({ pod: keyOf(pod), error: messageOf(error) }, 'an extender could not bind the pod; binding it here');
+        log.warn(
+          { pod: keyOf(pod), error: messageOf(error) },
+          'an extender could not bind the pod; binding it directly',
+        );
       }
     }
     const target = { apiVersion: 'v1', kind: 'Node', name: node };

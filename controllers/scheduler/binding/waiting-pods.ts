@@ -57,7 +57,7 @@ export class WaitingPods {
     this.follow(key);
   }
 
-  /** The pod could not be bound: it is tried again after a while. */
+  /** Requeues a pod that could not be bound, with a backoff. */
   retry(pod: Pod): void {
     const { queue, clock } = this.#options;
     const key = groupKeyOf(pod);

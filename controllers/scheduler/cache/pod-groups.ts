@@ -18,8 +18,8 @@ export const isPodGroup = (object: Pod | PodGroup): object is PodGroup =>
 export const minCountOf = ({ spec }: PodGroup): number => spec.schedulingPolicy.gang?.minCount ?? 1;
 
 /**
- * True if the scheduler must leave the pod alone, and not even report on it: it has a scheduling gate, or a claim that
- * the controller has not yet created from its template.
+ * True if the pod has a scheduling gate, or a claim that the controller has not yet created from its template. The
+ * scheduler neither schedules such a pod nor updates its status.
  */
 export const isGated = (pod: Pod): boolean =>
   (pod.spec?.schedulingGates?.length ?? 0) > 0 || entryWithoutClaim(pod) !== undefined;

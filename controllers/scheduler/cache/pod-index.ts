@@ -25,7 +25,7 @@ interface CountedQuery {
  * Counts the pods that match a query on each node, and finds the affinity terms that select a pod.
  * Adding or removing a pod updates the counts, so a repeated query takes the same time for any number of pods.
  *
- *     pod app=a comes to node a1   →   "app=a" counts 1 more on a1, and in each domain of a1
+ *     pod app=a added to node a1   →   "app=a" counts 1 more on a1, and in each domain of a1
  */
 export class PodIndex {
   readonly #namespaceLabels: NamespaceLabels;

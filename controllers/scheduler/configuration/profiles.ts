@@ -121,7 +121,7 @@ export interface ProfileDefaults {
   readonly ignored: readonly string[];
 }
 
-/** Reads one of `profiles`. */
+/** Reads one entry of the file's `profiles` list. */
 export function readProfile(profile: Section, defaults: ProfileDefaults): Profile {
   const schedulerName = profile.text('schedulerName', defaults.name);
   if (schedulerName === '') profile.fail('schedulerName', 'Required value');

@@ -49,7 +49,7 @@ void t.test('profiles turn plugins on and off, and change weights', (t) => {
   t.end();
 });
 
-void t.test('readSchedulerConfiguration reads the example of an extender', (t) => {
+void t.test('readSchedulerConfiguration reads the settings of an extender', (t) => {
   const { scheduling } = read(`extenders:
 - urlPrefix: http://127.0.0.1:12345/api/scheduler
   filterVerb: filter

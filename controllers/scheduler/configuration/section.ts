@@ -1,7 +1,7 @@
 import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { isObject } from '../../../api/meta/clone.ts';
 
-/** A wrong field of a KubeSchedulerConfiguration. */
+/** Reports an invalid field of a KubeSchedulerConfiguration. */
 export class ConfigurationError extends Error {
   override name = 'ConfigurationError';
 }

@@ -9,7 +9,7 @@ const isTrue = (conditions: readonly Condition[] | undefined, wanted: string): b
   conditions?.some(({ type, status }) => type === wanted && status === 'True') === true;
 
 /**
- * Returns the state of preparation of the claim's devices. Some devices must be prepared before a pod may use them, for
+ * Returns whether the claim's devices are prepared. Some devices must be prepared before a pod may use them, for
  * example attached to the node. Their driver reports the result in the claim's status.
  */
 export function bindingState(

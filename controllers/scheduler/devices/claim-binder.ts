@@ -30,7 +30,7 @@ export class ClaimBinder implements ReservePlugin {
   readonly #waiting = new Set<() => void>();
   #stopped = false;
 
-  /** `boundMsOf` returns how long the devices of a pod may take to be prepared. */
+  /** `boundMsOf` returns how long drivers may take to prepare a pod's devices. */
   constructor(client: KubeClient, devices: ClusterDevices, clock: Clock, boundMsOf: (pod: Pod) => number | undefined) {
     this.#boundMsOf = boundMsOf;
     this.#client = client;

@@ -66,7 +66,7 @@ export class ClusterDevices {
     return this.#providers.get(resource);
   }
 
-  /** Returns the claims that the pod names. Throws an error with Kubernetes' text while one of them is missing. */
+  /** Returns the claims that the pod names. Throws Kubernetes' error message if one of them is missing. */
   claimsOf(pod: Pod): ResourceClaim[] {
     const { namespace = '' } = pod.metadata ?? {};
     return (pod.spec?.resourceClaims ?? []).flatMap(({ name, resourceClaimName }) => {

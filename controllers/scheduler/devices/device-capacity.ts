@@ -14,7 +14,7 @@ const nanoPerUnit = 1_000_000_000n;
 
 /**
  * Rounds a request up to the next step of the range.
- * Uses milli-units only if min, max, step or the request is fractional.
+ * Throws if the step is below the precision, which is 1, or 0.001 if min, max, step or the request is fractional.
  */
 function roundedUp(asked: Quantity, range: CapacityRequestPolicyRange): Quantity {
   const min = parseQuantity(range.min ?? '0');

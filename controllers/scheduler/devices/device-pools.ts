@@ -18,10 +18,10 @@ export interface DevicePool {
   readonly id: string;
   /** `updating` while slices are missing; `invalid` if they contradict each other */
   readonly state: 'usable' | 'updating' | 'invalid';
-  /** slices of devices that the node can use */
+  /** the slices with devices that the node can use */
   readonly slices: readonly ResourceSlice[];
   /**
-   * the pool's slices of devices, whichever node they are for, because allocations on any node consume the pool's
+   * the pool's slices with devices for any node, because allocations on any node consume the pool's
    * counters
    */
   readonly allSlices: readonly ResourceSlice[];

@@ -11,7 +11,7 @@ import { isTolerated } from './device-taints.ts';
 export interface Choice {
   readonly wish: RequestAlternative;
   readonly device: OfferedDevice;
-  /** the capacity that it consumes of a shared device */
+  /** for a shared device, the capacity that the request consumes */
   readonly takes?: Capacity;
 }
 
@@ -25,7 +25,7 @@ export interface Need {
 const triesMax = 200_000;
 
 /**
- * Chooses devices for each need, and backtracks when a later need finds none:
+ * Chooses devices for each request, and backtracks when a later request finds none:
  *
  *     a: any GPU   b: a GPU with 80 GB      →   a takes the large one, b finds none, a takes the small one, b the large one
  */
@@ -105,7 +105,10 @@ export class DeviceSearch {
     return spec.adminAccess ? !owners.includes(claim) : owners.length === 0 && !this.#allocated.isTaken(id);
   }
 
-  /** Returns the function that gives the device back; undefined if the request cannot have it. */
+  /**
+   * Takes a device for the request, and returns a function that undoes this; undefined if the request cannot have the
+   * device.
+   */
   #take(claim: number, wish: RequestAlternative, device: OfferedDevice): (() => void) | undefined {
     if (++this.#tries > triesMax) throw new Error('timed out trying to allocate devices');
     const { id } = device;

@@ -65,7 +65,7 @@ function needsFor(pod: Pod, resource: string, deviceClass: DeviceClass): Extende
   return { requests, mappings };
 }
 
-/** Returns the requests for devices that provide these resources of the pod's containers. */
+/** Converts the containers' requests for these extended resources to device requests. */
 export function extendedNeeds(pod: Pod, resources: ReadonlyMap<string, DeviceClass>): ExtendedNeeds {
   const all = [...resources].sort(([a], [b]) => (a < b ? -1 : 1)).map(([name, own]) => needsFor(pod, name, own));
   return {

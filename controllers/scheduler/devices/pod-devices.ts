@@ -39,7 +39,7 @@ export interface PodDevices {
 /** how many pods can share a claim */
 const consumersMax = 256;
 
-/** Returns the reason why the claim gives the pod no devices on any node. */
+/** Returns why the pod cannot use the claim on any node; undefined if there is no such reason. */
 function refusalOf(claim: ResourceClaim, pod: Pod, devices: ClusterDevices): string | undefined {
   const { spec, status } = claim;
   if (status?.allocation) {

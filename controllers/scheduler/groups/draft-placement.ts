@@ -31,7 +31,7 @@ export class DraftPlacement {
     return this.#placed;
   }
 
-  /** Reserves what the pod needs, and assumes it on the node. Throws if a reservation fails. */
+  /** Runs the reserve plugins, and assumes the pod on the node. Throws if a reservation fails. */
   place(info: PodInfo, node: NodeInfo): void {
     const { cache, reservePlugins, clock, log } = this.#options;
     const reserved = Reservations.make(reservePlugins, info, node, clock, log);

@@ -77,7 +77,7 @@ for (const [title, { placed, room, expected }] of Object.entries(cases)) {
       fits: () => names().length <= room,
     });
     t.equal(typeof plan === 'string' ? plan : plan.victims.map(({ metadata }) => metadata?.name).join(' '), expected);
-    t.strictSame(names(), before, 'the cache is as before');
+    t.strictSame(names(), before, 'the cache is unchanged');
     t.end();
   });
 }

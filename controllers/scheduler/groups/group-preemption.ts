@@ -27,8 +27,8 @@ export interface GroupProbe {
 }
 
 /**
- * Removes all less important pods from the cache, places the group, and then puts back as many as fit beside it.
- * All pods are back in the cache in the end. Returns a message if evictions do not help.
+ * Removes all less important pods from the cache, places the group, and then puts back as many of these pods as still
+ * fit. All pods are back in the cache in the end. Returns a message if evictions do not help.
  */
 export function planGroupPreemption(
   cache: ClusterCache,

@@ -47,7 +47,7 @@ void t.test('a gang is bound when minCount of its pods fit together', async (t) 
     message:
       'minCount (3) cannot be satisfied: 2 scheduled, 0 remaining, pod group preemption: No preemption victims found for incoming preemptor',
   });
-  await eventually('all pods say why', () => ['a', 'b', 'c'].every(why));
+  await eventually('all pods report a reason', () => ['a', 'b', 'c'].every(why));
   t.equal(why('a'), `pod group is unschedulable, ${state('gang')?.message}`);
   t.equal(why('c'), '0/1 nodes are available: 1 Insufficient cpu.');
   t.strictSame(bound(), [], 'none has a node, although two would fit');
@@ -56,20 +56,20 @@ void t.test('a gang is bound when minCount of its pods fit together', async (t) 
   await eventually('the group is scheduled', () => state('gang')?.status === 'True');
 });
 
-void t.test('a gang waits for its PodGroup and for minCount pods; a later pod without room unbinds none', async (t) => {
+void t.test('a gang waits for its PodGroup and minCount pods, and stays bound if a later pod cannot fit', async (t) => {
   const { group, member, bound, create, isBound } = await start(t, 'n1');
   member('a', 'gang', '1');
   create('alone', '100m');
-  await eventually('others continue', () => isBound('alone'));
+  await eventually('a pod outside the gang is bound', () => isBound('alone'));
   group('gang', 2);
   create('alone too', '100m');
-  await eventually('others continue', () => isBound('alone too'));
+  await eventually('a pod outside the gang is bound', () => isBound('alone too'));
   t.notOk(isBound('a'), 'the gang has only one of its two pods');
   member('b', 'gang', '1');
   await eventually('both are bound', () => isBound('a') && isBound('b'));
   member('c', 'gang', '4');
   create('last', '100m');
-  await eventually('others continue', () => isBound('last'));
+  await eventually('a pod outside the gang is bound', () => isBound('last'));
   t.strictSame(bound().length, 5, 'there is no room for a later pod');
 });
 
@@ -98,7 +98,7 @@ void t.test('a new scheduler binds the remaining pods of a partly bound gang', a
   await eventually('both are bound', () => bound().length === 2);
 });
 
-void t.test('a gang preempts less important pods only if that makes room for all of it', async (t) => {
+void t.test('a gang preempts less important pods only if that makes room for the whole gang', async (t) => {
   const { group, member, bound, create, state, isBound } = await start(t, 'n1');
   create('low', '3');
   await eventually('the pod is bound', () => isBound('low'));
@@ -120,7 +120,7 @@ void t.test('a pod whose priority differs from its group’s is not scheduled', 
   const { group, member, why, state } = await start(t, 'n1');
   group('gang', 1, { priority: 10 });
   member('a', 'gang');
-  await eventually('the pod says why', () => why('a') !== undefined);
+  await eventually('the pod reports a reason', () => why('a') !== undefined);
   const message =
     "all pods in a single pod group should have the same priority as the pod group's priority, got 0 and 10";
   t.equal(why('a'), message);

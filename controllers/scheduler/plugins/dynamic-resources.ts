@@ -39,7 +39,7 @@ export const dynamicResourcesFilter = (boundMs?: number): FilterPlugin<State> =>
 /** the maximum number of alternatives per request */
 const alternativesMax = 8;
 
-/** Returns a higher score for requests that get an earlier one of their alternatives. */
+/** Scores an allocation: the earlier a chosen alternative is in `firstAvailable`, the higher the score. */
 function preferenceOf({ spec }: ResourceClaim, allocation: AllocationResult | undefined): number {
   const given = new Set(allocation?.devices?.results?.map(({ request }) => request));
   const requests = (spec?.devices?.requests ?? []).flatMap(({ name, firstAvailable = [] }) =>
@@ -48,7 +48,7 @@ function preferenceOf({ spec }: ResourceClaim, allocation: AllocationResult | un
   return requests.reduce((sum, score) => sum + score, 0);
 }
 
-/** Prefers nodes on which claims get the devices that they name first. */
+/** Prefers nodes that can satisfy the earlier alternatives in the claims' `firstAvailable` lists. */
 export const dynamicResourcesScore: ScorePlugin<PodDevices> = {
   name: 'DynamicResources',
   weight: 2,

@@ -8,7 +8,7 @@ const shareOf = (name: string, wanted: Amounts, { allocatable, requested }: Node
 };
 
 /**
- * Returns a higher score, from 50 to 100, if the used shares of the resources are closer to each other.
+ * Returns a score from 50 to 100: the more evenly the node's resources are used, the higher.
  * Runs for each node, so it allocates no arrays.
  */
 function balance(resources: readonly string[], wanted: Amounts, node: NodeInfo): number {

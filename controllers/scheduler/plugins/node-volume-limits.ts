@@ -14,7 +14,7 @@ interface State {
   readonly attached: ReadonlyMap<string, VolumesByDriver>;
 }
 
-/** A claim without a volume will get one from its provisioner, whose name is that of the driver. */
+/** Returns a claim's CSI driver and volume id. For an unbound claim, the driver is the provisioner of its class. */
 function csiVolumeOf(
   claim: PersistentVolumeClaim,
   storage: StorageListers,

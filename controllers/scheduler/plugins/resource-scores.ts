@@ -57,7 +57,7 @@ export interface CountedResource extends WeightedResource {
   readonly isAssumed: boolean;
 }
 
-/** Returns what the pod wants of each resource, without extended resources that it does not need. */
+/** Returns the pod's request for each resource, without extended resources that it does not need. */
 export const countedFor = (
   resources: readonly WeightedResource[],
   { requests, assumedRequests }: PodInfo,

@@ -10,7 +10,7 @@ const renamed: Readonly<Record<string, string>> = {
 };
 const keys = [zone, region, ...Object.keys(renamed)];
 
-/** A label, and the values of it that a suitable node may have. */
+/** A node label and its allowed values. */
 type Place = readonly [key: string, values: readonly string[]];
 
 const allowedLabelsOf = ({ metadata }: PersistentVolume): Place[] =>

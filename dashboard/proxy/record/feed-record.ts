@@ -35,7 +35,7 @@ const slowKindMs = 10_000;
 
 /** Imports the objects of one kind into the record. */
 class KindFeed implements Follower<AnyObject> {
-  /** the version of the first list */
+  /** the resource version of the first list */
   version = '';
   /** the number of objects in the first list, including those still to arrive */
   total = 0;
@@ -105,7 +105,7 @@ export interface FeedState {
   readonly knows: HasAllObjects;
   /** false until the history from before the start has been read, or found to be unavailable */
   readonly hasPast: boolean;
-  /** how many pods there are; 0 before the first answer */
+  /** the number of pods; 0 until the first page of pods has arrived */
   readonly pods: number;
 }
 

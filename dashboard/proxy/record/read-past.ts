@@ -12,12 +12,12 @@ const pageItems = 200;
 const watchSeconds = 1;
 const watchesMax = 20;
 const attemptsMax = 3;
-/** This message of API servers names the oldest version from which a watch may begin. */
+/** This API server error names the oldest version from which a watch may begin. */
 const tooOld = /^too old resource version: \d+ \((\d+)\)/;
 /** Stores compact old versions after five minutes. */
 const historyMsMax = 300_000;
 
-/** Returns when an object was written last, as far as its fields say; 0 if they do not. */
+/** Returns the time of an object's last write, from its managedFields or creation time; 0 if it has neither. */
 export function changedMs({ metadata }: AnyObject): number {
   const times = (metadata?.managedFields ?? []).map(({ time }) => Date.parse(time ?? ''));
   return Math.max(
@@ -105,7 +105,7 @@ async function firstVersions(request: PastRequest, wanted: Set<string>): Promise
   return found;
 }
 
-/** Reads what has happened to the objects of a kind before the first list, as far back as the server can tell. */
+/** Reads the changes to the objects of a kind before the first list, as far back as the server's history goes. */
 export async function readPast(request: PastRequest, attempt = 1): Promise<ClusterRecord> {
   try {
     return await readFrom(request);

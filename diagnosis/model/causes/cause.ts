@@ -25,7 +25,7 @@ export interface Cause {
   readonly isAdviceFinal?: boolean;
   /** the last part of the advice. It stays when a mistake found in the log or the settings replaces the rest */
   readonly lastAdvice?: string;
-  /** RFC 3339; when it began, if the object's conditions do not tell */
+  /** RFC 3339; when the problem began, if the object's conditions do not show that */
   readonly since?: string;
   /** true for an unscheduled pod, where each node's rejection reason gives more detail */
   readonly wantsNode?: boolean;

@@ -1,4 +1,4 @@
-/** Causes of the objects that configure a cluster: nodes, admission, extension API servers and RBAC. */
+/** Finds problems in the objects that configure a cluster: nodes, admission, extension API servers and RBAC. */
 import { lookupTable } from '../../../base/lookup-table.ts';
 import type {
   ValidatingAdmissionPolicyBinding,
@@ -29,8 +29,8 @@ export function nodeCause(node: AnyObject): Cause | undefined {
       'does not answer',
       'The cluster has not heard from this node for a while. Its pods start on other nodes after five minutes.',
       machine === undefined
-        ? `Check whether the machine runs, and its network. In Kuorum, run \`kuorum start ${nameOf(node)}\`.`
-        : `Check whether the machine ${machine} runs, and its network. Run \`kuorum status\` there.`,
+        ? `Check that the machine is up and reachable. In Kuorum, run \`kuorum start ${nameOf(node)}\`.`
+        : `Check that the machine ${machine} is up and reachable. Run \`kuorum status\` there.`,
     );
   }
   if (ready?.status !== 'True')

@@ -91,7 +91,7 @@ const startRules: readonly Rule[] = [
   [
     /executable file.*not found|no such file or directory/i,
     'its command does not exist in the image',
-    'Correct the command or the image. Each argument is an item of its own in the list.',
+    'Correct the command or the image. Each argument must be a separate list item.',
     'command',
   ],
   [
@@ -102,7 +102,7 @@ const startRules: readonly Rule[] = [
   ],
 ];
 
-/** Where runc and crun quote a container's program. Its name, such as `mount-helper`, says nothing about the cause. */
+/** Matches the program's name in errors of runc and crun. A name such as `mount-helper` must not match a rule. */
 const programName = /(?<=exec: )"[^"]*"(: stat [^:]*)?|(?<=executable file )`[^`]*`/;
 
 function startCause({ pod, path, cluster }: PodContainer, message: string): Cause {
@@ -176,7 +176,7 @@ function lastExitCause(own: PodContainer): Cause {
   if (reason === 'Unknown' || reason === 'ContainerStatusUnknown') {
     const why = `${subject} was lost, as happens when its node stops or loses power.`;
     if (restartPolicyOf(container, pod.spec) === 'Never') return bad('ended with its node', why, 'Start it again.');
-    return warning('starts again after a stop of its node', why, 'Wait; the node starts it again.');
+    return warning('restarts after its node was stopped', why, 'Wait; the node starts it again.');
   }
   if (reason === 'StartError' || reason === 'ContainerCannotRun') return startCause(own, message);
   const hook = container.lifecycle?.postStart && lastEvent(events, 'FailedPostStartHook');
@@ -189,7 +189,7 @@ function lastExitCause(own: PodContainer): Cause {
   if (exitCode === 0) {
     const why = `${subject} finished without an error, but it should keep running.${restarts}`;
     return bad(
-      'ends right after its start',
+      'exits right after it starts',
       why,
       'Start a program that keeps running, or use a Job for work that ends.',
       { log, field: path },
@@ -233,7 +233,7 @@ function runningCause(own: PodContainer): Cause | undefined {
   if (failed !== undefined) return { ...failed, level };
   const delaySeconds = container[`${kind}Probe`]?.initialDelaySeconds ?? 0;
   if (delaySeconds * 1000 <= runsMs) return undefined;
-  const why = `The first probe comes ${delaySeconds} s after the start.`;
+  const why = `The first probe runs ${delaySeconds} s after the container starts.`;
   return warning(`is not ready, because its ${kind} probe has not begun`, why, 'Wait, or lower initialDelaySeconds.', {
     field: `${path}.${kind}Probe`,
   });

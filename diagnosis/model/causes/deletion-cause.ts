@@ -31,7 +31,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
     const users = abbreviatedList(usersOf(object as PersistentVolumeClaim, cluster));
     return warning(
       `${effect}: pods still use it`,
-      `It stays while pods mount it: ${users || 'pods that have ended count too'}.`,
+      `It stays while pods mount it: ${users || 'this includes finished pods'}.`,
       'Delete those pods, or their workload.',
       more,
     );
@@ -72,7 +72,7 @@ export function deletionCause(object: AnyObject, cluster: ClusterView): Cause | 
   const leftMs = Date.parse(deletionTimestamp ?? '') - cluster.nowMs;
   if (leftMs > graceMsMax && deletionGracePeriodSeconds * 1000 - leftMs > deletionMsMax) {
     return suspicion(
-      'takes long to end',
+      'is slow to terminate',
       `It has not stopped yet, and may take another ${ageText(leftMs)}.`,
       'Make the program end on SIGTERM, shorten its preStop hook, or lower terminationGracePeriodSeconds.',
       { field: 'spec.terminationGracePeriodSeconds' },

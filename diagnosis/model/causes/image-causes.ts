@@ -11,7 +11,7 @@ const pullRules: readonly Rule[] = [
   [
     /InvalidImageName/,
     'the name of its image is invalid',
-    'Correct the name. It has the form registry/name:tag, in small letters.',
+    'Correct the name. It has the form registry/name:tag, in lowercase.',
   ],
   [
     /ErrImageNeverPull/,
@@ -36,7 +36,7 @@ const pullRules: readonly Rule[] = [
   [
     /unauthori[sz]ed|denied|authentication|forbidden|\b40[13]\b/i,
     'the registry refuses access to its image',
-    guess('Check the name, and name a Secret with the login in imagePullSecrets.'),
+    guess('Check the name, and add a Secret with the registry credentials to imagePullSecrets.'),
   ],
   [
     /no such host|timeout|timed out|refused|unreachable|offline|dial|ENOTFOUND|EAI_AGAIN|ENETUNREACH/i,
@@ -76,7 +76,7 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
       cluster,
     ),
   );
-  // the node ignores a missing pull Secret, so it matters only if the registry wants a login
+  // the node ignores a missing pull Secret, so it matters only if the registry requires a login
   const wantsLogin = cause.advice.includes('imagePullSecrets');
   if (wantsLogin && login !== undefined) return { ...login, why: `${login.why} ${why}` };
   const logins = abbreviatedList((pod.spec?.imagePullSecrets ?? []).map(({ name = '' }) => name));

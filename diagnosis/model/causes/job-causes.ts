@@ -13,7 +13,7 @@ import { refusalCause, templateCause } from './workload-causes.ts';
 const suspended = note('is suspended', 'It starts no pods.', 'Set spec.suspend to false.', { field: 'spec.suspend' });
 const repeatAdvice = 'Delete the Job and create it again to repeat it.';
 
-/** True for a failed Job, or a failed pod of a Job, after which another try has succeeded. */
+/** True for a failed Job, or a failed pod of a Job, if a later attempt has succeeded. */
 export function isSuperseded(object: AnyObject, cluster: ClusterView): boolean {
   const { kind, name = '' } = object.metadata?.ownerReferences?.[0] ?? {};
   if (object.kind === 'Pod' && kind === 'Job') {

@@ -133,7 +133,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
       }),
     ],
   ],
-  'an Ingress to the port of the pods': [
+  'an Ingress that names the pod port instead of the Service port': [
     [service(), pod(), ingress({ defaultBackend: { service: { name: 'web', port: { number: 8080 } } } })],
     'bad web cannot route requests: the Service web has no port 8080',
   ],

@@ -94,7 +94,7 @@ function isAtRest(object: AnyObject, cluster: ClusterView): boolean {
   return (object.kind === 'Job' || phase === 'Failed') && isSuperseded(object, cluster);
 }
 
-/** For an object that is not in its wanted state, when no check knows why. */
+/** Returns the fallback cause for an object that is not in its wanted state, if no check finds the reason. */
 function unknownCause(object: AnyObject, cluster: ClusterView): Cause {
   const { level, text } = briefOf(object);
   const forMs = msSince(brokenSince(object), cluster);
@@ -114,7 +114,7 @@ function unknownCause(object: AnyObject, cluster: ClusterView): Cause {
     );
   }
   if (level === 'wait' && forMs < readyMsMax)
-    return warning('is not ready yet', why, 'Wait a moment. Its events say what happens.', more);
+    return warning('is not ready yet', why, 'Wait a moment. Its events show the progress.', more);
   return bad(
     `has not been ready for ${ageText(forMs)}, cause unknown`,
     why,

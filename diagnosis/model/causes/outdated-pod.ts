@@ -45,7 +45,7 @@ export function withOutdatedAdvice(cause: Cause, pod: Pod, cluster: ClusterView)
   return {
     ...cause,
     why,
-    advice: `The failing part of the template has changed since. To apply that, ${replace}`,
+    advice: `The failing part of the template has since changed. To apply it, ${replace}`,
     field: undefined,
     isAdviceFinal: true,
   };

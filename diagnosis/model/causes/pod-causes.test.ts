@@ -100,7 +100,7 @@ const cases: readonly Case[] = [
     name: 'a program that exits with code 0',
     ...crashing,
     last: ended(0, 'Completed'),
-    what: 'ends right after its start',
+    what: 'exits right after it starts',
   },
   {
     name: 'a program that needs more memory than it may use',
@@ -229,7 +229,7 @@ const cases: readonly Case[] = [
     last: ended(1),
     what: 'keeps crashing with exit code 1',
   },
-  { name: 'a power cut of the node', state: ended(137, 'Unknown'), what: 'starts again after a stop of its node' },
+  { name: 'a power cut of the node', state: ended(137, 'Unknown'), what: 'restarts after its node was stopped' },
   {
     name: 'a restart of the cluster is not a crash, even while the pod is not ready',
     state: { running: { startedAt: ago(2) } },

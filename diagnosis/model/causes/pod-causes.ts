@@ -46,7 +46,7 @@ const failureRules: readonly Rule[] = [
   ],
   [
     /^DeadlineExceeded/,
-    'took longer than it may',
+    'exceeded its deadline',
     'Raise activeDeadlineSeconds, or find out why it is slow.',
     'spec.activeDeadlineSeconds',
   ],
@@ -65,7 +65,7 @@ const failureRules: readonly Rule[] = [
   [
     /^(NodeAffinity|NodePorts|PodOS\w+|AppArmor|TaintToleration|UnexpectedAdmissionError)/,
     'was refused by its node ($1)',
-    'Change what the message names, or remove nodeName so that the scheduler chooses a node.',
+    'Fix the problem in the message, or remove nodeName so that the scheduler chooses a node.',
     'spec',
   ],
   [/^(Terminated|NodeShutdown|Shutdown)/, 'was ended by the shutdown of its node', 'Delete the pod to dismiss this.'],
@@ -146,7 +146,7 @@ function runningCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   if (done !== undefined && running.length > 0) {
     return suspicion(
       `may not finish: its container ${abbreviatedList(running)} keeps running`,
-      `The container "${done.name}" has ended, but a pod ends only with all of its containers.`,
+      `The container "${done.name}" has ended, but a pod ends only when all of its containers have ended.`,
       'If it is a sidecar, move it to initContainers, with restartPolicy: Always.',
       { field: 'spec.containers', explainsState: true },
     );

@@ -7,7 +7,7 @@ export type ProbeKind = 'liveness' | 'readiness' | 'startup';
 const effects: Readonly<Record<ProbeKind, string>> = {
   liveness: 'is restarted again and again, because it fails its liveness probe',
   readiness: 'runs, but is not ready, because it fails its readiness probe',
-  startup: 'does not finish its start, because it fails its startup probe',
+  startup: 'does not finish starting, because it fails its startup probe',
 };
 
 const slowAdvice: Readonly<Record<ProbeKind, string>> = {
@@ -36,7 +36,7 @@ function adviceFor(container: Container, kind: ProbeKind, message: string): stri
     return `The container has no port named ${port}. Correct the probe's port.`;
   if (!isDeclared && ports.length > 0)
     return guess(
-      `Correct the probe's port: it asks ${port}, but the container declares ${ports.map((each) => each.containerPort).join(', ')}.`,
+      `Correct the probe's port: it probes ${port}, but the container declares ${ports.map((each) => each.containerPort).join(', ')}.`,
     );
   return guess(`Check that the program listens on port ${port}, and not only on 127.0.0.1.`);
 }

@@ -30,7 +30,7 @@ const scalingRules: readonly Rule[] = [
   ],
   [
     /^FailedGet(Container)?ResourceMetric/,
-    'it gets no metrics of its pods',
+    'it gets no metrics for its pods',
     guess('Wait, because new pods need a minute. `kubectl top pods` shows whether there are metrics.'),
     'spec.metrics',
   ],

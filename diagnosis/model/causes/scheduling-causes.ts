@@ -20,14 +20,14 @@ const effect = 'cannot start: ';
  */
 const refusalWords: readonly (readonly [RegExp, string])[] = [
   [/^Insufficient (.+)$/, 'too little free $1'],
-  [/^Too many pods$/, 'no place for another pod'],
+  [/^Too many pods$/, 'reached its pod limit'],
   [/^node\(s\) had untolerated taint\(?s?\)?:? ?(.*)$/, 'a taint that the pod does not tolerate $1'],
-  [/^node\(s\) didn't match Pod's node affinity\/selector$/, 'not the labels that the pod wants'],
-  [/^node\(s\) were unschedulable$/, 'been closed for new pods (cordoned)'],
-  [/^node\(s\) didn't have free ports for the requested pod ports$/, 'the wanted port in use'],
-  [/^node\(s\) didn't match pod anti-affinity rules$/, 'a pod that this one avoids'],
-  [/^node\(s\) didn't match pod affinity rules$/, 'no pod that this one wants to be near'],
-  [/^node\(s\) didn't match pod topology spread constraints.*$/, 'more of these pods than others'],
+  [/^node\(s\) didn't match Pod's node affinity\/selector$/, 'labels that the pod does not select'],
+  [/^node\(s\) were unschedulable$/, 'been cordoned'],
+  [/^node\(s\) didn't have free ports for the requested pod ports$/, 'the requested host port in use'],
+  [/^node\(s\) didn't match pod anti-affinity rules$/, 'a pod that matches the anti-affinity'],
+  [/^node\(s\) didn't match pod affinity rules$/, 'no pod that matches the affinity'],
+  [/^node\(s\) didn't match pod topology spread constraints.*$/, 'too many of these pods for the spread constraints'],
 ];
 
 export function refusalText(reason: string): string {
@@ -67,7 +67,7 @@ const lateRules: readonly Rule[] = [
   ],
   [
     /missing required label/,
-    'the nodes lack the label by which it spreads',
+    'the nodes lack the label of its topology spread constraint',
     guess('Correct the topologyKey, or label the nodes.'),
     'spec.topologySpreadConstraints',
   ],
@@ -96,7 +96,7 @@ const lateRules: readonly Rule[] = [
     'spec.volumes',
   ],
   [/max volume count/, 'the nodes cannot attach more volumes', 'Add a node, or use fewer volumes.', 'spec.volumes'],
-  [/Too many pods/, 'the nodes have as many pods as they may', 'Remove pods, or add a node.'],
+  [/Too many pods/, 'the nodes have reached their pod limit', 'Remove pods, or add a node.'],
 ];
 const portRule: Rule = [
   /free ports/,

@@ -35,7 +35,7 @@ export function nearMiss(selector: LabelMatcher, namespace: string, cluster: Clu
     return `${start} The pods of ${cluster.rootOf(best).name} have ${pairsOf(best).join(',')}.`;
   return elsewhere === undefined
     ? start
-    : `${start} Such pods run in ${namespaceOf(elsewhere)}, but a selector stays in its namespace.`;
+    : `${start} Such pods run in ${namespaceOf(elsewhere)}, but a selector matches only in its own namespace.`;
 }
 
 /** Returns the workloads whose pod template matches the selector. */
@@ -250,7 +250,7 @@ export function backendCause(effect: string, backend: Backend, cluster: ClusterV
     return bad(
       `${effect}: the Service ${name} has no port ${port}`,
       why,
-      'Name a port of the Service, not one of its pods.',
+      'Use a port of the Service, not a port of its pods.',
       { field },
     );
   }

@@ -45,7 +45,7 @@ function unmatchedCause({ spec }: PersistentVolumeClaim, volumes: readonly Persi
   const isReusable = (volume: PersistentVolume): boolean =>
     volume.status?.phase === 'Released' && (volume.spec?.storageClassName ?? '') === (spec?.storageClassName ?? '');
   const advice = volumes.some(isReusable)
-    ? 'A Released volume is free again, with its old data, when you remove its spec.claimRef. Or create another volume.'
+    ? 'To reuse a Released volume with its old data, remove its spec.claimRef. Or create another volume.'
     : "Make the claim's size, access mode, class and selector fit a volume, or name a StorageClass that creates volumes.";
   return bad(`${effect}: no PersistentVolume suits it`, `It asks for ${wanted}. ${found}`, advice, { field: 'spec' });
 }
@@ -181,7 +181,7 @@ const mountRules: readonly Rule[] = [
   [
     /is not bound/,
     'its claim has no volume',
-    'If the pod has a nodeName, use a nodeSelector instead: only the scheduler makes such a claim get its volume.',
+    'If the pod has a nodeName, use a nodeSelector instead: such a claim is bound only when the scheduler places the pod.',
   ],
   [/driver name (\S+) not found/, 'the CSI driver $1 is not on its node', 'Install the driver, or correct its name.'],
   [

@@ -33,7 +33,7 @@ const refusalRules: readonly Rule[] = [
   [
     /violates PodSecurity "([^":]+)/,
     'they violate the Pod Security level "$1" of the namespace',
-    "Change the pod template as the message says, or the namespace's label pod-security.kubernetes.io/enforce.",
+    "Change the pod template as the message says, or change the namespace's label pod-security.kubernetes.io/enforce.",
     'spec',
   ],
   [
@@ -56,7 +56,7 @@ const refusalRules: readonly Rule[] = [
   [
     /ValidatingAdmissionPolicy '([^']+)'/,
     'the ValidatingAdmissionPolicy $1 denies them',
-    'Change the pod template as the message says, or the policy.',
+    'Change the pod template as the message says, or change the policy.',
     'spec',
   ],
   [
@@ -74,7 +74,7 @@ const refusalRules: readonly Rule[] = [
   [
     /(usage|ratio) per (Container|Pod|PersistentVolumeClaim)/,
     'their resources are outside the LimitRange of the namespace',
-    'Change the requests and limits as the message says, or the LimitRange.',
+    'Change the requests and limits as the message says, or change the LimitRange.',
     'spec.containers',
   ],
   [
@@ -237,7 +237,7 @@ export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | 
   if (!isHealthy && minReadySeconds > 0 && isWaiting) {
     return warning(
       `counts a pod as available only after ${minReadySeconds} s`,
-      'Its pods have not been ready for so long.',
+      'Its pods have not been ready for that long yet.',
       'Wait, or lower minReadySeconds.',
       { field: 'spec.minReadySeconds', follows: [] },
     );

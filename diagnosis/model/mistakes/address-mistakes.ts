@@ -69,14 +69,14 @@ export function unresolvedAdvice(suspect: Suspect): string {
   const exists = service === undefined ? '' : ` The Service ${nameOf(service)} exists.`;
   if (blocksDns(pod, cluster)) return `Allow UDP port 53, which the NetworkPolicies of the pod block.${exists}`;
   if (service === undefined)
-    return `Correct the name${host && ` ${host}`}, or check the nameserver that should know it.`;
+    return `Correct the name${host && ` ${host}`}, or check the nameserver that should resolve it.`;
   const { dnsPolicy = 'ClusterFirst', hostNetwork = false } = pod.spec ?? {};
   if (/^(Default|None)$/.test(dnsPolicy) || (hostNetwork && dnsPolicy === 'ClusterFirst'))
     return `Set dnsPolicy to ClusterFirst${hostNetwork ? 'WithHostNet' : ''}, so that the pod asks the cluster's nameserver.${exists}`;
   if (service.spec?.clusterIP === 'None' && hasReadyPod(service, suspect) === false)
     return `Look at the pods of the headless Service ${nameOf(service)}. It exists, but has no address while no pod is ready.`;
   if (service.spec?.externalName) return `Correct the externalName ${service.spec.externalName}.${exists}`;
-  return `The name was not known yet at that time, or the cluster's nameserver does not answer.${exists}`;
+  return `The name did not exist yet when the program looked it up, or the cluster's nameserver does not answer.${exists}`;
 }
 
 /** Returns advice for a refused connection, with the state of the Service that the log names. */

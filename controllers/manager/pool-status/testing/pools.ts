@@ -1,4 +1,4 @@
-/** Pools of devices of all kinds, with claims, rules and requests, for tests of their status. */
+/** Pools of devices of all kinds, with claims, rules and requests, for tests of the pool status. */
 import type { Device, DeviceTaintRule, ResourceClaim, ResourceSlice } from '../../../../api/types/resource-v1.ts';
 import type { ResourcePoolStatusRequest } from '../../../../api/types/resource-v1alpha3.ts';
 
