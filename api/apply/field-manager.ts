@@ -71,7 +71,7 @@ interface Metadata {
 
 const metadataOf = (object: Json): Metadata => (isObject(object['metadata']) ? object['metadata'] : {});
 
-/** Returns the object with exactly these entries. */
+/** Returns the object with `entries` as its managedFields. */
 function withManagedFields(object: Json, entries: ManagedFieldsEntry[] | undefined): Json {
   const metadata = metadataOf(object);
   if (entries !== undefined) return { ...object, metadata: { ...metadata, managedFields: entries } };

@@ -78,8 +78,8 @@ function checkEntry(entry: ManagedFieldsEntry, index: number): void {
 }
 
 /**
- * Parses `entries`. `trusted` are the stored object's entries, which this server wrote: a set of fields that equals one
- * of theirs is not validated again. Throws ManagedFieldsError.
+ * Parses `entries`. `trusted` are the stored object's entries, which this server wrote: a set of fields that equals a
+ * trusted one is not validated again. Throws ManagedFieldsError.
  */
 export function readManaged(
   entries: readonly ManagedFieldsEntry[] | undefined,

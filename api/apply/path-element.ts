@@ -22,7 +22,7 @@ export const fieldElement = memoized(knownNamesMax, (name: string): PathElement 
 
 export const valueElement = (value: unknown): PathElement => `v:${goJson(value)}`;
 
-/** `pairs` sorted by name */
+/** `pairs` must be sorted by name. */
 export const keyElement = (pairs: readonly (readonly [name: string, value: unknown])[]): PathElement =>
   `k:{${pairs.map(([name, value]) => `${goJson(name)}:${goJson(value)}`).join(',')}}`;
 

@@ -35,8 +35,7 @@ export interface Program {
 }
 
 /**
- * The reason why an expression cannot run: `compilation failed: ERROR: <input>:1:1: …`, or an invalid literal that
- * planning finds.
+ * Why an expression cannot run: a compile error (`ERROR: <input>:1:1: …`), or an invalid literal that planning finds.
  */
 export interface Refusal {
   readonly error: string;
@@ -74,7 +73,7 @@ const lookupIn =
   (name) =>
     Object.hasOwn(variables, name) ? variables[name] : undefined;
 
-/** Runs a program. Variables are an object, or a function that finds them on demand. */
+/** Runs a program. `variables` is an object, or a function that looks up each variable on demand. */
 export const evaluate = (
   program: Program,
   variables: Readonly<Record<string, CelValue>> | Variables,

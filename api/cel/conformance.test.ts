@@ -168,6 +168,6 @@ void t.test('the conformance tests of CEL', (t) => {
     }
   };
   walk(getConformanceSuite(), '');
-  t.ok(passed > 1150, `${passed} of them`);
+  t.ok(passed > 1150, `${passed} tests pass`);
   t.end();
 });

@@ -52,7 +52,7 @@ class DeviceValue extends CelObject {
 }
 
 /**
- * Names of attributes by domain.
+ * Maps each domain to its attributes or capacities.
  * An unknown domain yields an empty map, so `has()` works without first checking the domain.
  */
 class Domains extends CelMap {

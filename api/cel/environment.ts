@@ -28,7 +28,7 @@ export interface StructDeclaration {
   readonly type: CelType;
   /** returns the type of a field; undefined if there is no such field */
   field(name: string): CelType | undefined;
-  /** creates a value; absent if expressions must not do that */
+  /** creates a value; absent if expressions may not construct this type */
   readonly construct?: (fields: ReadonlyMap<string, CelValue>) => CelValue;
 }
 
@@ -37,7 +37,7 @@ export type StructLookup = (name: string) => StructDeclaration | undefined;
 
 /** A set of functions, types and constants. */
 export interface Library {
-  /** by signature: `string.charAt(int): string`, `quantity(string): kubernetes.Quantity` */
+  /** each entry starts with a signature: `string.charAt(int): string`, `quantity(string): kubernetes.Quantity` */
   readonly functions: readonly FunctionEntry[];
   /** types that expressions can name: `type(x) == kubernetes.URL` */
   readonly types?: readonly CelType[];
@@ -56,7 +56,7 @@ const splitName = (head: string): { receiver: string | undefined; name: string }
 
 const overloadOf = ([signature, run, cost]: FunctionEntry): Overload => {
   const parts = signaturePattern.exec(signature);
-  if (parts === null) throw new Error(`no signature: ${signature}`);
+  if (parts === null) throw new Error(`invalid signature: ${signature}`);
   const { receiver, name } = splitName(parts[1]!);
   const args = splitTopLevel(parts[2]!).map(parseType);
   if (receiver !== undefined) args.unshift(parseType(receiver));

@@ -1,5 +1,5 @@
 /**
- * Maps an OpenAPI schema to a type for expressions, and to a reader for its JSON.
+ * Maps an OpenAPI schema to a shape: a CEL type, plus the details that schema-values.ts needs to convert JSON to it.
  *
  *     {type: string, format: date-time}    timestamp
  *     {type: integer}                      int

@@ -165,7 +165,7 @@ export class EntryMap extends CelMap {
     }
   }
 
-  /** returns the map with a new key */
+  /** returns a map that also has this new key */
   with(key: CelValue, value: CelValue): EntryMap {
     const isLast = this.#entries.size === this.size && this.size > 0;
     const entries = isLast ? this.#entries : new Map(Array.from(this.#entries).slice(0, this.size));

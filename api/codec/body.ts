@@ -32,7 +32,7 @@ export interface DecodedBody {
 const schemeName = 'pkg/api/legacyscheme/scheme.go:30';
 const utf8 = new TextDecoder('utf-8');
 
-/** True for errors that decoders throw for invalid input. Others are bugs. */
+/** True for errors that decoders throw for invalid input. Any other error is a bug. */
 const isInputError = (error: unknown): error is Error =>
   error instanceof DecodeError ||
   error instanceof QuantityError ||
@@ -72,7 +72,7 @@ function readYaml(text: string): ReadText {
   return { value, duplicates: new Map(), strictErrors };
 }
 
-/** A body's value and kind, with problems that may be tolerated. */
+/** A body's value and kind, and its duplicate keys, which only strict validation refuses. */
 export interface ReadBody extends ReadText {
   readonly gvk: GroupVersionKind;
   /** creates the error "the object provided is unrecognized", with `why` as its reason */
@@ -142,7 +142,7 @@ function decodeText(
   return { object: withKind(object, gvk), warnings: validation === 'Warn' ? strictErrors : [] };
 }
 
-/** Sets the type of an object that was just decoded. */
+/** Sets apiVersion and kind of an object that was just decoded. */
 function withKind(object: JsonObject, gvk: GroupVersionKind): JsonObject {
   object['apiVersion'] = apiVersionOf(gvk);
   object['kind'] = gvk.kind;

@@ -61,7 +61,7 @@ export function fieldValue(field: SchemaField, value: unknown): unknown {
   // Kubernetes stores protobuf, where an empty list and no list are the same
   if (Array.isArray(is) && is.length === 0 && !omitempty) return null;
   if (!omitempty || structLike.has(field.node.kind)) return is;
-  // an empty list of managers asks to delete them; stored objects never have one
+  // keep an empty `managedFields`, which clients send to delete all managers. Stored objects never have an empty one
   if (field.name === 'managedFields' && Array.isArray(value)) return value;
   return isEmpty(is) ? omitted : is;
 }

@@ -73,9 +73,9 @@ const byteOrderMarks = /^\ufeff|(?<=\})\ufeff(?=\{\s*")/gm;
 
 /** Common causes of an invalid manifest that the parser's error message does not explain. */
 const hints: readonly (readonly [RegExp, string])[] = [
-  [/^```/m, 'the file has the ``` of Markdown'],
+  [/^```/m, 'the file has a Markdown code fence, ```'],
   [/^[\w -]*:?\u00a0/m, 'the file has non-breaking spaces'],
-  [/^[ \t]*\/\//m, 'JSON has no comments'],
+  [/^[ \t]*\/\//m, 'JSON does not allow comments'],
   [/^[\w .-]*(: +)?\{\{/m, 'the file looks like a template; render it first'],
 ];
 

@@ -124,7 +124,7 @@ void t.test('nesting deeper than the limit is refused', (t) => {
 
 void t.test('kubectl create in protobuf gives the same object as in JSON', (t) => {
   const vector = vectors.find((v) => v.input.includes('"image":"nginx"'));
-  if (vector === undefined) throw new Error('no vector of a deployment');
+  if (vector === undefined) throw new Error('no test vector has a Deployment');
   const gvk = kindOf(vector.json);
   const fromBytes = decodeBody(fromHex(vector.hex), 'application/vnd.kubernetes.protobuf', gvk).object;
   const fromText = decodeBody(new TextEncoder().encode(vector.input), 'application/json', gvk).object;

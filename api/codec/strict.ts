@@ -178,7 +178,7 @@ const int32Range: [bigint, bigint] = [-(2n ** 31n), 2n ** 31n - 1n];
 const int64Range: [bigint, bigint] = [-(2n ** 63n), 2n ** 63n - 1n];
 
 function decodeInteger(value: unknown, node: TypeNode, place: Place, range: [bigint, bigint]): number {
-  if (typeof value === 'number' && value === (value | 0)) return value | 0; // every range contains it
+  if (typeof value === 'number' && value === (value | 0)) return value | 0; // an int32 fits both ranges
   if (typeof value !== 'number' && !(value instanceof JsonNumber)) throw wrongType(value, node, place);
   const text = value instanceof JsonNumber ? value.text : String(value);
   if (!/^-?[0-9]{1,20}$/.test(text)) throw wrongType(value, node, place, `number ${text}`);

@@ -13,8 +13,8 @@ import { JsonSyntaxError, nestingMax, plain, scanJson } from './json-scanner.ts'
 import { plainScalar } from './yaml-scalar.ts';
 
 /**
- * The token limit of a request body. Parsing this many tokens blocks a server for seconds of CPU time. A typical
- * manifest of 3 MiB has fewer.
+ * The token limit of a request body. Parsing this many tokens already blocks a server for seconds. A typical manifest
+ * of 3 MiB has fewer tokens.
  */
 const bodyTokensMax = 750_000;
 /** far larger than any API object */
@@ -22,7 +22,7 @@ const fileLengthMax = 16 * 1024 * 1024;
 
 export interface ParsedYaml {
   value: unknown;
-  /** `line 3: key "a" already set in map`; the last one was kept */
+  /** `line 3: key "a" already set in map`; `value` has the last occurrence of each duplicate key */
   duplicates: string[];
 }
 

@@ -49,7 +49,7 @@ function compileRule(rule: ValidationRule, schema: SchemaProps, environment: Env
   return { ...compiled, message };
 }
 
-/** Compiles the rules of a schema in order, without empty ones. */
+/** Compiles the rules of a schema in order, and skips empty rules. */
 export function compileRules(schema: SchemaProps, shape: Shape): CompiledRule[] {
   const plain = environmentOf(shape, false);
   const optional = environmentOf(shape, true);

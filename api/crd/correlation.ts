@@ -17,7 +17,7 @@ export function oldItems(old: OldValue | undefined, schema: SchemaProps): (item:
   if (old === undefined || !Array.isArray(old.value) || schema[listType] !== 'map') return () => undefined;
   const keys = schema[listMapKeys] ?? [];
   const keyOf = (item: Record<string, unknown>): string => JSON.stringify(keys.map((key) => getOwn(item, key)));
-  // reversed, so that the first of several items with one key wins
+  // reversed, so that the first of several items with the same key wins
   const byKey = new Map(
     old.value
       .filter(isObject)

@@ -38,7 +38,11 @@ void t.test('withNames accepts only names that are unused in the group', (t) => 
       { type: 'NamesAccepted', status: 'False', reason, message },
       { type: 'Established', status: 'False', reason: 'NotAccepted' },
     ]);
-    t.equal(withEstablished({ ...other, ...(status && { status }) }, now), undefined, 'it is not served');
+    t.equal(
+      withEstablished({ ...other, ...(status && { status }) }, now),
+      undefined,
+      'a definition with a conflict is not established',
+    );
   }
   const free = withNames(definition('bars', 'Bar', ['f']), [], now);
   t.hasStrict(

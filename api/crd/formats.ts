@@ -1,4 +1,4 @@
-/** The OpenAPI string formats that we check in custom resources. Others are ignored. */
+/** The OpenAPI string formats that we check in custom resources. Other formats are ignored. */
 import { parseIp } from '../meta/ip.ts';
 import { isRequestUri } from '../meta/request-uri.ts';
 

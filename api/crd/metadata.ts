@@ -12,7 +12,7 @@ const objectMeta = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 
 export interface DecodedMetadata {
   readonly metadata: ObjectMeta;
-  /** `metadata.foo` */
+  /** the paths of unknown fields, such as `metadata.foo` */
   readonly unknown: readonly string[];
 }
 
@@ -29,7 +29,7 @@ const join = (path: string, key: string): string => (path === '' ? key : `${path
 
 /**
  * Converts the metadata of embedded objects to Go's form, and lists dropped fields.
- * Throws DecodeError if any is invalid. Changes `value`. The caller handles the root.
+ * Throws DecodeError for invalid metadata. Changes `value`. The caller handles the root.
  */
 export function coerceEmbedded(value: unknown, schema: SchemaProps | undefined, unknown: string[], path = ''): void {
   if (schema === undefined) return;

@@ -51,7 +51,7 @@ interface Cost {
 export class CostCheck {
   readonly #root: SchemaProps;
   readonly #stored: ReadonlySet<string>;
-  /** computed when the first rule is checked, because most schemas have none */
+  /** computed when the first rule is checked, because most schemas have no rules */
   #times: Map<SchemaProps, number | undefined> | undefined;
   readonly #costs: Cost[] = [];
 

@@ -166,7 +166,7 @@ class RuleRun {
 const joined = (path: string, fieldPath: string): string => (path === '' ? fieldPath : `${path}.${fieldPath}`);
 
 function below(parent: Place, { schema }: Node, path: string, value: unknown, old: OldValue | undefined): Place {
-  // compare once, because every item of a list may ask
+  // cache the comparison, because every item of a list may need it
   let known: boolean | undefined;
   return {
     path,

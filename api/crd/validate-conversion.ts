@@ -5,7 +5,7 @@ import { validateClientConfig, validateReviewVersions } from '../validation/webh
 const strategies: readonly string[] = ['None', 'Webhook'];
 
 export interface ConversionRules {
-  /** the definition must name a review version that this server supports */
+  /** true if the definition must name a review version that this server supports */
   readonly needsKnownReview: boolean;
   /** true if the CA bundle must be valid: the definition is established, and its old bundle was valid or empty */
   readonly checksCaBundle: boolean;

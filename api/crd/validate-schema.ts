@@ -23,7 +23,7 @@ export interface SchemaPlace {
   readonly noDefaults: string | undefined;
   /** true below kind, apiVersion or metadata of a resource */
   readonly insideMeta: boolean;
-  /** set where `oldSelf` is forbidden: the path of the outermost list or map whose entries have no known old values */
+  /** set where `oldSelf` is forbidden: the path of the outermost list whose items cannot be matched with old items */
   readonly uncorrelatable: string | undefined;
   /** false below allOf, anyOf, oneOf and not, where rules are ignored */
   readonly hasRules: boolean;

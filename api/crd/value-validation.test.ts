@@ -83,7 +83,7 @@ void t.test('unchanged invalid values are accepted in updates', (t) => {
   });
   t.strictSame(texts({ a: 'long', b: 'x' }, schema, { a: 'long', b: 'y' }), [], 'only another field changed');
   t.strictSame(texts({ a: 'longer' }, schema, { a: 'long' }), ['a: Too long: may not be more than 2 bytes']);
-  t.strictSame(texts({ list: ['long'] }, schema, { list: ['long'] }), [], 'a list that is the same');
+  t.strictSame(texts({ list: ['long'] }, schema, { list: ['long'] }), [], 'an unchanged list');
   t.equal(
     texts({ list: ['long', 'x'] }, schema, { list: ['long'] }).length,
     1,
@@ -128,7 +128,7 @@ void t.test('validating an update reads each old list item only a few times', (t
   t.end();
 });
 
-void t.test('an invalid list may be reordered only if its type is map, and never edited', async (t) => {
+void t.test('an update may reorder an invalid list only if its type is map, and never edit it', async (t) => {
   const random = seededRandom(1);
   for (let round = 0; round < 40; round++) {
     const type = random.below(2) === 0 ? 'map' : 'atomic';

@@ -4,7 +4,7 @@ import { localTime } from './time-zone.ts';
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
-/** a schedule that is not due within this time is never due, for example 31 February */
+/** a schedule that is not due within this many years is never due, for example one for 31 February */
 const yearsMax = 5;
 
 /**

@@ -133,7 +133,7 @@ function parseExpression(text: string): CronSchedule {
   };
 }
 
-/** Returns the schedule, or a message with the error. */
+/** Returns the schedule, or an error message. */
 export function parseCronSchedule(text: string, knowsZone: (name: string) => boolean): CronSchedule | string {
   let rest = text;
   let zone: string | undefined;

@@ -1,5 +1,5 @@
 /**
- * The error in a load balancer's port status if it listens on another port than the Service's:
+ * A load balancer that cannot listen on the Service's port reports its actual port as an error in the port status:
  * `kuorum.dev/open-at-8080`
  */
 const movedPortPrefix = 'kuorum.dev/open-at-';

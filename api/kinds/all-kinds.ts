@@ -17,7 +17,7 @@ const unstableKinds = unstableVersions.flatMap((unstable) => {
   if (main === version) return [];
   return resources.map((resource) => {
     const kind = mainKinds.get(`${group}/${main}/${resource}`);
-    if (kind === undefined) throw new Error(`there is no ${resource}.${main}.${group}`);
+    if (kind === undefined) throw new Error(`no kind record exists for ${resource}.${main}.${group}`);
     return unstableKind(kind, unstable, forms[apiVersionOf(unstable)]?.[kind.info.kind]);
   });
 });

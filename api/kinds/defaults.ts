@@ -71,7 +71,7 @@ export class Defaults {
     this.#defaulters = new Map(defaultersOf(kinds));
   }
 
-  /** Fills in defaults in place and returns the object. Lists get them for each item. */
+  /** Fills in defaults in place and returns the object. For a list, fills in each item. */
   apply<T extends object>(object: T, gvk: GroupVersionKind): T {
     const schema = schemaOf(gvk);
     if (schema !== undefined) this.#applyToStruct(object as Json, schema);

@@ -17,7 +17,10 @@ export interface KindRules<T> {
   readonly stored?: boolean;
   /** the key path below the store's prefix, as in kube-apiserver (`services/specs`); default: the plural */
   readonly storage?: string;
-  /** the fields whose changes raise `metadata.generation`; `all`: all except metadata; absent: no generation */
+  /**
+   * The fields whose changes raise `metadata.generation`. `all` means all fields except metadata. If this is absent,
+   * objects have no generation.
+   */
   readonly generationOf?: readonly string[] | 'all';
   /** without this feature, objects have no generation */
   readonly generationFeature?: Feature;
@@ -73,14 +76,14 @@ export interface KindRules<T> {
   /** like `prepareForUpdate`, for other subresources */
   readonly prepareForSubresource?: Readonly<Record<string, (object: T, old: T, context: WriteContext) => void>>;
   /**
-   * Fields that a request cannot change, so its manager does not own them: by subresource, '' for the object itself.
-   * Default: `status` for the object, `spec` for its status.
+   * Fields that a request cannot change, so its manager does not own them. Keyed by subresource, with '' for the object
+   * itself. Default: `status` for the object, `spec` for its status.
    */
   readonly resetFields?: Readonly<Record<string, readonly string[]>>;
 
   /** returns the pod spec, for pods and for kinds with a pod template */
   readonly podSpecOf?: (object: T) => PodSpec | undefined;
-  /** seconds to wait until a kubelet confirms the deletion; absent or 0: the object is removed at once */
+  /** seconds to wait until a kubelet confirms the deletion; if absent or 0, the object is removed at once */
   readonly graceSecondsOf?: (object: T, requested: number | undefined) => number;
   /** true if something other than `metadata.finalizers` blocks the removal of a deleted object */
   readonly heldBy?: (object: T) => boolean;
@@ -142,7 +145,7 @@ export interface ScaleAccess<T> {
   selector(object: T): string;
   /** where the replicas are, as path elements; default .spec.replicas */
   readonly replicasPath?: readonly string[];
-  /** changes the object; default: `spec.replicas` */
+  /** sets the replicas in the object; by default, sets `spec.replicas` */
   setReplicas?(object: T, replicas: number): void;
 }
 

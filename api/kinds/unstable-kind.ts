@@ -80,7 +80,7 @@ export function unstableKind(stable: Kind, unstable: UnstableVersion, form?: Uns
   const { group, resource, kind } = stable.info;
   const stored = stable.conversion ?? stable.info;
   const info = resourceFor(group, unstable.version, resource);
-  if (info === undefined) throw new Error(`there is no ${resource}.${unstable.version}.${group}`);
+  if (info === undefined) throw new Error(`the type table has no ${resource}.${unstable.version}.${group}`);
   const deprecation = deprecationOf(unstable, kind);
   const { toStable, toUnstable } = form ?? sameForm;
   const as = (to: GroupVersionKind, object: KubeObject): KubeObject =>

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { unknownFields } from './configuration-fields.ts';
 
-void t.test('unknownFields reports a missing or surplus dash of YAML', (t) => {
+void t.test('unknownFields reports a map in place of a list, and a list in place of a map', (t) => {
   const shape = { rules: { '[]': { claim: true } }, issuer: { url: true } } as const;
   t.strictSame(unknownFields({ rules: [{ claim: 'a' }], issuer: { url: 'b' } }, shape), []);
   t.strictSame(unknownFields({ rules: { claim: 'a' }, issuer: [{ url: 'b' }] }, shape), ['rules.claim', 'issuer[0]']);

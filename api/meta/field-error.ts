@@ -20,7 +20,7 @@ export interface FieldError {
   readonly type: FieldErrorType;
   /** e.g. `spec.containers[0].name` */
   readonly field: string;
-  /** absent or `omitValue`: the message shows no value */
+  /** if this is absent or `omitValue`, the message shows no value */
   readonly badValue?: unknown;
   readonly detail: string;
 }

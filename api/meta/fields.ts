@@ -80,7 +80,7 @@ function unescapeValue(text: string): string {
   return value;
 }
 
-/** Parses the terms of a selector for any kind. All must match. Throws SelectorError. */
+/** Parses the terms of a selector, for any kind. An object must match all terms. Throws SelectorError. */
 export function fieldRequirements(selector: string): FieldRequirement[] {
   return splitTerms(selector)
     .sort()

@@ -91,7 +91,7 @@ export const nothing: LabelMatcher = { matches: () => false, requirements: [], e
 export const narrowed = (selector: LabelMatcher, more: readonly Requirement[]): LabelMatcher =>
   more.length === 0 || selector === nothing ? selector : matcherOf([...selector.requirements, ...more]);
 
-/** Requires all labels of the set with their values. */
+/** Creates a matcher that requires every label of the set, with the same value. */
 export const matcherOfSet = (set: Labels): LabelMatcher =>
   matcherOf(Object.keys(set).map((key) => ({ key, operator: '=', values: [set[key] as string] })));
 

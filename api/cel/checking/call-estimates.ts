@@ -59,7 +59,7 @@ const transformsTarget: Estimator = ({ target }) =>
 const transformsArgument: Estimator = ({ args: [first] }) =>
   first && { cost: scaled(first.size, traversalFactor), size: first.size };
 
-/** Estimates a list method that compares each element. String elements also cost by their length. */
+/** Estimates a list method that compares each element. The length of string elements adds to the cost. */
 const comparesElements: Estimator = ({ overload, target }) => {
   if (target === undefined) return undefined;
   const [element] = target.type.parameters;

@@ -3,7 +3,7 @@
  * equal those of cel-go, because they determine which validation rules a CRD may have.
  *
  *     self.names.all(name, name != '')     names: maxItems 20, each maxLength 5
- *     2 for self.names, 20 × (2 for the loop condition, 1 for the result so far, 1 for name, 0 to 1 for !=), 1 for the result
+ *     cost: 2 (self.names) + 20 × (2 (loop condition) + 1 (accumulator) + 1 (name) + 0 to 1 (!=)) + 1 (result)
  */
 import type { CallNode, ComprehensionNode, Expr, ListNode, MapNode, SelectNode } from '../syntax/ast.ts';
 import { estimateCall, type Operand } from './call-estimates.ts';

@@ -127,7 +127,7 @@ void t.test('costs equal those of Kubernetes', async (t) => {
   for (const [expression, estimate, cost] of cases) {
     const program = compile(expression, environment);
     if ('error' in program) throw new Error(program.error);
-    t.equal(estimateCost(program.expr, program.checked, shape), estimate, `${expression}: at most`);
+    t.equal(estimateCost(program.expr, program.checked, shape), estimate, `${expression}: estimate`);
     t.equal(evaluate(program, { self: valueOf(shape, self) }).cost, cost, expression);
   }
 });

@@ -7,10 +7,10 @@ export type Step = (frame: Frame) => CelValue;
  * The compiled form of a node. `constant` is its value if that is known before the run.
  *
  * A path leads from a variable, or the result of a call, through fields and indexes: `self.ports[0].name`. In cel-go,
- * each step costs one unit, and the path as a whole costs one more (`endCost`, "the end" below). That unit is not
+ * each step costs one unit, and the path as a whole costs one more (`endCost`). That unit is not
  * charged if the path is part of a longer path, is used as an index, or is a branch of `?:`.
  *
- *     self.a         2      .a and the end; the variable itself costs nothing
+ *     self.a         2      .a and endCost; the variable itself costs nothing
  *     x ? self.a : 1 2      x, .a
  */
 export interface Plan {

@@ -41,7 +41,8 @@ const ofDurations = Object.entries(nanosOf).map(([name, unit]): FunctionEntry =>
 ]);
 
 /**
- * Getters such as `getHours()`. They return a timestamp's field, in UTC or a given zone, or a duration in whole units.
+ * Getters such as `getHours()`. For a timestamp, they return one field, in UTC or in a given zone. For a duration, they
+ * return its length in whole units.
  */
 export const time: Library = {
   functions: [...ofTimestamps, ...ofDurations],

@@ -192,7 +192,7 @@ const optional = (macro: CallNode, wrap: boolean): Expansion => {
 
 /**
  * `list.sortBy(x, f(x))` sorts by the results of f.
- * A loop without iterations names the list, because the expansion uses it twice.
+ * The expansion uses the list twice, so it binds the list to a variable.
  */
 const sortBy = (macro: CallNode): Expansion => {
   const { method } = maker(macro.offset);

@@ -90,7 +90,8 @@ export class TokenStream {
   }
 
   /**
-   * Reports that the text from `first` on is invalid. As in ANTLR, the message omits characters that the lexer skipped.
+   * Reports the text from `first` to the next token as invalid. As in ANTLR, the message omits characters that the
+   * lexer skipped.
    */
   failFrom(first: Token): never {
     let text = '';

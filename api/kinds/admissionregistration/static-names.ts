@@ -14,10 +14,10 @@ interface Named {
 
 const isStatic = ({ metadata }: Named): boolean => metadata?.name?.endsWith(staticSuffix) ?? false;
 
-/** Refuses this suffix for objects that are created through the API. */
+/** Refuses the reserved suffix for objects that are created through the API. */
 export const validateNoStaticName = (object: Named): FieldError[] =>
   isStatic(object) ? [invalid('metadata.name', object.metadata?.name, why)] : [];
 
-/** Existing objects may keep such a name, but each update gets a warning. */
+/** Existing objects may keep a name with the reserved suffix, but each update gets a warning. */
 export const staticNameWarnings = (object: Named, old: Named | undefined): string[] =>
   old !== undefined && isStatic(object) ? [`metadata.name: ${why}`] : [];

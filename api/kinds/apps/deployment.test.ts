@@ -59,7 +59,7 @@ void t.test('Deployment validation checks the selector, the strategy and the cou
   t.end();
 });
 
-void t.test('an added empty selector advances the template generation of a DaemonSet', (t) => {
+void t.test('adding an empty selector to the template of a DaemonSet raises its template generation', (t) => {
   const annotation = 'deprecated.daemonset.template.generation';
   const withConstraint = (constraint: Json): Json => ({
     metadata: { annotations: { [annotation]: '1' } },

@@ -48,7 +48,7 @@ function intervalsOf(text: string, completions: number): Interval[] {
     try {
       return [intervalOf(part, completions)];
     } catch {
-      // another check reports an invalid form
+      // countIndexes reports malformed intervals
       return [];
     }
   });

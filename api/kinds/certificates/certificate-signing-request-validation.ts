@@ -13,7 +13,7 @@ import { validateSignerName } from '../../validation/signer-name.ts';
 
 const legacySigner = 'kubernetes.io/legacy-unknown';
 const expirationSecondsMin = 600;
-/** sorted, as messages show them */
+/** the supported key usages, in the sorted order of error messages */
 const usages = [
   'any',
   'cert sign',

@@ -15,7 +15,7 @@ import { requestProblem } from './request-problem.ts';
 
 const conditionsOf = (object: CertificateSigningRequest): Condition[] => object.status?.conditions ?? [];
 
-/** Records the authenticated user as requester, whatever the body says. */
+/** Records the authenticated user as the requester, and drops any requester that the body names. */
 function setRequester(object: CertificateSigningRequest, { user }: WriteContext): void {
   const spec = specOf(object);
   for (const field of ['username', 'uid', 'groups', 'extra'] as const) delete spec[field];

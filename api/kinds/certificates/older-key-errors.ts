@@ -13,7 +13,9 @@ const bytesMax = 10 * 1024;
 const rsaBits = [3072, 4096];
 
 const curves = ['prime256v1', 'secp384r1', 'secp521r1'];
-/** Unsupported keys that Go can parse: `weakCurve` and `otherTypes` get their own errors, not a parse error. */
+/**
+ * `weakCurve` and `otherTypes` are unsupported, but Go can parse them, so they get specific errors, not a parse error.
+ */
 const weakCurve = 'secp224r1';
 const otherTypes = ['dsa', 'x25519'];
 

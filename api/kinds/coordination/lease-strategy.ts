@@ -1,7 +1,9 @@
 import { invalid, notSupported, type FieldError } from '../../meta/field-error.ts';
 import { isQualifiedName } from '../../meta/names.ts';
 
-/** The leader is the candidate with the oldest emulated version, so that all replicas understand what it writes. */
+/**
+ * This strategy elects the candidate with the oldest emulated version, so all replicas can read the leader's writes.
+ */
 export const oldestEmulationVersion = 'OldestEmulationVersion';
 
 /**

@@ -107,7 +107,7 @@ function validateItem(limit: LimitRangeItem, path: string): FieldError[] {
   return [...errors, ...[...names].flatMap((name) => validateOrder(name, limit, path))];
 }
 
-/** The same checks for create and update. */
+/** Validates both creates and updates. */
 function validateLimitRange(range: LimitRange): FieldError[] {
   const seen = new Set<string>();
   return [

@@ -42,7 +42,7 @@ function validatePodCidrs(cidrs: readonly string[]): FieldError[] {
   return errors;
 }
 
-/** The same checks for the node and for its status. */
+/** Validates updates of the node and of its `/status` subresource. */
 function validateNodeUpdate(node: Node, old: Node): FieldError[] {
   const errors = validateStatusResources(node);
   const seen = new Set<string>();

@@ -20,7 +20,7 @@ type SourceName =
 type Source<K extends SourceName> = NonNullable<PersistentVolumeSpec[K]>;
 type SourceChecks = { [K in SourceName]: (source: Source<K>, path: string, name: string) => FieldError[] };
 
-/** In the order in which a real server checks them. */
+/** The check for each volume source, in the order in which a real server runs them. */
 const sourceChecks: SourceChecks = {
   hostPath: sources.validateHostPath,
   // a real server uses a different field name in errors
@@ -110,7 +110,7 @@ function validateAttributesClass(spec: PersistentVolumeSpec): FieldError[] {
   ];
 }
 
-/** `/a/..` is the root, too. */
+/** True if the path resolves to `/`, as `/a/..` does. */
 function isRoot(path: string): boolean {
   let depth = 0;
   for (const part of path.split('/')) {

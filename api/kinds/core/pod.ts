@@ -33,7 +33,7 @@ function graceSecondsOf(pod: Pod, requested: number | undefined): number {
   return seconds < 0 ? 1 : seconds;
 }
 
-/** Copies AppArmor profiles from annotations to fields that are not set. */
+/** Copies AppArmor profiles from annotations to the containers that have no `appArmorProfile`. */
 function settleAppArmor({ spec, metadata }: Pod, { warn }: WriteContext): void {
   if (spec === undefined || metadata?.annotations === undefined || spec.os?.name === 'windows') return;
   for (const container of allContainers({ spec })) {

@@ -17,7 +17,7 @@ const needsHealthCheck = ({ spec }: Service): boolean =>
   spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
 const nodePortsOf = ({ spec }: Service): number[] => (spec?.ports ?? []).flatMap(({ nodePort }) => nodePort || []);
 
-/** A port without `nodePort` gets that of the old port with the same name, unless another port now uses it. */
+/** A port without `nodePort` gets the node port of the old port with the same name, unless another port now uses it. */
 function keepNodePorts(service: Service, old: Service): void {
   const before = new Map(old.spec?.ports?.map(({ name = '', nodePort }) => [name, nodePort]));
   const used = new Set(nodePortsOf(service));

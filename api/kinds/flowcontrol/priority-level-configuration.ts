@@ -99,7 +99,7 @@ function validateLevelSpec({ metadata, spec }: PriorityLevelConfiguration): Fiel
   return errors;
 }
 
-/** Clients cannot change the mandatory levels, except for the shares of `exempt`. */
+/** Clients cannot change the mandatory levels, except for `spec.exempt` of the level `exempt`. */
 function validateMandatory({ metadata, spec }: PriorityLevelConfiguration): FieldError[] {
   const name = metadata?.name ?? '';
   const fixed = mandatoryPriorityLevels.get(name);

@@ -61,7 +61,7 @@ function validatePeer(peer: NetworkPolicyPeer, at: string, known: readonly strin
   return errors;
 }
 
-/** Returns all CIDRs of a policy. An update may keep those that stricter validation now refuses. */
+/** Returns all CIDRs of a policy. An update may keep them, even if stricter validation now refuses them. */
 function blocksOf(policy: NetworkPolicy | undefined): string[] {
   const peers = [
     ...(policy?.spec?.ingress ?? []).flatMap(({ from }) => from ?? []),

@@ -67,7 +67,7 @@ const cases: { name: string; kind: string; object: KubeObject; errors: string[] 
     errors: ['subjects[0].namespace: Required value'],
   },
   {
-    name: 'a subject of no known kind',
+    name: 'a subject of an unknown kind',
     kind: 'RoleBinding',
     object: named({ roleRef, subjects: [{ kind: 'Robot', name: 'r' }] }),
     errors: ['subjects[0].kind: Unsupported value: "Robot": supported values: "ServiceAccount", "User", "Group"'],

@@ -49,7 +49,7 @@ export const deviceTaintRule = kind<DeviceTaintRule>({
     object.status = {};
     if (object.spec?.taint) object.spec.taint.timeAdded ??= rfc3339(nowMs);
   },
-  // a new effect resets `timeAdded`, from which pods' `tolerationSeconds` count
+  // a new effect resets `timeAdded`, which is the start time for the `tolerationSeconds` of pods
   prepareForUpdate(object, old, { nowMs }) {
     const taint = object.spec?.taint;
     const before = old.spec?.taint;

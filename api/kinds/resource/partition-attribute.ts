@@ -8,7 +8,10 @@ const identifier = '[A-Za-z_][A-Za-z0-9_]*';
 const domainBytesMax = 63;
 const idBytesMax = 32;
 
-/** Finds a device's attribute by its full name. The device may list it without the domain, if that is the driver's. */
+/**
+ * Finds a device's attribute by its full name. The device may list it without the domain if the domain is the driver's
+ * name.
+ */
 export const namedAttribute = (driver: string, { attributes }: Device, name: string): DeviceAttribute | undefined =>
   attributes?.[name] ?? (name.startsWith(`${driver}/`) ? attributes?.[name.slice(driver.length + 1)] : undefined);
 

@@ -16,7 +16,7 @@ function fillTaintTimes(object: ResourceSlice, nowMs: number): void {
   }
 }
 
-/** Drivers should have lowercase names. Others are accepted with a warning. */
+/** Drivers should have lowercase names. A name with uppercase letters is accepted with a warning. */
 function resourceSliceWarnings({ spec }: ResourceSlice): string[] {
   const driver = spec?.driver ?? '';
   if (driver === driver.toLowerCase()) return [];

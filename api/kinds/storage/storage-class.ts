@@ -22,7 +22,7 @@ function validateTopologyRequirement({ key, values }: TopologySelectorLabelRequi
   ];
 }
 
-/** No two terms may have the same values, in whatever order. */
+/** No two terms may have the same values, even in a different order. */
 function validateTopologies(terms: TopologySelectorTerm[] | undefined, path: string): FieldError[] {
   const earlier = new Set<string>();
   return each(terms, path, (term, at) => {
