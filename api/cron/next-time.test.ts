@@ -1,6 +1,6 @@
 import t from 'tap';
 import { nextTimeMs } from './next-time.ts';
-import { parseCronSchedule } from './schedule.ts';
+import { type CronSchedule, parseCronSchedule } from './schedule.ts';
 import { isTimeZone } from './time-zone.ts';
 
 void t.test('nextTimeMs finds the same times as robfig/cron', (test) => {
@@ -44,4 +44,20 @@ void t.test('parseCronSchedule refuses the names of inherited properties', async
       parseCronSchedule(text, () => true),
       `expected exactly 5 fields, found 1: [${text}]`,
     );
+});
+
+void t.test('nextTimeMs finds the start of a month from each hour of the month before, in which clocks change', (t) => {
+  const cases = [
+    ['0 0 1 4 *', 'Europe/Berlin', '2026-03-31T22:00:00Z'],
+    ['0 0 1 4 *', 'Europe/Berlin', '2024-03-31T22:00:00Z'], // on the month's last day
+    ['0 0 1 11 *', 'Europe/Berlin', '2026-10-31T23:00:00Z'],
+    ['0 0 1 11 *', 'Australia/Lord_Howe', '2026-10-31T13:00:00Z'], // by half an hour
+  ] as const;
+  const hourMs = 3_600_000;
+  for (const [text, zone, due] of cases) {
+    const schedule = parseCronSchedule(text, isTimeZone) as CronSchedule;
+    const starts = Array.from({ length: 31 * 24 }, (_, hours) => Date.parse(due) - (hours + 0.5) * hourMs);
+    t.strictSame(new Set(starts.map((ms) => nextTimeMs(schedule, ms, zone))), new Set([Date.parse(due)]), zone);
+  }
+  t.end();
 });

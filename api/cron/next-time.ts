@@ -31,7 +31,8 @@ function untilCandidateMs(schedule: CronSchedule, local: Date): number {
   const toNextDay = Math.max(toNextHour, toNextHour + (20 - local.getUTCHours()) * hourMs);
   if (!schedule.months.has(local.getUTCMonth() + 1)) {
     const days = new Date(Date.UTC(local.getUTCFullYear(), local.getUTCMonth() + 1, 0)).getUTCDate();
-    return toNextDay + (days - local.getUTCDate()) * dayMs;
+    // for the same reason, stop a day before the month ends
+    return toNextDay + Math.max(0, days - local.getUTCDate() - 1) * dayMs;
   }
   if (!dayMatches(schedule, local)) return toNextDay;
   if (!schedule.hours.has(local.getUTCHours())) return toNextHour;
