@@ -57,6 +57,19 @@ void t.test('backUp saves and verifies a backup, keeps the newest few, and leave
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
 });
 
+void t.test('concurrent backups get files of their own, and concurrent snapshots of one file succeed', async (t) => {
+  const address = addressOf((await oneMember(t)).clientUrl(0));
+  const to = join(directory, 'concurrent');
+  const backups = await Promise.all([1, 2, 3].map(() => backUp({ address, directory: to, keep: 9, signal: never })));
+  t.equal(new Set(backups.map(({ file }) => file)).size, 3);
+  t.strictSame(
+    backups.flatMap(({ ahead }) => ahead),
+    [],
+  );
+  await Promise.all([1, 2, 3].map(() => saveSnapshot({ address, file: join(to, 'same.db'), signal: never })));
+  t.equal(readdirSync(to).length, 4);
+});
+
 void t.test('a backup dated in the future is reported, and does not displace a new backup', async (t) => {
   const cluster = await oneMember(t);
   const to = join(directory, 'ahead');
@@ -131,7 +144,7 @@ void t.test('a full disk or missing folder is reported, and no partial file stay
   symlinkSync('/dev/full', part);
   await t.rejects(saveSnapshot({ address, file, part, signal: never }), {
     name: 'UserError',
-    message: `${part} cannot be written: no space left on its file system`,
+    message: `${file} cannot be written: no space left on its file system`,
   });
   await t.rejects(
     saveSnapshot({ address, file: join(directory, 'no', 'a.db'), signal: never }),

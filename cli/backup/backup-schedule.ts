@@ -1,6 +1,6 @@
 import { makeFolderSync } from '../../base/files/make-folder.ts';
-import { randomBytes } from 'node:crypto';
-import { readdirSync, rmSync } from 'node:fs';
+import { finalNameOf, newPartOf, removeDeadParts } from '../../base/files/part-file.ts';
+import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { rfc3339, sleep, systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
@@ -26,7 +26,7 @@ export interface Backup {
   readonly status: BackupStatus;
   /** old files that were removed */
   readonly removed: readonly string[];
-  /** files whose names have a later time than this backup, because the clock was or is wrong */
+  /** files whose names have a time in the future, because the clock was or is wrong */
   readonly ahead: readonly string[];
 }
 
@@ -34,29 +34,28 @@ export interface Backup {
  * `kuorum-20260102T030405Z.db`, which sorts by time. Further files with the same timestamp get `-1`, `-2` and so on.
  */
 const namePattern = /^kuorum-\d{8}T\d{6}Z(-\d+)?\.db$/;
-const partPattern = /^kuorum-\d{8}T\d{6}Z(-\d+)?\.db\.(\d+)-[0-9a-f]+\.part$/;
+
+const currentStamp = (): string => `kuorum-${rfc3339(systemClock.nowMs()).replace(/[-:]/g, '')}`;
 
 /** Returns an unused name with the current time, which sorts after existing names with the same timestamp. */
 function nextName(names: readonly string[]): string {
-  const stamp = `kuorum-${rfc3339(systemClock.nowMs()).replace(/[-:]/g, '')}`;
+  const stamp = currentStamp();
   const numbers = names.filter((name) => namePattern.test(name) && name.startsWith(stamp)).map(numberOf);
   return numbers.length === 0 ? `${stamp}.db` : `${stamp}-${Math.max(...numbers) + 1}.db`;
 }
 
-/** Deletes incomplete files of interrupted backups. */
-function removeLeftovers(directory: string, names: readonly string[]): void {
-  for (const name of names) {
-    const pid = Number(partPattern.exec(name)?.[2] ?? 0);
-    if (pid > 0 && !isAlive(pid)) rmSync(join(directory, name), { force: true });
-  }
-}
-
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
+/**
+ * Chooses a name, and claims it by creating its part. Of two backups that choose the same name, at least one sees the
+ * other's part afterwards, and chooses again.
+ */
+function claimName(directory: string): { name: string; part: string } {
+  const taken = (): string[] => readdirSync(directory).map(finalNameOf);
+  for (;;) {
+    const name = nextName(taken());
+    const part = newPartOf(join(directory, name));
+    writeFileSync(part, '', { mode: 0o600 });
+    if (taken().filter((each) => each === name).length <= 1) return { name, part };
+    rmSync(part);
   }
 }
 
@@ -77,8 +76,9 @@ function prune(directory: string, saved: string, keep: number): Pick<Backup, 're
     .sort(byTime);
   const behind = names.indexOf(saved) + 1;
   const removed = names.slice(0, behind).slice(0, -keep);
-  for (const name of removed) rmSync(join(directory, name));
-  return { removed, ahead: names.slice(behind) };
+  for (const name of removed) rmSync(join(directory, name), { force: true });
+  const now = currentStamp();
+  return { removed, ahead: names.filter((name) => stampOf(name) > now) };
 }
 
 const stampOf = (name: string): string => name.slice(0, 'kuorum-20260102T030405Z'.length);
@@ -91,17 +91,16 @@ const byTime = (a: string, b: string): number =>
 /** Saves a backup, verifies it, and renames it to its final name. Only then removes old ones. */
 export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): Promise<Backup> {
   const { address, directory, keep, signal } = options;
-  let names: string[];
+  let claimed: ReturnType<typeof claimName>;
   try {
     makeFolderSync(directory, 0o700);
-    names = readdirSync(directory);
+    removeDeadParts(directory, (name) => namePattern.test(name));
+    claimed = claimName(directory);
   } catch (error) {
     throw new UserError(`--to ${directory}: ${messageOf(error)}`, 1, { cause: error });
   }
-  removeLeftovers(directory, names);
-  const name = nextName(names);
+  const { name, part } = claimed;
   const file = join(directory, name);
-  const part = `${file}.${process.pid}-${randomBytes(4).toString('hex')}.part`;
   let status: BackupStatus | undefined;
   const check = async (whole: string): Promise<void> => {
     status = await verified(whole);

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { newPartOf } from '../../base/files/part-file.ts';
 import { UserError } from '../../base/user-error.ts';
 import { callError, StoreConnection } from './store-connection.ts';
 import type { StoreAddress } from './store-connection.ts';
@@ -15,7 +16,7 @@ export interface Saved {
 export interface SaveOptions {
   readonly address: StoreAddress;
   readonly file: string;
-  /** the file's name until it is complete; default `<file>.part` */
+  /** the file's name until it is complete; by default a new part */
   readonly part?: string;
   /** takes the snapshot only from a member that has all acknowledged writes */
   readonly upToDate?: boolean;
@@ -30,6 +31,7 @@ const writeFailures: Readonly<Record<string, string>> = {
   ENOSPC: 'no space left on its file system',
   EDQUOT: 'the disk quota is used up',
   ENOENT: 'the directory does not exist',
+  EISDIR: 'it is a directory; name a file',
   EACCES: 'permission denied',
   EROFS: 'its file system is read-only',
 };
@@ -53,10 +55,10 @@ async function onDisk<T>(file: string, action: () => Promise<T>): Promise<T> {
 /** Writes the snapshot to the file and checks the SHA-256 at its end. Resolves when the file is durable. */
 async function receive(
   connection: StoreConnection,
+  { file, signal }: SaveOptions,
   part: string,
-  signal: AbortSignal,
 ): Promise<Omit<Saved, 'endpoint'>> {
-  const handle = await onDisk(part, () => open(part, 'w', 0o600));
+  const handle = await onDisk(file, () => open(part, 'w', 0o600));
   try {
     const hash = createHash('sha256');
     let version = '';
@@ -70,12 +72,12 @@ async function receive(
       const content = Math.max(0, all.length - hashBytes);
       hash.update(all.subarray(0, content));
       tail = all.slice(content);
-      await onDisk(part, () => handle.writeFile(message.blob));
+      await onDisk(file, () => handle.writeFile(message.blob));
     }
     if (bytes % 512 !== hashBytes || !hash.digest().equals(tail)) {
       throw new Error(`the snapshot is incomplete: its checksum is missing after ${bytes} bytes`);
     }
-    await onDisk(part, () => handle.sync());
+    await onDisk(file, () => handle.sync());
     return { version, bytes };
   } finally {
     await handle.close();
@@ -83,12 +85,12 @@ async function receive(
 }
 
 async function saveFrom(endpoint: string, options: SaveOptions, part: string): Promise<Saved> {
-  const { address, file, upToDate = false, check, signal } = options;
+  const { address, file, upToDate = false, check } = options;
   const connection = new StoreConnection(endpoint, address);
   try {
     await connection.authenticate();
     if (upToDate) await connection.confirmUpToDate();
-    const received = await receive(connection, part, signal);
+    const received = await receive(connection, options, part);
     await check?.(part);
     await onDisk(file, async () => {
       await rename(part, file);
@@ -101,7 +103,6 @@ async function saveFrom(endpoint: string, options: SaveOptions, part: string): P
     });
     return { endpoint, ...received };
   } catch (error) {
-    await rm(part, { force: true });
     throw error instanceof WriteError ? error : callError(endpoint, error);
   } finally {
     connection.close();
@@ -113,15 +114,19 @@ async function saveFrom(endpoint: string, options: SaveOptions, part: string): P
  * The file gets its final name only when it is complete and durable.
  */
 export async function saveSnapshot(options: SaveOptions): Promise<Saved> {
-  const { address, file, part = `${file}.part` } = options;
+  const { address, file, part = newPartOf(file) } = options;
   const failures: string[] = [];
-  for (const endpoint of address.endpoints) {
-    try {
-      return await saveFrom(endpoint, options, part);
-    } catch (error) {
-      if (error instanceof WriteError || options.signal.aborted) throw error;
-      failures.push((error as Error).message);
+  try {
+    for (const endpoint of address.endpoints) {
+      try {
+        return await saveFrom(endpoint, options, part);
+      } catch (error) {
+        if (error instanceof WriteError || options.signal.aborted) throw error;
+        failures.push((error as Error).message);
+      }
     }
+    throw new UserError(failures.join('\n  '));
+  } finally {
+    await rm(part, { force: true }).catch(() => {});
   }
-  throw new UserError(failures.join('\n  '));
 }

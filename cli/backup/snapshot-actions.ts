@@ -20,8 +20,10 @@ export interface RestoreFlags {
   readonly markCompacted?: boolean;
 }
 
-export async function save(file: string, address: StoreAddress): Promise<void> {
-  const { version } = await saveSnapshot({ address, file, signal: new AbortController().signal });
+export async function save(file: string, address: StoreAddress, signal: AbortSignal): Promise<void> {
+  const { version } = await saveSnapshot({ address, file, signal }).catch((error: unknown) => {
+    throw signal.aborted ? new UserError('interrupted; no snapshot was saved', 1, { cause: error }) : error;
+  });
   print(`Snapshot saved at ${file}`);
   if (version !== '') print(`Server version ${version}`);
 }

@@ -55,7 +55,7 @@ function registerSnapshot(program: Command): void {
     )
     .action(async (file: string, options: StoreOptions) => {
       const address = await addressOf(options);
-      await (await import('../backup/snapshot-actions.ts')).save(file, address);
+      await (await import('../backup/snapshot-actions.ts')).save(file, address, untilSignal());
     });
   snapshot
     .command('status <file>')

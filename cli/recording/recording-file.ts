@@ -1,8 +1,9 @@
 import { createReadStream, createWriteStream, mkdirSync, openSync, closeSync, writeFileSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
+import { writeByPart } from '../../base/files/part-file.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../../cluster/files.ts';
 import { encodeHeader, endOfArchive, paddingOf } from '../../node/images/tar-format.ts';
@@ -77,18 +78,13 @@ async function* blocksOf(files: Iterable<RecordedFile>, mtime: number): AsyncGen
 
 /** Writes the file completely or not at all. It contains the cluster's Secrets, so only its owner may read it. */
 export async function writeRecording(file: string, files: Iterable<RecordedFile>, nowMs: number): Promise<void> {
-  const part = `${file}.${process.pid}.part`;
-  try {
-    await pipeline(
+  await writeByPart(file, (part) =>
+    pipeline(
       blocksOf(files, Math.floor(nowMs / 1000)),
       createGzip(),
       createWriteStream(part, { mode: 0o600, flush: true }),
-    );
-    await rename(part, file);
-  } catch (error) {
-    await rm(part, { force: true });
-    throw error;
-  }
+    ),
+  );
 }
 
 class Unpacker {

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import { open, rename, rm } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
+import { writeByPart } from '../../../base/files/part-file.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
 import { planBolt, writeBolt } from '../../bolt/bolt-writer.ts';
 import { applyChanges } from '../state-machine/apply-changes.ts';
@@ -17,8 +18,7 @@ export async function writeBackup(file: string, commands: readonly LooseCommand[
   const backend = new MemoryBackend();
   await applyChanges(backend, commands);
   const plan = await planBolt(backupBuckets(backend.snapshot(), { term: 1, confState, swept: true }));
-  const part = `${file}.part`;
-  try {
+  await writeByPart(file, async (part) => {
     const handle = await open(part, 'w', 0o600);
     try {
       const hash = createHash('sha256');
@@ -31,9 +31,5 @@ export async function writeBackup(file: string, commands: readonly LooseCommand[
     } finally {
       await handle.close();
     }
-    await rename(part, file);
-  } catch (error) {
-    await rm(part, { force: true });
-    throw error;
-  }
+  });
 }
