@@ -56,6 +56,11 @@ void t.test(
     t.equal(new Set(first.map(({ identity }) => identity.memberId)).size, 3);
     for (const { meta } of first) t.strictSame(meta, { revision: 1010, compactRevision: 1010 });
 
+    await t.rejects(restoreCluster(backup, { file, bumpRevision: Number.MAX_SAFE_INTEGER }), {
+      name: 'UserError',
+      message: /^Nothing was changed: the revision would exceed \d+\. Choose a smaller --bump-revision$/,
+    });
+
     const damaged = join(folder, 'damaged.db');
     const content = readFileSync(backup);
     content[content.length - 40]! ^= 1;

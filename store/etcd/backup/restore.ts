@@ -63,6 +63,8 @@ export interface Restored {
 
 /** the log of a new cluster starts after this index, which stands for the restored data */
 const firstIndex = 1;
+/** Revisions are exact only up to 2^53. This leaves room for the writes after a restore. */
+const bumpedRevisionMax = 9e15;
 const batchEntries = 1000;
 const kvCodec = etcd.codec<{ key: Uint8Array; modRevision: number }>('mvccpb.KeyValue');
 
@@ -117,6 +119,9 @@ export const restoredIdentity = (
 function metaOf(backup: BackupFile, { bumpRevision = 0, bumpFrom = 0 }: RestoreOptions): MetaRecord {
   if (bumpRevision === 0) return { revision: backup.revision(), compactRevision: backup.compactRevision() };
   const revision = Math.max(backup.revision(), bumpFrom) + bumpRevision;
+  if (revision > bumpedRevisionMax) {
+    throw new Error(`the revision would exceed ${bumpedRevisionMax}. Choose a smaller --bump-revision`);
+  }
   return { revision, compactRevision: revision };
 }
 
