@@ -2,6 +2,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { processStartOf } from '../../base/system/process-table.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { takeSnapshot } from '../../store/etcd/testing/test-snapshot.ts';
@@ -91,4 +92,17 @@ void t.test('verify of a cluster rejects data of another cluster or replica, as 
     t.match(text, expected);
     t.match(text, /it will not start\. Replace it with `kuorum replace replica-3`/);
   }
+
+  rmSync(join(other, 'replica-2'), { recursive: true });
+  await t.rejects(verify(other), { name: 'UserError', message: /^found 1 problem in/ }, 'a lost replica');
+  t.ok(said().some(({ args }) => /damaged.*replica-2: its data is lost/.test(String(args[0]))));
+  await t.rejects(verify(backup), {
+    name: 'UserError',
+    message: /is a file, .* `kuorum snapshot status .*backup\.db`$/,
+  });
+
+  mkdirSync(join(other, 'run'), { recursive: true });
+  const run = { pid: process.pid, started: processStartOf(process.pid) };
+  writeFileSync(join(other, 'run', 'replica-1.json'), JSON.stringify(run));
+  await t.rejects(verify(other), { name: 'UserError', message: /Stop it first with `kuorum down`$/ });
 });

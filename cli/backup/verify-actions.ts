@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { print } from '../../base/print.ts';
 import { kindOfDirectory, verifyDirectory } from '../../store/etcd/verify/verify-directory.ts';
@@ -7,9 +7,10 @@ import { faultText } from '../../store/etcd/verify/fault.ts';
 import type { Fault } from '../../store/etcd/verify/fault.ts';
 import type { StoreState } from '../../store/etcd/state-machine/store-state.ts';
 import { UserError } from '../../base/user-error.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { counted } from '../../base/text/counted.ts';
 import { colors as pc } from '../colors.ts';
-import { replicaRoles } from '../../cluster/cluster.ts';
+import { everStarted, lostReplicas, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
 import { suggestFolder, etcdFolderOf, findState, requireOwnStore } from '../../cluster/files.ts';
 import type { Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { foreignData } from '../../cluster/state/layout/store-flags.ts';
@@ -20,6 +21,8 @@ interface Target {
   readonly directory: string;
   /** returns why the replica will refuse to start with this report. Undefined if it will start */
   readonly refusal?: (report: VerifyReport) => string | undefined;
+  /** true if the replica had a log, and has lost it */
+  readonly isLost?: boolean;
 }
 
 /** Returns why `kuorum up` would refuse the data. It may be intact, but belong to another replica. */
@@ -29,16 +32,25 @@ function refusalOf(layout: Layout, replica: ReplicaPlace, { identity, removed, s
   return foreignData(layout, replica, { identity, state });
 }
 
-/** Returns the replicas of a local cluster that have data, or the directory itself. */
+/** Returns the replicas of a local cluster that have or had data, or the directory itself. */
 function targetsIn(directory: string): Target[] {
+  if (statSync(directory, { throwIfNoEntry: false })?.isFile() === true) {
+    const command = `kuorum snapshot status ${shellQuote(directory)}`;
+    throw new UserError(`${directory} is a file, not a data directory. Verify a backup with \`${command}\``);
+  }
   const layout = findState(directory);
   if (layout === undefined) return [{ name: directory, directory }];
   requireOwnStore(layout.config, '`kuorum verify`');
+  if (runningComponents(layout).some((component) => layout.replicas.some(({ name }) => name === component))) {
+    throw new UserError('only the data of a stopped cluster can be verified. Stop it first with `kuorum down`');
+  }
+  const lost = lostReplicas(layout, everStarted(layout));
   return layout.replicas
-    .filter(({ dir }) => existsSync(dir))
+    .filter((replica) => existsSync(replica.dir) || lost.includes(replica))
     .map((replica) => ({
       name: replica.name,
       directory: replica.dir,
+      isLost: lost.includes(replica),
       refusal: (report) => refusalOf(layout, replica, report),
     }));
 }
@@ -67,7 +79,10 @@ function differences(loaded: readonly Loaded[]): Fault[] {
   });
 }
 
-function show(name: string, { lines, faults, notCompared }: VerifyReport): void {
+function show(
+  name: string,
+  { lines, faults, notCompared }: Pick<VerifyReport, 'lines' | 'faults' | 'notCompared'>,
+): void {
   print(pc.bold(name));
   for (const line of lines) print(`  ${line}`);
   for (const fault of faults) print(`  ${pc.red('damaged')}: ${faultText(fault)}`);
@@ -92,6 +107,12 @@ export async function verify(directory: string): Promise<void> {
   const loaded: Loaded[] = [];
   let faults = 0;
   for (const place of targets) {
+    if (place.isLost === true) {
+      const what = 'its data is lost. Bring it back, or run `kuorum up`, which heals the replica or says what to do';
+      show(place.name, { lines: [], faults: [{ file: place.directory, what }] });
+      faults++;
+      continue;
+    }
     const kind = etcdFolderOf(place.directory) === undefined ? kindOfDirectory(place.directory) : undefined;
     if (kind === undefined) {
       const expectedPaths = join(place.directory, '{store,raft,wal,current}');
