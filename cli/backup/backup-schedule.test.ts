@@ -135,6 +135,13 @@ void t.test('without a leader, saving a snapshot works but backUp fails', async 
   t.ok(statSync(file).size > 4096);
 });
 
+void t.test('a snapshot of a stopped local cluster fails with the command that starts it', async (t) => {
+  const address = { ...addressOf(gone, gone), isLocal: true };
+  await t.rejects(saveSnapshot({ address, file: join(directory, 'stopped.db'), signal: never }), {
+    message: /^no replica is running; start them with `kuorum up`$/,
+  });
+});
+
 const skip = !existsSync('/dev/full') && 'no /dev/full on this machine';
 void t.test('a full disk or missing folder is reported, and no partial file stays', { skip }, async (t) => {
   const cluster = await oneMember(t);

@@ -125,6 +125,9 @@ export async function saveSnapshot(options: SaveOptions): Promise<Saved> {
         failures.push((error as Error).message);
       }
     }
+    if (address.isLocal === true && failures.every((failure) => failure.includes('ECONNREFUSED'))) {
+      throw new UserError('no replica is running; start them with `kuorum up`');
+    }
     throw new UserError(failures.join('\n  '));
   } finally {
     await rm(part, { force: true }).catch(() => {});

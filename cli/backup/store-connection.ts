@@ -20,6 +20,8 @@ export interface StoreAddress {
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
   /** the user, if the store has authentication enabled */
   readonly user?: { readonly name: string; readonly password: string };
+  /** true for the replicas of a cluster of `kuorum up` */
+  readonly isLocal?: boolean;
 }
 
 export interface StoreOptions {
@@ -72,7 +74,7 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
     cert: given.cert ?? pki('apiserver-etcd-client.crt'),
     key: given.key ?? pki('apiserver-etcd-client.key'),
   };
-  return { endpoints: layout.replicas.map(({ clientUrl }) => clientUrl), tls, user };
+  return { endpoints: layout.replicas.map(({ clientUrl }) => clientUrl), tls, user, isLocal: true };
 }
 
 /** Adds a scheme to an endpoint such as `h:1`. With certificates, it also turns `unix:` into `unixs:`. */
