@@ -1,7 +1,7 @@
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncToDisk, writeWholeSync } from '../../base/files/write-whole.ts';
-import { isVoting, otherMachines, ownMachine } from '../state/config/machine-table.ts';
+import { isVoting, otherMachines, ownMachine, readStateFile } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 
 /**
@@ -14,14 +14,7 @@ export type ReplicaRoles = Readonly<Record<string, ReplicaRole>>;
 
 const fileOf = (layout: Layout): string => join(layout.dataDir, 'membership.json');
 
-export function replicaRoles(layout: Layout): ReplicaRoles {
-  try {
-    return JSON.parse(readFileSync(fileOf(layout), 'utf8')) as ReplicaRoles;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return {};
-    throw error;
-  }
-}
+export const replicaRoles = (layout: Layout): ReplicaRoles => readStateFile<ReplicaRoles>(fileOf(layout)) ?? {};
 
 /**
  * True if this machine's replica stays a learner for now. The process that connects the machines (the link) promotes

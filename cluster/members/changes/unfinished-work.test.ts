@@ -14,6 +14,7 @@ import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { lostReplicas } from '../lost-replicas.ts';
 import { replicaRoles } from '../replica-roles.ts';
 import { changeCluster } from './cluster-lock.ts';
+import { unfinishedWork } from './unfinished-work.ts';
 import { loadState, saveState } from '../../state/layout/state.ts';
 
 t.setTimeout(300_000); // only to catch a hang; busy machines are slow
@@ -46,6 +47,18 @@ async function restored(name: string): Promise<string> {
   await restoreCluster(backup, { file, dataDir, bumpRevision: 0 });
   return dataDir;
 }
+
+void t.test('a damaged unfinished.json or membership.json is named, with the cure', async (t) => {
+  const dataDir = await restored('damaged');
+  const damaged = (name: string) => {
+    writeFileSync(join(dataDir, name), '{');
+    return { name: 'UserError', message: new RegExp(`${name} is damaged .*Restore the file, or delete the cluster`) };
+  };
+  const unfinished = damaged('unfinished.json');
+  t.throws(() => unfinishedWork(loadState(dataDir)), unfinished);
+  const membership = damaged('membership.json');
+  t.throws(() => replicaRoles(loadState(dataDir)), membership);
+});
 
 void t.test('the next command finishes an interrupted restore', async (t) => {
   const other = await restored('other');

@@ -1,6 +1,7 @@
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { syncToDisk, writeWholeSync } from '../../../base/files/write-whole.ts';
+import { readStateFile } from '../../state/config/machine-table.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import type { ReportProgress } from '../set-aside.ts';
 
@@ -31,8 +32,7 @@ export async function doWork(layout: Layout, work: Work, say: ReportProgress): P
   await perform(layout, work, say);
 }
 
-export const unfinishedWork = (layout: Layout): Work | undefined =>
-  existsSync(fileOf(layout)) ? (JSON.parse(readFileSync(fileOf(layout), 'utf8')) as Work) : undefined;
+export const unfinishedWork = (layout: Layout): Work | undefined => readStateFile<Work>(fileOf(layout));
 
 /** Finishes the work of a killed command. Call it while no other command changes the cluster. */
 export async function finishWork(layout: Layout, say: ReportProgress): Promise<void> {

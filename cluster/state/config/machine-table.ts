@@ -59,16 +59,19 @@ export class DamagedStateError extends UserError {}
 
 /** Returns undefined if the file does not exist. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what it has written
-export function readLinkFile<T>(path: string): T | undefined {
+export function readStateFile<T>(path: string, otherwise = 'delete the cluster with `kuorum reset`'): T | undefined {
   if (!existsSync(path)) return undefined;
   try {
     return JSON.parse(readFileSync(path, 'utf8')) as T;
   } catch (error) {
-    throw new DamagedStateError(
-      `${path} is damaged (${messageOf(error)}). Restore the file, or run \`kuorum reset\` and join again`,
-    );
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined; // another process has just deleted it
+    throw new DamagedStateError(`${path} is damaged (${messageOf(error)}). Restore the file, or ${otherwise}`);
   }
 }
+
+// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows what it has written
+export const readLinkFile = <T>(path: string): T | undefined =>
+  readStateFile<T>(path, 'run `kuorum reset` and join again');
 
 /** Returns this machine's entry in the table. Undefined if this machine was removed. */
 export const ownMachine = ({ machines, own }: Machines): Machine | undefined => machines.find(({ key }) => key === own);

@@ -1,4 +1,3 @@
-import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stampOf } from '../../../base/files/file-stamp.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -6,7 +5,13 @@ import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { freeNodeCidr } from '../config/network-ranges.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
-import { DamagedStateError, readLinkFile, refuseOnMachines, tableFileOf } from '../config/machine-table.ts';
+import {
+  DamagedStateError,
+  readLinkFile,
+  readStateFile,
+  refuseOnMachines,
+  tableFileOf,
+} from '../config/machine-table.ts';
 import type { Machines } from '../config/machine-table.ts';
 import { resolveDataDir } from '../folders/linked-folder.ts';
 import { suggestFolder } from '../folders/refuse-folder.ts';
@@ -132,15 +137,8 @@ export function noteRestored({ dataDir, config, replicas }: Layout): void {
 
 function readState(dataDir: string): StateFile | undefined {
   const path = join(dataDir, 'cluster.json');
-  if (!existsSync(path)) return undefined;
-  let state: StateFile;
-  try {
-    state = JSON.parse(readFileSync(path, 'utf8')) as StateFile;
-  } catch (error) {
-    throw new DamagedStateError(
-      `${path} is damaged (${(error as Error).message}). Restore the file, or delete the cluster with \`kuorum reset\``,
-    );
-  }
+  const state = readStateFile<StateFile>(path);
+  if (state === undefined) return undefined;
   if (state.formatVersion !== formatVersion && state.formatVersion !== formatOfMachines) {
     throw new UserError(
       `${path} was written by a newer version of Kuorum (format ${state.formatVersion}; this version reads up to ${formatOfMachines}). Install that version`,
