@@ -15,7 +15,6 @@ const podFlags = [
   'container',
   'previous',
   'deleted',
-  'timestamps',
   'kubeconfig',
   'context',
   'maxLogRequests',
@@ -33,12 +32,16 @@ function componentsHere(flags: PodLogsFlags): readonly string[] {
 /** Prints the log of a component, or the logs of pods. */
 export async function logs(what: string | undefined, flags: PodLogsFlags): Promise<void> {
   const isAboutPods = podFlags.some((flag) => flags[flag] !== undefined);
-  if (what === undefined && !isAboutPods) {
+  if (what === undefined && !isAboutPods && flags.timestamps !== true) {
     throw new UserError(
       'which logs? Name a workload (deployment/web), a pattern of pod names, -l, -A or a component (node-1)',
     );
   }
-  if (what === undefined || isAboutPods || what.includes('/')) return printPodLogs(what, flags);
+  if (what === undefined || what.includes('/')) return printPodLogs(what, flags);
+  if (isAboutPods) {
+    const hint = `. For the log of the component ${what}, leave out the options that choose pods or clusters`;
+    return printPodLogs(what, flags, componentName.test(what) ? hint : '');
+  }
   const components = componentsHere(flags);
   if (components.includes(what) || componentName.test(what)) return componentLog(dataDirOf(flags), what, flags);
   // treat `balancer` and `router` as pod names, and mention the component's name if no pod matches

@@ -195,6 +195,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       ],
       ['an unknown replica number', ['pause', '7'], /unknown component "7"/],
       ['an unknown log', ['logs', 'nobody'], /no container that has run matches .*"nobody" is not a component/],
+      ['a component with an option for pods', ['logs', 'replica-1', '-p'], /of the component replica-1, leave out/],
       ['starting a running replica', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
       ['an unknown output format', ['status', '-o', 'xml'], /-o xml is not supported/],
       ['an even number of replicas', ['scale', '--replicas', '2'], /--replicas must be one of 1, 3, 5, 7/],
