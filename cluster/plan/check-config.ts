@@ -9,7 +9,7 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
 import { refuseRemoved } from '../state/config/machine-table.ts';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
-import { readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
+import { fieldsWithoutEffect, readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { checkPorts, listenError } from '../processes/ports.ts';
 import { readSchedulerFile } from '../state/layout/scheduler-configuration.ts';
@@ -19,6 +19,18 @@ import { checkMachinePaths } from '../processes/real-nodes.ts';
 import { chooseRuntime } from '../processes/runtime/choose-runtime.ts';
 import { checkLoopback } from './start/loopback.ts';
 import { checkStore } from './check-store.ts';
+
+function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
+  const document = readKubeletConfiguration(config);
+  if (document === undefined) return;
+  const ignored = fieldsWithoutEffect(document);
+  if (config.nodes.count > nodeProcessesMax) {
+    say(
+      `nodes.kubeletConfig and flags.kubelet have no effect on more than ${nodeProcessesMax} nodes, ` +
+        'which have no kubelets',
+    );
+  } else if (ignored.length > 0) say(`These settings of the kubelets have no effect here: ${ignored.join(', ')}`);
+}
 
 async function checkApiAddress({ apiServer: { address }, nodes }: ClusterConfig): Promise<void> {
   if (address === '') return;
@@ -63,12 +75,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   if (config.machines !== undefined && existing) await (await import('./check-keys.ts')).checkKeys(layout, existing);
   throwIfFault(await checkLoopback());
   const { count, runtime } = config.nodes;
-  if (readKubeletConfiguration(config) !== undefined && count > nodeProcessesMax) {
-    say(
-      `nodes.kubeletConfig and flags.kubelet have no effect on more than ${nodeProcessesMax} nodes, ` +
-        'which have no kubelets',
-    );
-  }
+  checkKubelets(config, say);
   if (existing?.config.machines !== undefined && !isDeepStrictEqual(existing.config.tls, config.tls)) {
     say('A change of tls applies only to the certificates that this machine signs. Workers keep theirs until renewal');
   }

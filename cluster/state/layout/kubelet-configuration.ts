@@ -79,6 +79,10 @@ export function readKubeletConfiguration({ nodes, flags }: ClusterConfig): Docum
   );
 }
 
+/** Returns the fields that a kubelet accepts, but does not use. */
+export const fieldsWithoutEffect = (document: Document): readonly string[] =>
+  readConfiguration(JSON.stringify(document)).ignored;
+
 const copyIn = ({ dir }: NodePlace): string => join(dir, 'kubelet-config.yaml');
 
 /**

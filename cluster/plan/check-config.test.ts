@@ -1,0 +1,15 @@
+import { join } from 'node:path';
+import t from 'tap';
+import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { layoutOf } from '../state/layout/layout.ts';
+import { checkConfig } from './check-config.ts';
+
+void t.test('checkConfig names the fields of nodes.kubeletConfig that have no effect', async (t) => {
+  const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n';
+  const dataDir = t.testdir({ 'k.yaml': `${head}maxPods: 5\nresolvConf: /etc/other\nfeatureGates: { Any: true }\n` });
+  const source = `nodes: { runtime: simulated, kubeletConfig: '${join(dataDir, 'k.yaml')}' }`;
+  const layout = layoutOf({ ...parseClusterConfig(source, 'c'), dataDir });
+  const said: string[] = [];
+  await checkConfig(layout, layout, (line) => void said.push(line));
+  t.strictSame(said, ['These settings of the kubelets have no effect here: resolvConf, featureGates']);
+});
