@@ -1,15 +1,17 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import {
   exportSettingsOf,
+  ignoredSettingsOf,
   nodeNotes,
   runtimeNoteOf,
   serviceUrlOf,
   awaitedMachines,
   awaitedText,
 } from '../../cluster/cluster.ts';
-import { type Layout, hasOwnStore } from '../../cluster/files.ts';
+import { type ClusterConfig, type Layout, hasOwnStore, parseClusterConfig } from '../../cluster/files.ts';
 import { colors as pc } from '../colors.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 
@@ -20,20 +22,32 @@ export function commandName(program = process.argv[1] ?? ''): string {
 }
 
 /**
- * Returns a line with the log export URL, which can be set by an environment variable without any flag. Empty if logs
- * are not exported.
+ * Says where the logs go, which an environment variable can set without any flag. The balancer sends them, with the
+ * settings and the environment of its own start.
  */
-function logsLine({ config }: Layout): string[] {
+export function logsLines(
+  otlp: ClusterConfig['otlp'],
+  environment: NodeJS.ProcessEnv,
+  isBalancerNew: boolean,
+): string[] {
   try {
-    const settings = exportSettingsOf(config.otlp, process.env);
-    return settings === undefined ? [] : [`Logs go to ${settings.url}`];
+    const settings = exportSettingsOf(otlp, environment);
+    if (settings === undefined) {
+      const isChosen = !isDeepStrictEqual(otlp, parseClusterConfig('', 'defaults').otlp);
+      if (!isChosen || !isBalancerNew) return [];
+      return [pc.yellow('Logs are not sent: the other otlp settings need --otlp-endpoint or otlp.endpoint')];
+    }
+    if (isBalancerNew) return [`Logs go to ${settings.url}`, ...ignoredSettingsOf(environment).map(pc.yellow)];
+    // the plan names a changed otlp.endpoint itself
+    if (otlp.endpoint !== '') return [];
+    return ['The cluster keeps the OTEL_ variables of its start. To change them, run `kuorum down` and `kuorum up`'];
   } catch (error) {
-    return [pc.yellow(`Logs are not sent: ${messageOf(error)}`)];
+    return isBalancerNew ? [pc.yellow(`Logs are not sent: ${messageOf(error)}`)] : [];
   }
 }
 
 /** Returns the message of `up` when the cluster is ready: the kubeconfig's path, and commands to try. */
-export function greeting(layout: Layout, ms: number): string {
+export function greeting(layout: Layout, ms: number, isBalancerNew: boolean): string {
   const kuorum = commandName();
   const awaited = awaitedMachines(layout);
   if (awaited.length > 0)
@@ -46,7 +60,7 @@ export function greeting(layout: Layout, ms: number): string {
     '',
     `${pc.green('Ready')} in ${(ms / 1000).toFixed(1)} s. kubeconfig: ${pc.bold(layout.kubeconfig)}`,
     ...(services === undefined ? [] : [`Services open at ${services}`]),
-    ...logsLine(layout),
+    ...logsLines(layout.config.otlp, process.env, isBalancerNew),
     '',
     command(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`, ''),
     command('kubectl get nodes', 'the nodes'),

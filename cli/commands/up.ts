@@ -93,6 +93,8 @@ interface Running {
   readonly interrupted: AbortSignal;
   /** true if the cluster was already running. Interrupting the start then does not stop it */
   readonly ranBefore: boolean;
+  /** true if this command has started the balancer */
+  readonly isBalancerNew: boolean;
   /** the faults of components; undefined if the user interrupted the start */
   readonly faults: readonly string[] | undefined;
 }
@@ -114,7 +116,7 @@ async function startAll(plan: Plan): Promise<Running> {
     starting.catch(() => {}); // the start fails because the components stop now
     if (!ranBefore) await stopAll(cluster, interrupted);
   }
-  return { cluster, interrupted, ranBefore, faults };
+  return { cluster, interrupted, ranBefore, isBalancerNew: plan.stopped.includes('front'), faults };
 }
 
 /** Validates the desired configuration, and returns the steps to reach it. */
@@ -151,10 +153,11 @@ export async function up(options: UpOptions): Promise<void> {
   const isService = notifySocket !== undefined;
   if (isService) await enterDelegatedCgroup();
   const start = async (dataDir: string): Promise<Running> => startAll(await planFor(options, place, dataDir));
-  const { cluster, interrupted, ranBefore, faults } = await withClusterFolder(place, start, print, timeoutMs);
+  const running = await withClusterFolder(place, start, print, timeoutMs);
+  const { cluster, interrupted, ranBefore, isBalancerNew, faults } = running;
   if (faults === undefined) process.exit(0);
   const { layout } = cluster;
-  print(greeting(layout, systemClock.monotonicMs() - began));
+  print(greeting(layout, systemClock.monotonicMs() - began, isBalancerNew));
   const hint = await switchHint(layout);
   if (hint !== undefined) print(`${hint}\n`);
   // as a systemd service, stay in the foreground even if the cluster was already running

@@ -93,6 +93,21 @@ export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Envir
   };
 }
 
+/** Names the parts of the environment that `exportSettingsOf` skips. It quotes no header: they hold secrets. */
+export function ignoredSettingsOf(environment: Environment): string[] {
+  const setting = settingIn(environment);
+  const compression = setting('COMPRESSION') ?? 'gzip';
+  const lists = {
+    OTEL_EXPORTER_OTLP_HEADERS: setting('HEADERS'),
+    OTEL_RESOURCE_ATTRIBUTES: environment['OTEL_RESOURCE_ATTRIBUTES'],
+  };
+  const notes = Object.entries(lists)
+    .filter(([, text = '']) => text.split(',').some((pair) => pair.trim() !== '' && pair.indexOf('=') < 1))
+    .map(([name]) => `${name} has an entry that is not name=value, and is left out`);
+  if (compression === 'gzip' || compression === 'none') return notes;
+  return [...notes, `OTEL_EXPORTER_OTLP_COMPRESSION must be gzip or none, not ${compression}; logs are sent with gzip`];
+}
+
 function tlsOf(setting: (name: string) => string | undefined): ExportSettings['tls'] {
   const names = { ca: 'CERTIFICATE', cert: 'CLIENT_CERTIFICATE', key: 'CLIENT_KEY' };
   const files = Object.entries(names).flatMap(([part, name]) => {

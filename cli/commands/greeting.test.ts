@@ -1,0 +1,28 @@
+import { stripVTControlCharacters } from 'node:util';
+import t from 'tap';
+import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
+import { logsLines } from './greeting.ts';
+
+const endpoint = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://a' };
+const cases: Record<string, [yaml: string, environment: NodeJS.ProcessEnv, isBalancerNew: boolean, said: RegExp]> = {
+  'no settings': ['', {}, true, /^$/],
+  'an endpoint in the environment': ['', endpoint, true, /^Logs go to http:\/\/a\/v1\/logs$/],
+  'the same for a running balancer': ['', endpoint, false, /^The cluster keeps the OTEL_ variables of its start/],
+  'an endpoint in the file for a running balancer': ['otlp: {endpoint: "http://a"}', {}, false, /^$/],
+  'kinds without an endpoint': ['otlp: {logs: [audit]}', {}, true, /^Logs are not sent: .* --otlp-endpoint/],
+  'a header with a colon': [
+    '',
+    { ...endpoint, OTEL_EXPORTER_OTLP_HEADERS: 'a=b,api-key: secret' },
+    true,
+    /logs\nOTEL_EXPORTER_OTLP_HEADERS has an entry that is not name=value, and is left out$/,
+  ],
+  'an unknown compression': ['', { ...endpoint, OTEL_EXPORTER_OTLP_COMPRESSION: 'zstd' }, true, /not zstd/],
+};
+
+void t.test('logsLines says where logs go only if this command has set that, and names unused settings', (t) => {
+  for (const [name, [yaml, environment, isBalancerNew, said]] of Object.entries(cases)) {
+    const lines = logsLines(parseClusterConfig(yaml, 'c').otlp, environment, isBalancerNew);
+    t.match(stripVTControlCharacters(lines.join('\n')), said, name);
+  }
+  t.end();
+});
