@@ -1,5 +1,5 @@
 import { rmSync } from 'node:fs';
-import { advanceWallClock, sleep, systemClock } from '../base/clock.ts';
+import { advanceWallClock, dayMs, sleep, systemClock } from '../base/clock.ts';
 import { ownDurationMs } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
 import { UserError } from '../base/user-error.ts';
@@ -28,6 +28,8 @@ import type { Manifest, ScaleOptions } from './types.ts';
 
 const leaderWithinMs = 30_000;
 const pollMs = 20;
+/** Timestamps of RFC 3339 have four digits for the year. */
+const advanceMsMax = 1000 * 366 * dayMs;
 
 const warn = (warning: string): void => void (process.connected && process.send?.({ warning } satisfies Warning));
 
@@ -123,10 +125,12 @@ class HostedCluster implements HostCalls {
     return this.#objects.answer(request);
   }
 
-  advanceClock(duration: string): Promise<void> {
+  advanceClock(duration: unknown): Promise<void> {
     if (this.#processes !== undefined) throw new UserError('only a cluster in a single process has a clock of its own');
-    const ms = ownDurationMs(duration);
-    if (ms === undefined) throw new UserError(`"${duration}" is not a duration such as 90s, 1h30m or 720h`);
+    const ms = typeof duration === 'string' ? ownDurationMs(duration) : undefined;
+    const given = JSON.stringify(duration);
+    if (ms === undefined) throw new UserError(`${given} is not a duration such as 90s, 1h30m or 720h`);
+    if (ms > advanceMsMax) throw new UserError(`${given} is too long: the clock advances by at most 1000 years`);
     advanceWallClock(ms);
     return Promise.resolve();
   }

@@ -1,4 +1,5 @@
 /** Clusters of the library restore a snapshot, start from one, and advance their clock. */
+import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -130,6 +131,9 @@ void t.test('restore returns to a snapshot, and running programs see ordinary ev
 void t.test('a new cluster begins with a saved snapshot', async (t) => {
   const missing = `${saved.file}.none`;
   await t.rejects(startCluster({ snapshot: missing }), { message: `${missing}: no such file` });
+  const truncated = `${saved.file}.truncated`;
+  writeFileSync(truncated, readFileSync(saved.file).subarray(0, 10_000));
+  await t.rejects(startCluster({ snapshot: truncated }), { message: /^\S+ has no SHA-256 at its end .*$/ });
   const cluster = await startCluster({ snapshot: saved.file });
   t.teardown(() => cluster.stop());
   const client = createKubeClient(loadKubeconfig(cluster.kubeconfig));
@@ -186,6 +190,8 @@ async function letTimePass(t: Test, cluster: library.RunningCluster, client: Kub
     kind: 'SelfSubjectReview',
   });
   t.hasStrict(who, { status: { userInfo: { username: 'system:serviceaccount:default:default' } } });
+  await t.rejects(cluster.clock.advance(5000 as never), { message: /^5000 is not a duration such as 90s/ });
+  await t.rejects(cluster.clock.advance('9999999d'), { message: /at most 1000 years$/ });
   await t.rejects(cluster.clock.advance('soon'), { message: /^"soon" is not a duration such as 90s/ });
 }
 

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { UserError, messageOf } from '../../../base/user-error.ts';
 import { restoreBackup } from '../../../store/etcd/backup/restore.ts';
 import { writeBackup } from '../../../store/etcd/backup/write-backup.ts';
 import { bootstrapOf } from '../../../store/etcd/options/member-options.ts';
@@ -32,7 +33,9 @@ export async function beginWithSnapshotFile(config: ClusterConfig, file: string)
   const layout = layoutOf(config);
   for (const replica of layout.replicas) {
     const bootstrap = bootstrapOf(storeFlagsOf(layout, replica));
-    await restoreBackup({ file, dataDir: replica.dir, bootstrap, salt });
+    await restoreBackup({ file, dataDir: replica.dir, bootstrap, salt }).catch((error: unknown) => {
+      throw new UserError(messageOf(error), 1, { cause: error });
+    });
   }
   saveState(config);
   noteRestored(layout);
