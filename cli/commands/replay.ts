@@ -48,9 +48,11 @@ async function revisionOf(folder: string, at: string | undefined): Promise<numbe
   throw new UserError(`--at ${at} is not a time or revision in this recording. \`--history\` lists them`);
 }
 
-function introduce({ recordedAt, cluster, command, exitCode }: RecordingMetadata, kubeconfig: string): void {
+function introduce(about: RecordingMetadata, revision: number | undefined, kubeconfig: string): void {
+  const { recordedAt, cluster, command, exitCode } = about;
   const why = command === undefined ? '' : `, after \`${command}\` ended with exit code ${exitCode}`;
-  print(`${cluster} as it was at ${recordedAt}${why}. Nothing runs in it, and you can change it.\n`);
+  const moment = revision === undefined ? recordedAt : `revision ${revision}, from a recording of ${recordedAt}`;
+  print(`${cluster} as it was at ${moment}${why}. Nothing runs in it, and you can change it.\n`);
   print(`  export KUBECONFIG=${shellQuote(kubeconfig)}`);
   print('  kubectl get pods,events -A\n');
   print('Ctrl-C ends it.');
@@ -80,7 +82,7 @@ export async function replay(file: string, command: readonly string[], options: 
   const { kubeconfig } = await startReplayed({ folder, dataDir, about, port, revision });
   const [name, ...args] = command;
   if (name !== undefined) process.exit((await runCommand(name, args, kubeconfig)).code);
-  introduce(about, kubeconfig);
+  introduce(about, revision, kubeconfig);
   await interrupted;
   process.exit(0);
 }

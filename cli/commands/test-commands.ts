@@ -26,7 +26,7 @@ function registerRecordings(program: Command): void {
     .description('open a recording as a cluster on this machine, until Ctrl-C or for a command')
     .option(
       '--at <moment>',
-      'open the cluster as it was at this time or revision: 14:05:09, 2026-01-02T14:05:09Z or 318',
+      'open the cluster as it was at this time in UTC or revision: 14:05:09, 2026-01-02T14:05:09Z or 318',
     )
     .option('--history [object]', 'print what changed, in all objects or in one, and exit')
     .option('--port <port>', 'port of the Kubernetes API on 127.0.0.1 (default: any free port)', wholeNumber('--port'))

@@ -1,6 +1,8 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
@@ -88,6 +90,24 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     const history = kuorumProgram(['replay', file, '--history', 'shop/configmap/hello']);
     const changes = await execute(history.command, history.args, { env: history.env });
     t.match(changes.stdout, /^\d\d:\d\d:\d\d +\d+ {2}ConfigMap shop\/hello created by kuorum\n$/);
+
+    const early = kuorumProgram(['replay', file, '--at', '5']);
+    const opened = spawn(early.command, early.args, { env: { ...process.env, ...early.env } });
+    t.teardown(() => opened.kill('SIGTERM'));
+    t.match(String(await once(opened.stdout, 'data')), / as it was at revision 5, from a recording of /);
+    opened.kill('SIGTERM');
+
+    const other = createServer().listen(0, '127.0.0.1');
+    t.teardown(() => other.close());
+    await once(other, 'listening');
+    const usedPort = String((other.address() as AddressInfo).port);
+    for (const [port, stderr] of [
+      ['70000', /^kuorum: --port must be .*\n$/],
+      [usedPort, /^kuorum: in use by another program: .*`--port 0`.*\n$/],
+    ] as const) {
+      const refused = kuorumProgram(['replay', file, '--port', port, '--', 'true']);
+      t.match(await execute(refused.command, refused.args, { env: refused.env }), { code: 1, stderr });
+    }
 
     const { command, args, env } = kuorumProgram([
       'replay',
