@@ -9,7 +9,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { systemRandom } from '../../../base/random.ts';
 import { bytes } from '../testing/test-client.ts';
 import { refusal, start } from '../testing/test-membership.ts';
-import { openTokens } from './open-tokens.ts';
+import { openTokens, unknownTokenOptions } from './open-tokens.ts';
 import type { TokenProvider } from './token-provider.ts';
 import { addUser, enableAuth, tokenOf } from '../testing/test-auth.ts';
 
@@ -87,6 +87,13 @@ void t.test('a member with only the public key verifies tokens, but issues none'
   t.throws(() => verifier.issue('u', applied(1)), { message: 'auth: token signing attempted with verify-only key' });
   const token = await (await open(both('RS256', 'rsa'))).issue('u', applied(1));
   t.hasStrict(await verifier.owner(token, 1), { user: 'u' });
+});
+
+void t.test('unknownTokenOptions finds misspelled options, and those that simple tokens lack', (t) => {
+  t.strictSame(unknownTokenOptions(`${both('RS256', 'rsa')},ttl=1m`), []);
+  t.strictSame(unknownTokenOptions(`${both('RS256', 'rsa')},tll=1m`), ['tll']);
+  t.strictSame(unknownTokenOptions('simple,ttl=1m'), ['ttl']);
+  t.end();
 });
 
 const wrong: readonly [option: string, says: RegExp][] = [

@@ -6,7 +6,7 @@ import type { Random } from '../../../base/random.ts';
 import type { StoreMachine } from '../state-machine/store-machine.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import { Authorizer } from './authorizer.ts';
-import { openTokens } from './open-tokens.ts';
+import { openTokens, unknownTokenOptions } from './open-tokens.ts';
 import { Passwords, type PasswordHasher, bcryptCost } from './passwords.ts';
 
 const authDefaults = { token: 'simple', tokenTtlMs: 300_000, bcryptCost: bcryptCost.default } as const;
@@ -33,7 +33,11 @@ export async function openAuthorizer(
   catchUp: () => Promise<void>,
 ): Promise<Authorizer> {
   const state = (): StoreState => machine.state;
-  const tokens = await openTokens(auth.token ?? authDefaults.token, {
+  const token = auth.token ?? authDefaults.token;
+  const unknown = unknownTokenOptions(token);
+  if (unknown.length > 0)
+    log.warn({ options: unknown }, 'these options of --auth-token are unknown, and have no effect');
+  const tokens = await openTokens(token, {
     clock,
     random,
     ttlMs: auth.tokenTtlMs || authDefaults.tokenTtlMs,

@@ -29,6 +29,14 @@ function parse(text: string): { kind: string; options: Map<string, string> } {
   return { kind, options };
 }
 
+const jwtOptionNames = ['sign-method', 'pub-key', 'priv-key', 'ttl'];
+
+/** Returns the names of the options of --auth-token that have no effect. As in etcd, they are no error. */
+export function unknownTokenOptions(text: string): string[] {
+  const { kind, options } = parse(text);
+  return [...options.keys()].filter((name) => kind !== 'jwt' || !jwtOptionNames.includes(name));
+}
+
 /** Makes the token provider for --auth-token. Rejects with the reason if the option is invalid. */
 export async function openTokens(text: string, simple: SimpleTokensOptions): Promise<TokenProvider> {
   const { kind, options } = parse(text);
