@@ -82,10 +82,10 @@ type Compaction = EtcdMemberOptions['autoCompaction'];
 /** Reads the retention. As in etcd, a number without a unit means hours, or revisions in the mode `revision`. */
 export function autoCompactionOf(mode: string, retention: string): Compaction {
   if (retention === '') return undefined;
-  const invalid = (): UserError =>
-    new UserError(`--auto-compaction-retention: "${retention}" is neither a number nor a duration such as 30m`);
+  const invalid = (problem: string): UserError =>
+    new UserError(`--auto-compaction-retention: "${retention}" ${problem}`);
   if (mode === 'revision') {
-    if (!/^\d+$/.test(retention)) throw invalid();
+    if (!/^\d+$/.test(retention)) throw invalid('is not a number, which the mode `revision` needs');
     const revisions = Number(retention);
     return revisions === 0 ? undefined : { mode, revisions };
   }
@@ -94,7 +94,7 @@ export function autoCompactionOf(mode: string, retention: string): Compaction {
   try {
     periodMs = hours ? Number(retention) * 3_600_000 : readDuration('auto-compaction-retention', retention);
   } catch {
-    throw invalid();
+    throw invalid('is neither a number nor a duration such as 30m');
   }
   return periodMs === 0 ? undefined : { mode: 'periodic', periodMs };
 }

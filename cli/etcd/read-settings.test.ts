@@ -223,5 +223,9 @@ void t.test('parseInitialCluster joins the URLs of one name', (t) => {
 
 void t.test('an empty retention turns compaction off, as in etcd', (t) => {
   t.equal(memberSettings(readSettings(['--auto-compaction-retention='], {})).autoCompaction, undefined);
+  const hourOfRevisions = ['--auto-compaction-mode=revision', '--auto-compaction-retention=1h'];
+  t.throws(() => memberSettings(readSettings(hourOfRevisions, {})), {
+    message: /"1h" is not a number, which the mode/,
+  });
   t.end();
 });
