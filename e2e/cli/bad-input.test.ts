@@ -199,6 +199,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       ['starting a running replica', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
       ['an unknown output format', ['status', '-o', 'xml'], /-o xml is not supported/],
       ['an even number of replicas', ['scale', '--replicas', '2'], /--replicas must be one of 1, 3, 5, 7/],
+      ['a port that is too high', ['dashboard', '--port', '70000'], /--port must be at most 65535, not 70000/],
       ['no size', ['scale'], /name the new size/],
       ['another port', ['up', '--port', '7000'], /with port \d+, which cannot change to 7000/],
     ];
