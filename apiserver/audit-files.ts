@@ -1,4 +1,4 @@
-/** The file handling that `kuorum apiserver` and the log export share. */
+/** Reads audit policy files and batches writes to audit logs, for `kuorum apiserver` and the log export. */
 import { readFileSync } from 'node:fs';
 import { readYamlFile } from '../api/codec/yaml.ts';
 import type { Log } from '../base/log.ts';

@@ -64,6 +64,6 @@ export class HookRunner {
   }
 
   stop(): void {
-    this.#abort.abort(new Error('the server stops'));
+    this.#abort.abort(new Error('the server is stopping'));
   }
 }

@@ -32,7 +32,7 @@ function countedFromStart(document: unknown, pointer: string, adds: boolean): st
     const part = parts[i] ?? '';
     if (Array.isArray(value) && /^-\d+$/.test(part)) {
       const index = value.length + (adds && i === parts.length - 1 ? 1 : 0) + Number(part);
-      if (index < 0) throw new RangeError('before the first of a list');
+      if (index < 0) throw new RangeError('the index is before the start of the list');
       parts[i] = String(index);
     }
     const key = unescaped(parts[i] ?? '');
@@ -76,14 +76,14 @@ export function applyJsonPatch(document: unknown, patch: unknown): unknown {
   let copied = 0;
   for (let operation of patch as Operation[]) {
     try {
-      // convert both to `add`, because the library clones the whole document to validate each of them
+      // convert `copy` and `move` to `add`, because the library clones the whole document to validate them
       if ((operation.op === 'copy' || operation.op === 'move') && typeof operation.from === 'string') {
         const from = countedFromStart(result, operation.from, false);
         const value: unknown = jsonpatch.getValueByPointer(result, from);
         if (operation.op === 'copy') copied += JSON.stringify(value ?? null).length;
-        else if (isInside(operation.path, from)) throw new RangeError('nothing can be moved into itself');
+        else if (isInside(operation.path, from)) throw new RangeError('cannot move a value into itself');
         else jsonpatch.applyOperation(result, { op: 'remove', path: from }, true);
-        if (copied > copiedLengthMax) throw new RangeError('copies too much');
+        if (copied > copiedLengthMax) throw new RangeError('the copy operations exceed the size limit');
         operation = { op: 'add', path: operation.path, value };
       }
       operation = withResolvedPath(result, operation);
@@ -91,7 +91,7 @@ export function applyJsonPatch(document: unknown, patch: unknown): unknown {
       if (isNullTest && isAbsentMember(result, operation.path)) continue;
       result = jsonpatch.applyOperation(result, operation, true, true, true).newDocument;
     } catch {
-      // a real server gives no reason either
+      // kube-apiserver gives no reason either
       throw newUnprocessablePatch();
     }
   }

@@ -21,7 +21,7 @@ const retainKeys = '$retainKeys';
 const setElementOrder = '$setElementOrder';
 const deleteFromPrimitiveList = '$deleteFromPrimitiveList';
 
-/** An error in the patch, to which a real server responds with 500 and this message. */
+/** An error in the patch. Like kube-apiserver, the server responds with 500 and this message. */
 const fault = (message: string): StatusError => new StatusError(500, '', message);
 
 /** The rules for patching a field. */
@@ -156,7 +156,7 @@ function listAt(of: Json, key: string): unknown[] | undefined {
   );
 }
 
-/** Throws unless the patch's items are in the sequence of `order`. */
+/** Throws unless the patch lists its items in the same order as `order`. */
 function checkOrder(patched: unknown[], order: unknown[], mergeKey: string): void {
   if (patched.length === 0 || order.length === 0) return;
   const wanted = patched.filter((item) => !isObject(item) || getOwn(item, directive) !== 'delete');

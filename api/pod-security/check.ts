@@ -35,7 +35,7 @@ export const isWindows = ({ spec }: CheckedPod): boolean => spec.os?.name === 'w
 /** True if the pod runs in its own user namespace, so that root in the pod has no privileges on the host. */
 export const hasUserNamespace = ({ spec }: CheckedPod): boolean => spec.hostUsers === false;
 
-/** Lists who sets the forbidden field, for a message: `pod and containers "a", "b"`. */
+/** Names the pod and the containers that set the forbidden field, for a message: `pod and containers "a", "b"`. */
 export function setters(isPodBad: boolean, containers: readonly string[]): string {
   const parts = isPodBad ? ['pod'] : [];
   if (containers.length > 0) parts.push(containerNames(containers));

@@ -25,7 +25,7 @@ function checksOf({ level, version }: LevelVersion): CheckFunction[] {
   );
 }
 
-/** Returns all violations of a level, in the order of the message. */
+/** Returns all violations of a level, in the order in which the error message lists them. */
 export function violationsOf(level: LevelVersion, pod: CheckedPod): Violation[] {
   if (level.level === 'privileged') return [];
   return checksOf(level).flatMap((check) => check(pod) ?? []);

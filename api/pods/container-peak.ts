@@ -1,4 +1,6 @@
-/** Adds up the resources of a pod's containers: exactly for quotas, and as numbers for the scheduler. */
+/**
+ * Adds up the resources of a pod's containers: as exact quantities for quotas, and as plain numbers for the scheduler.
+ */
 import type { Container, Pod } from '../types/core-v1.ts';
 import { isSidecar } from './restart-policy.ts';
 

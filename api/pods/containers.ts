@@ -1,6 +1,6 @@
 import type { Container, PodSpec } from '../types/core-v1.ts';
 
-/** The fields of a pod's spec that hold containers, in a real server's order. */
+/** The fields of a pod's spec that hold containers, in the same order as kube-apiserver. */
 export const containerLists = ['initContainers', 'containers', 'ephemeralContainers'] as const;
 
 export const allContainers = ({ spec }: { readonly spec?: PodSpec }): Container[] =>

@@ -2,7 +2,9 @@
 import type { Pod, PodResourceClaim } from '../types/core-v1.ts';
 import type { ResourceClaim } from '../types/resource-v1.ts';
 
-/** The scheduler adds it to allocated claims, so that their devices stay allocated until no pod uses them. */
+/**
+ * The scheduler adds this finalizer to allocated claims, so that their devices stay allocated until no pod uses them.
+ */
 export const claimFinalizer = 'resource.kubernetes.io/delete-protection';
 
 export interface ClaimOfPod {

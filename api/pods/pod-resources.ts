@@ -40,7 +40,7 @@ export function podRequests(pod: Pod, arithmetic = numbers): Record<string, numb
 const mayDiffer = (a: ResourceList, b: ResourceList): boolean =>
   a !== undefined && JSON.stringify(a) !== JSON.stringify(b ?? {});
 
-/** Returns the resources that a pod occupies on its node, also during a resize. */
+/** Returns the resources that a pod occupies on its node, taking a resize in progress into account. */
 export function heldRequests(pod: Pod, arithmetic = numbers): Record<string, number> {
   const { spec, status } = pod;
   const statuses = statusesByName(pod);

@@ -60,7 +60,7 @@ void t.test('qosClassOf follows requests and limits of cpu and memory', (t) => {
 void t.test('untoleratedTaint returns the first taint without a toleration', (t) => {
   const taint: Taint = { key: 'k', value: 'v', effect: 'NoSchedule' };
   const cases: [name: string, toleration: Toleration, tolerated: boolean][] = [
-    ['the same', { key: 'k', value: 'v', effect: 'NoSchedule' }, true],
+    ['same key, value and effect', { key: 'k', value: 'v', effect: 'NoSchedule' }, true],
     ['any effect', { key: 'k', value: 'v' }, true],
     ['any value', { key: 'k', operator: 'Exists' }, true],
     ['everything', { operator: 'Exists' }, true],
@@ -86,7 +86,7 @@ void t.test('nodeMatchesPod combines nodeSelector and required affinity', (t) =>
   });
   const cases: [name: string, spec: Partial<PodSpec>, suits: boolean][] = [
     ['no constraints', {}, true],
-    ['the label', { nodeSelector: { zone: 'a' } }, true],
+    ['a matching label', { nodeSelector: { zone: 'a' } }, true],
     ['another value', { nodeSelector: { zone: 'b' } }, false],
     ['Gt', affinity(expression('cpus', 'Gt', '4')), true],
     ['terms are alternatives', affinity(expression('zone', 'In', 'x'), expression('zone', 'Exists')), true],

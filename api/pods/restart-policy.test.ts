@@ -7,7 +7,7 @@ const rule = (operator: string, values: number[], action = 'Restart'): Container
   exitCodes: { operator, values },
 });
 const cases: [name: string, podPolicy: string, container: Partial<Container>, exitCodes: Record<number, boolean>][] = [
-  ['the pod decides for a container without a policy', 'OnFailure', {}, { 0: false, 1: true }],
+  ['a container without a policy uses the pod’s', 'OnFailure', {}, { 0: false, 1: true }],
   [
     'a container’s own policy can restart it although the pod’s policy would not',
     'Never',

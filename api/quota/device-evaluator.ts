@@ -6,7 +6,7 @@ const group = 'resource.k8s.io';
 const claimCount = countName(group, 'resourceclaims');
 /** `gpu.deviceclass.resource.k8s.io/devices` */
 const classSuffix = '.deviceclass.resource.k8s.io/devices';
-/** a request for all devices is charged this many, the maximum per allocation */
+/** A request for all devices counts as this many devices, which is the maximum per allocation. */
 const devicesMax = 32n;
 
 interface DeviceCount {

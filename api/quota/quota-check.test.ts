@@ -16,7 +16,7 @@ const quota = (
 const write = (resource: string, object: object, more: Partial<QuotaWrite> = {}): QuotaWrite => {
   const [group = '', plural = ''] = resource.includes('/') ? resource.split('/') : ['', resource];
   const evaluator = evaluatorOf(group, plural);
-  if (evaluator === undefined) throw new Error(`${resource} does not count`);
+  if (evaluator === undefined) throw new Error(`${resource} has no quota evaluator`);
   return { evaluator, subresource: '', object, old: undefined, nowMs: 0, ...more };
 };
 const pod = (...resources: object[]): Pod => ({
@@ -144,7 +144,7 @@ void t.test('a quota counts the objects in its scopes', (t) => {
   t.end();
 });
 
-void t.test('usageOf counts resources of active pods, and all pods as objects', (t) => {
+void t.test('usageOf sums the resources of active pods only, but count/pods includes all pods', (t) => {
   const evaluator = evaluatorOf('', 'pods');
   if (evaluator === undefined) return t.end();
   const overdue = { deletionTimestamp: '1970-01-01T00:00:00Z', deletionGracePeriodSeconds: 30 };

@@ -47,7 +47,7 @@ export interface ResourceInfo {
   readonly columns: readonly ResourceColumn[];
   /** e.g. `io.k8s.api.core.v1.Pod` */
   readonly typeName: string;
-  /** only for custom resources: the data that the type table lacks */
+  /** only for custom resources, which the type table does not describe */
   readonly custom?: CustomDocument;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Finds the type of a group-version-kind in the type table, and its fields with flattened inline structs, as in
- * Go's encoding/json. Codecs, patches and defaults use them.
+ * Looks up the type of a group-version-kind and its fields in the type table, for codecs, patches and defaults. Inline
+ * structs are flattened, as in Go's encoding/json.
  */
 import { unstableVersion } from './unstable-versions.ts';
 import { resourceFacts, typeTable } from './table.generated.ts';

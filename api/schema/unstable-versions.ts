@@ -6,7 +6,7 @@ export interface UnstableVersion {
   readonly group: string;
   readonly version: string;
   readonly resources: readonly string[];
-  /** the version with a record in api/kinds, in which the store keeps the objects; default v1 */
+  /** the storage version, which is the one that api/kinds defines; default v1 */
   readonly main?: string;
   /**
    * the minor version of Kubernetes since which clients get a warning; the API version is removed three releases later

@@ -96,7 +96,7 @@ function withoutServerParts(answer: JsonObject): JsonObject {
   return object;
 }
 
-void t.test('defaults are those of a real server', (t) => {
+void t.test('defaults match those of a real server', (t) => {
   const posts = exchanges.filter((e) => e.request.method === 'POST' && e.status === 201 && !reviews.test(e.title));
   t.ok(posts.length >= 18);
   for (const exchange of posts) {
@@ -175,7 +175,7 @@ void t.test('Status responses match those of a real server', (t) => {
   t.end();
 });
 
-void t.test('patches have a real server’s results', (t) => {
+void t.test('patches give the same results as on a real server', (t) => {
   const gvk = { group: 'apps', version: 'v1', kind: 'Deployment' };
   let current = created(named('deployment minimal')).object;
   (current['spec'] as JsonObject)['replicas'] = 4;

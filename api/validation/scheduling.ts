@@ -91,7 +91,8 @@ function validateLabelKeys(
 
 /**
  * Refuses keys that are in both `matchLabelKeys` and the selector.
- * A server may have merged `matchLabelKeys` into the selector, so only a key that appears there twice counts.
+ * The server may already have merged `matchLabelKeys` into the selector, so a key is refused only if the selector has
+ * it twice.
  */
 function validateMergedKeys(keys: readonly string[], selector: LabelSelector | undefined, path: string): FieldError[] {
   const seen = new Set(Object.keys(selector?.matchLabels ?? {}));

@@ -109,7 +109,7 @@ type SourceChecks = {
   [K in SourceName]-?: (source: NonNullable<Volume[K]>, path: string, volume: Volume) => FieldError[];
 };
 
-/** In the order in which a real server checks them. */
+/** The checks of volume sources, in the order in which kube-apiserver runs them. */
 const sourceChecks: SourceChecks = {
   emptyDir: (source, path) => {
     const negative = source.sizeLimit !== undefined && parseQuantity(source.sizeLimit).nano < 0n;
@@ -120,7 +120,7 @@ const sourceChecks: SourceChecks = {
     const errors = requiredText(`${path}.repository`, source.repository);
     return [...errors, ...localPath(`${path}.directory`, source.directory ?? '')];
   },
-  // a real server uses a different field name in errors
+  // kube-apiserver calls this field `persistentDisk` in errors
   gcePersistentDisk: (source, path) =>
     sources.validateGcePersistentDisk(source, path.replace(/gcePersistentDisk$/, 'persistentDisk')),
   awsElasticBlockStore: sources.validateAwsElasticBlockStore,

@@ -1,5 +1,5 @@
 /**
- * The provisioner of local folders and the nodes communicate through Node annotations:
+ * The local-path provisioner communicates with the nodes through Node annotations:
  *
  *     kuorum.dev/volumes-folder: /…/node-1/volumes      the node creates volume folders here
  *     kuorum.dev/volumes-id: <random>                   identifies that location; its volumes carry the same ID

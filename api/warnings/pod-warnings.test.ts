@@ -41,7 +41,7 @@ void t.test('conflicting ports are reported in the order of the ports', (t) => {
   t.end();
 });
 
-void t.test('a mistake in a setting of kuorum.dev/simulate is a warning', (t) => {
+void t.test('an unknown or invalid setting in kuorum.dev/simulate causes a warning', (t) => {
   const key = 'kuorum.dev/simulate.web';
   const warningsOf = (text: string) => podWarnings({ annotations: { [key]: text } }, { containers: [] }, '');
   const valid =

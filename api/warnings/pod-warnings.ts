@@ -1,4 +1,4 @@
-/** Returns warnings about valid pods. Paths start at the pod or its template. */
+/** Returns warnings about valid pods and pod templates. */
 import { addToGroup } from '../../base/grouped.ts';
 import { isDns1123Label } from '../meta/names.ts';
 import { containersOf } from '../pods/containers.ts';
@@ -146,8 +146,8 @@ function portPairWarning(port: ContainerPort, other: ContainerPort): string | un
 type PlacedPort = readonly [port: ContainerPort, at: string];
 
 /**
- * Returns keys for an index of ports, which saves comparing every pair. The port is stored under `noted`, and ports
- * that conflict with it are found under `clashing`.
+ * Returns a port's keys in the index that avoids comparing every pair of ports. Store the port under the `noted` keys,
+ * and look up conflicting ports under the `clashing` keys.
  */
 function portSlots({ containerPort, protocol = '', hostPort = 0, hostIP = '' }: ContainerPort) {
   const all = `${containerPort}/${protocol}`;

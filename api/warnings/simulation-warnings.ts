@@ -22,7 +22,7 @@ const checks = new Map([
   ['every', isDuration],
 ]);
 
-/** Names the first mistake in each `kuorum.dev/simulate` annotation. `path` is that of the annotations. */
+/** Names the first mistake in each `kuorum.dev/simulate` annotation. `path` is the field path of `annotations`. */
 export function simulationWarnings(annotations: Readonly<Record<string, string>>, path: string): string[] {
   return Object.entries(annotations).flatMap(([key, text]) => {
     if (key !== simulateAnnotation && !key.startsWith(`${simulateAnnotation}.`)) return [];

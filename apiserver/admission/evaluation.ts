@@ -98,7 +98,7 @@ export class Authorization {
 
 export interface Subject {
   readonly request: AdmissionRequest;
-  /** the API version of the resource in which the policy sees the request */
+  /** the resource in the API version that the policy matched */
   readonly shown: ResourceEntry;
   /** the object in that version */
   readonly object: KubeObject | undefined;

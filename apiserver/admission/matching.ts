@@ -21,7 +21,7 @@ const has = (items: readonly string[] | undefined, wanted: string): boolean =>
 export const isNamespaceObject = ({ info }: ResourceEntry): boolean =>
   info.group === '' && info.resource === 'namespaces';
 
-/** Returns the namespace of a request. Requests for a Namespace object count as in that namespace. */
+/** Returns the namespace of a request. For a Namespace object, this is the object's own name. */
 export const namespaceOf = (request: AdmissionRequest): string =>
   isNamespaceObject(request.entry) ? request.name : request.namespace;
 
@@ -52,7 +52,7 @@ const equivalentsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>
   (entry.siblings?.() ?? entries).filter((other) => other !== entry && other.storage === entry.storage);
 
 /**
- * Returns the API version of the resource in which the policy sees the request.
+ * Returns the resource in the API version that a rule matches.
  * This is the request's version or, with `matchPolicy: Equivalent`, another one. Returns undefined if no rule matches.
  */
 export const matchRules = (
@@ -136,14 +136,14 @@ export const inVersion = async (object: KubeObject, from: ResourceEntry, to: Res
   if (from === to || object.apiVersion !== apiVersionOf(from.info)) return object;
   if (from.custom !== undefined && to.custom !== undefined) {
     const [converted] = await to.custom.codec.fromStored([clone(await from.custom.codec.toStored(object))]);
-    if (converted === undefined) throw new Error('lost in conversion');
+    if (converted === undefined) throw new Error('the conversion returned no object');
     return converted;
   }
   const stored = from.conversion === undefined ? object : from.conversion.toStored(object);
   return to.conversion === undefined ? stored : to.conversion.fromStored(stored);
 };
 
-/** Replaces the content of `target` by that of `next`, because other code has references to `target`. */
+/** Overwrites `target` in place with the content of `next`, because other code has references to `target`. */
 export const replaceContents = (target: KubeObject, next: KubeObject): void => {
   for (const key of Object.keys(target)) delete target[key];
   Object.assign(target, next);

@@ -59,7 +59,7 @@ export interface AdmissionServices {
 
 export interface PluginEntry {
   readonly name: string;
-  /** true if it is on without --enable-admission-plugins */
+  /** true if the plugin is on by default */
   readonly isDefault: boolean;
   readonly make: (services: AdmissionServices) => AdmissionPlugin;
 }

@@ -31,7 +31,7 @@ function change(permission: string, node: string, before: object, now: object): 
   return admit(resourceClaimPermissions({} as ObjectStore, authorizer), { ...request, verb: 'patch' });
 }
 
-void t.test('allocating and freeing need resourceclaims/binding', async (t) => {
+void t.test('allocating and freeing devices needs the resourceclaims/binding permission', async (t) => {
   await t.resolves(change('patch binding', 'n1', {}, { allocation }));
   await t.resolves(change('patch binding', 'n1', reported, {}));
   await t.rejects(change('update binding', 'n1', {}, { allocation }), {

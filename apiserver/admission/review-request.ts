@@ -1,4 +1,4 @@
-/** Converts a request to the form for policies and webhooks. */
+/** Converts a request to the AdmissionRequest that policies and webhooks receive. */
 import { lookupTable } from '../../base/lookup-table.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
@@ -29,8 +29,8 @@ const resourceOf = ({ info }: ResourceEntry): Record<string, string> => ({
 });
 
 /**
- * Returns the fields of an AdmissionRequest without uid and objects. `shown` is the API version of the resource that
- * the receiver sees.
+ * Returns the fields of an AdmissionRequest without uid and objects. `shown` is the resource in the API version that
+ * the policy or webhook matched.
  */
 export const reviewRequest = (request: AdmissionRequest, shown: ResourceEntry): Record<string, unknown> => {
   const { entry, subresource, operation, user, dryRun, name } = request;

@@ -24,7 +24,7 @@ interface Extension {
   fails: boolean;
   /** if true, the server sends an oversized discovery response */
   floods: boolean;
-  /** if set, the server calls it instead of answering a discovery request of the client `second` */
+  /** if set, runs instead of the response to a discovery request from the client whose CN is `second` */
   onSecond?: () => void;
   close(): void;
 }
@@ -148,7 +148,7 @@ async function publish(store: EtcdClient, port: number, ready: boolean): Promise
   await store.write({ guards: [], operations: [{ put: { key, value } }] });
 }
 
-void t.test('an extension API server behind the API server', async (t) => {
+void t.test('the API server aggregates an extension API server', async (t) => {
   const ca = await TestCa.make('CN=extension CA');
   const proxyCa = await TestCa.make('CN=front proxy CA');
   const extension = await startExtension(ca, proxyCa);
@@ -295,7 +295,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     const [request] = extension.asked;
     t.equal(request?.headers['x-remote-user'], 'ada');
     t.notOk(request?.headers['x-front-user'], 'client-sent identity headers are not forwarded');
-    t.ok((request?.socket as TLSSocket | undefined)?.authorized, 'with the certificate of the front proxy');
+    t.ok((request?.socket as TLSSocket | undefined)?.authorized, 'the request has the front proxy certificate');
 
     const refused = await dial('nothing');
     if (refused.kind !== 'answered') throw new Error('upgraded');
@@ -305,7 +305,7 @@ void t.test('an extension API server behind the API server', async (t) => {
     const broken = await dial('proxy/broken').catch(() => undefined);
     if (broken?.kind !== 'answered') return; // the connection was cut before the head arrived
     broken.body.on('error', () => {}).resume();
-    await eventually('a refusal that breaks off ends for the client too', () => broken.body.destroyed);
+    await eventually('the truncated error response is closed for the client too', () => broken.body.destroyed);
   });
 
   await t.test(

@@ -31,11 +31,11 @@ const requestTimeoutMs = 5_000;
 /** the size limit of a discovery response, enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
 /**
- * the user as whom we read other servers' discovery: an administrator, so that they show all their resources
+ * the user for discovery requests to other servers. It is an administrator, so that they list all their resources
  */
 const ownUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
-const tooLong = (bytesMax: number): Error => new Error(`the answer is longer than ${bytesMax} bytes`);
+const tooLong = (bytesMax: number): Error => new Error(`the response is longer than ${bytesMax} bytes`);
 
 export interface AggregatorOptions {
   readonly services: LiveObjects<APIService>;
@@ -112,7 +112,7 @@ export class Aggregator {
   }
 
   async stop(): Promise<void> {
-    this.#ended.abort(new Error('the server stops'));
+    this.#ended.abort(new Error('the server is stopping'));
     await this.#running;
     await this.#connections.close();
   }
@@ -209,7 +209,7 @@ export class Aggregator {
         resources,
       };
     } catch (error) {
-      // This server's own start, stop or store failure says nothing about the other server.
+      // If this server is stopping or cannot read its store, the check says nothing about the other server.
       if (this.#ended.signal.aborted || error instanceof EtcdError) throw error;
       if (error instanceof NoEndpoint) return failed(error.reason, error.message);
       const why = messageOf(error);

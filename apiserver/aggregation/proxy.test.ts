@@ -21,7 +21,7 @@ void t.test('requestHeaders drops hop-by-hop, credential and identity headers, a
   t.end();
 });
 
-void t.test('forwardResponse keeps cookies apart, and cuts the response if the other server does', async (t) => {
+void t.test('forwardResponse does not join cookies, and aborts the response if the other server does', async (t) => {
   const seen: unknown[] = [];
   const stream = () => ({ write: (chunk: Buffer) => seen.push(String(chunk)), end: () => seen.push('end') });
   const reply = { header: (_: string, value: unknown) => seen.push(value), stream, cut: () => seen.push('cut') };

@@ -7,7 +7,7 @@ import type { RemoteService } from './remote-services.ts';
 const parentOf = ({ name }: APIResource): string => name.split('/', 1)[0] ?? '';
 
 /**
- * Returns resources that the list implies. Metrics adapters list only `pods/requests`, and never `pods`.
+ * Returns the parent resources that the list omits. For example, metrics adapters list `pods/requests`, but not `pods`.
  * An empty list becomes a resource without a name, which keeps the group and version in discovery.
  */
 function implied(all: readonly APIResource[]): APIResource[] {

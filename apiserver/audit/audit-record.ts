@@ -46,7 +46,7 @@ function objectIn(bytes: Uint8Array, contentType: string): KubeObject | undefine
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('utf8');
     return (contentType.includes('yaml') ? parseYaml(text).value : JSON.parse(text)) as KubeObject;
   } catch {
-    return undefined; // the client gets the cause in the response
+    return undefined; // the request handler reports the error to the client
   }
 }
 

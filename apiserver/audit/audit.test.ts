@@ -33,7 +33,7 @@ class MemorySink implements AuditSink {
   }
 }
 
-void t.test('the first matching rule sets the level of the record', (t) => {
+void t.test('the first matching rule sets the audit level', (t) => {
   const policy = readAuditPolicy(
     policyOf(
       [
@@ -90,7 +90,7 @@ void t.test('errors in a policy are reported', (t) => {
   t.end();
 });
 
-void t.test('requests are recorded', async (t) => {
+void t.test('the API server records requests in the audit log', async (t) => {
   const sink = new MemorySink();
   const rules = [
     { level: 'RequestResponse', resources: [{ group: '', resources: ['configmaps'] }] },

@@ -79,7 +79,7 @@ export class BatchingSink implements AuditSink {
         return;
       } catch (error) {
         if (attempt >= attemptsMax || this.#stop.signal.aborted) {
-          // Each further batch could delay the server's stop by a whole timeout.
+          // During shutdown, drop the remaining batches too, because each could take a whole timeout to fail.
           const rest = this.#stop.signal.aborted ? this.#buffer.splice(0) : [];
           log.error(
             { events: batch.length + rest.length, err: error },
@@ -108,7 +108,7 @@ export class BatchingSink implements AuditSink {
 
   /** Sends the buffered events until a batch fails. */
   async close(): Promise<void> {
-    this.#stop.abort(new Error('the server stops'));
+    this.#stop.abort(new Error('the server is stopping'));
     this.#begin();
     await this.#sending;
   }

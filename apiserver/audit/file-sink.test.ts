@@ -9,7 +9,7 @@ const unlimited = { bytesMax: 0, backupsMax: 0, ageMsMax: 0, compress: false };
 const skip = spawnSync('prlimit', ['--version']).status !== 0 && 'prlimit not installed';
 
 void t.test(
-  'each event that FileSink reports as written is a whole line, wherever the disk fills',
+  'each event that FileSink reports as written is a whole line, even if the disk fills up mid-line',
   { skip },
   async (t) => {
     process.on('SIGXFSZ', () => {}); // otherwise tap ends the process

@@ -62,7 +62,7 @@ export class FileSink implements AuditSink {
     const { bytesMax, path } = this.#options;
     try {
       if (bytesMax > 0 && path !== '-' && this.#bytes > 0 && this.#bytes + line.length > bytesMax) this.#rotate();
-      // a full disk or pipe may take only a part
+      // a write to a full disk or pipe may be partial
       for (let at = 0; at < line.length;) {
         const written = writeSync(this.#fd, line, at);
         at += written;

@@ -17,8 +17,8 @@ const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
 export type AllowsAnonymous = (path: string) => boolean;
 
 /**
- * Without settings, anonymous requests can read only health and version, and with bootstrap tokens also the
- * cluster-info ConfigMap.
+ * By default, anonymous requests can read only health and version. If bootstrap tokens are enabled, they can also read
+ * the cluster-info ConfigMap.
  */
 export function anonymousPolicy(settings: AnonymousSettings | undefined, bootstrapTokens = false): AllowsAnonymous {
   const roots = bootstrapTokens ? [...openRoots, clusterInfoPath] : openRoots;

@@ -79,7 +79,7 @@ export class BearerAuthenticator implements Authenticator {
         const audiences = asked.filter((audience) => found.audiences.includes(audience));
         if (asked.length === 0 || audiences.length > 0) return { user: found.user, audiences };
       } catch (error) {
-        // Another kind may still accept it. Only the log gets the reason, not the client.
+        // Another authenticator may still accept the token. The reason is logged, but not sent to the client.
         this.#log.info({ error: messageOf(error) }, 'refused a bearer token');
       }
     }

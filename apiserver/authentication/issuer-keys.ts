@@ -120,7 +120,7 @@ export class IssuerKeys {
     };
     return createRemoteJWKSet(new URL(keysUrl), {
       timeoutDuration: requestTimeoutMs,
-      cooldownDuration: Infinity, // `verify` reloads the keys instead of jose, which uses the wall clock
+      cooldownDuration: Infinity, // `verify` does the reloading, because jose would use the wall clock
       cacheMaxAge: Infinity,
       [customFetch]: withAgent as unknown as typeof globalThis.fetch,
     });

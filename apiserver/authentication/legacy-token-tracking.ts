@@ -1,5 +1,5 @@
 /**
- * Records the use of tokens without an expiry. kube-controller-manager invalidates automatically created ones
+ * Records when tokens that never expire are used. kube-controller-manager invalidates automatically created ones
  * after a year without use, counted from the start of this tracking.
  */
 import { dateOf, lastUsedLabel, trackingConfigMap } from '../../api/meta/legacy-tokens.ts';

@@ -71,5 +71,5 @@ void t.test('RequestHeaderAuthenticator trusts identity headers only from an all
     { code: 401 },
     'the proxy’s certificate does not authenticate a user',
   );
-  t.throws(() => x509.authenticate(asked(proxy)), { code: 401 }, 'nor on a second attempt');
+  t.throws(() => x509.authenticate(asked(proxy)), { code: 401 }, 'a second attempt is refused too');
 });

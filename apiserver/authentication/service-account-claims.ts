@@ -79,7 +79,7 @@ function sameToken(stored: unknown, token: string): boolean {
 }
 
 /**
- * Checks a token without an expiry. It is valid while its Secret contains exactly this token, and its account exists.
+ * Checks a token that never expires. It is valid while its Secret contains exactly this token, and its account exists.
  */
 export async function legacyAccount(
   claims: Record<string, unknown>,

@@ -152,7 +152,7 @@ void t.test('mint reads null as absent, because kubectl sends it', async (t) => 
   t.hasStrict(request, { spec: { expirationSeconds: 3600 }, status: { expirationTimestamp: '2026-01-01T01:00:00Z' } });
 });
 
-void t.test('mint refuses impossible requests', async (t) => {
+void t.test('mint refuses invalid requests', async (t) => {
   const { tokens } = await setup(ec);
   const mint = (spec: object, name = 's'): Promise<KubeObject> => tokens.mint({ spec }, 'n', name);
   await t.rejects(mint({}, 'x'), { code: 404, message: 'serviceaccounts "x" not found' });
@@ -251,7 +251,7 @@ void t.test('a Secret’s token is valid while the Secret contains it', async (t
 });
 
 void t.test(
-  'tokens stay valid after a change of issuer and key, also with a key file of openssl ecparam',
+  'tokens stay valid after the issuer and key change, even if openssl ecparam wrote the old key file',
   async (t) => {
     const common = { store: (await setup(ec)).store, nowMs: () => start };
     const before = new ServiceAccountTokens({ ...common, signingKey: ec, issuers: ['old'] });

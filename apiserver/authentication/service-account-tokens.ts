@@ -39,7 +39,7 @@ export interface ServiceAccountKeys {
   readonly maxSeconds?: number;
   /** makes pod tokens valid for a year, for programs that never reload their token */
   readonly extends?: boolean;
-  /** the URL of the published keys, if it is not this server */
+  /** the URL of the published keys, if another server publishes them */
   readonly jwksUri?: string;
   /** if false, the server does not check that a bound token's account and bound object still exist */
   readonly lookup?: boolean;
@@ -181,7 +181,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     warn: (text: string) => void = () => {},
   ): Promise<KubeObject> {
     const key = this.#signingKey;
-    if (key === undefined) throw newBadRequest('no key to sign tokens with was given to this server');
+    if (key === undefined) throw newBadRequest('this server has no key to sign tokens');
     const spec = (request['spec'] ?? {}) as TokenRequestSpec;
     const errors = validate(spec);
     if (errors.length > 0) throw newInvalid({ group: 'authentication.k8s.io', kind: 'TokenRequest' }, '', errors);

@@ -1,4 +1,4 @@
-/** Responses to TokenReviews, compared with those of kube-apiserver 1.37. */
+/** The expected TokenReview responses are those of kube-apiserver 1.37. */
 import t from 'tap';
 import type { TokenReviewStatus } from '../../api/types/authentication-v1.ts';
 import { startTestServer } from '../../testing/api-server.ts';

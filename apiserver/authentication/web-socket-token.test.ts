@@ -19,8 +19,8 @@ void t.test('webSocketToken reads a browser’s token from Sec-WebSocket-Protoco
 void t.test('webSocketToken refuses invalid tokens', async (t) => {
   const bad = {
     'no other protocol': `${prefix}${encoded}`,
-    two: `a,${prefix}x,${prefix}y`,
-    'no base64': `a,${prefix}!`,
+    'two tokens': `a,${prefix}x,${prefix}y`,
+    'invalid base64': `a,${prefix}!`,
   };
   for (const [name, protocols] of Object.entries(bad)) t.throws(() => read(protocols), { code: 401 }, name);
 });

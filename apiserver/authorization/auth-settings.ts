@@ -10,7 +10,7 @@ import type { AuditSink } from '../audit/audit-record.ts';
 
 /** An API server's options for authentication and authorization. Keys and certificates are PEM. */
 export interface AuthSettings {
-  /** without it, certificates identify no users */
+  /** the CA of client certificates; without it, certificates identify no users */
   readonly clientCa?: string;
   /** a front proxy that authenticates users; without it, identity headers such as X-Remote-User are ignored */
   readonly requestHeader?: RequestHeaderSettings;
@@ -23,7 +23,7 @@ export interface AuthSettings {
   readonly anonymous?: AnonymousSettings;
   /** the content of a token file, as in --token-auth-file */
   readonly tokenFile?: { readonly text: string; readonly name: string };
-  /** without them, there are no service account tokens */
+  /** the keys for service account tokens; without them, such tokens are neither issued nor accepted */
   readonly serviceAccounts?: ServiceAccountKeys;
   /** the audiences of this server; default: the issuer of service account tokens */
   readonly audiences?: readonly string[];

@@ -53,8 +53,13 @@ const cases: [string, User, RequestInfo, boolean][] = [
     false,
   ],
   ['authenticated users may not read metrics', user('x'), path('get', '/metrics'), false],
-  ['the manager scales replica sets', manager, can('update', 'replicasets', { ...apps, name: 'x' }), true],
-  ['the manager creates pods', manager, can('create', 'pods', inDefault), true],
+  [
+    'the controller manager may update ReplicaSets',
+    manager,
+    can('update', 'replicasets', { ...apps, name: 'x' }),
+    true,
+  ],
+  ['the controller manager may create pods', manager, can('create', 'pods', inDefault), true],
   [
     'the controller manager may update its lease',
     manager,
@@ -67,10 +72,15 @@ const cases: [string, User, RequestInfo, boolean][] = [
     can('create', 'endpointslices', { group: 'discovery.k8s.io', ...inDefault }),
     true,
   ],
-  ['the manager may not create roles', manager, can('create', 'clusterroles', { group: rbac }), false],
-  ['the scheduler binds', scheduler, can('create', 'pods', { ...inDefault, subresource: 'binding', name: 'p' }), true],
+  ['the controller manager may not create roles', manager, can('create', 'clusterroles', { group: rbac }), false],
+  [
+    'the scheduler may bind pods',
+    scheduler,
+    can('create', 'pods', { ...inDefault, subresource: 'binding', name: 'p' }),
+    true,
+  ],
   ['the scheduler may not create pods', scheduler, can('create', 'pods', inDefault), false],
-  ['a node writes its own status', node, can('patch', 'nodes', { name: 'n1', subresource: 'status' }), true],
+  ['a node may write its own status', node, can('patch', 'nodes', { name: 'n1', subresource: 'status' }), true],
   ['a node may not read another Node', node, can('get', 'nodes', { name: 'n2' }), false],
   ['a node may not delete its own Node', node, can('delete', 'nodes', { name: 'n1' }), false],
   [
@@ -300,7 +310,7 @@ void t.test('impersonation needs permission, and changes the user', async (t) =>
   }
 });
 
-void t.test('reviews report permissions', async (t) => {
+void t.test('the review endpoints report the permissions and identity of a user', async (t) => {
   const auth = authOf(await seededStore());
   const review = (resource: string, spec: object, who: User, namespace = ''): Promise<KubeObject> => {
     const endpoint = auth.reviews.find((one) => one.resource === resource);

@@ -35,7 +35,7 @@ function managerBindings(objects: readonly KubeObject[]): KubeObject[] {
     }));
 }
 
-/** Lets viewers use `kubectl top`, like the role that metrics-server installs. */
+/** Lets users with the view role run `kubectl top`, like the role that metrics-server installs. */
 const metricsReader: KubeObject = {
   apiVersion: `${rbacGroup}/v1`,
   kind: 'ClusterRole',

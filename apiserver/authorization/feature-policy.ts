@@ -1,4 +1,4 @@
-/** Rules and roles that the default policy has only with a feature, as in kube-apiserver. */
+/** Rules and roles that are added to the default policy when a feature gate is on, as in kube-apiserver. */
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Feature, Features } from '../../api/schema/features.ts';
 import type { PolicyRule } from '../../api/types/rbac-v1.ts';

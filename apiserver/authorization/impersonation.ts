@@ -87,7 +87,7 @@ const isPlainUserInfo = ({ groups, extra }: RequestedIdentity): boolean =>
     ([key, values]) => key === key.toLowerCase() && domainPrefixedPath('', key).length === 0 && !values.includes(''),
   );
 
-/** With at least this many groups or extra values, a permission for the name `*` covers all of them. */
+/** If an identity has at least this many groups or extra values, one check for the name `*` is tried first. */
 const manyParts = 4;
 
 /**

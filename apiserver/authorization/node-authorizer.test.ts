@@ -121,7 +121,7 @@ void t.test('the Node authorizer has no opinion on other requests', async (t) =>
   t.strictSame(await authorizer.authorize(nameless, can('get', 'pods', { name: 'mine' })), { allowed: false, reason });
 });
 
-void t.test('the graph forgets deleted objects', (t) => {
+void t.test('NodeGraph drops the references of deleted and moved pods', (t) => {
   const own = new NodeGraph();
   own.setPod(pod('a', 'n1', volumes('s')));
   own.setPod(pod('b', 'n1', volumes('s')));

@@ -70,7 +70,7 @@ const lease: Rule = (node, { verb, namespace, name }) => {
   if (namespace !== leaseNamespace) {
     return no(`can only access leases in the ${goQuote(leaseNamespace)} system namespace`);
   }
-  // The name of a new object is still unknown, so NodeRestriction checks it.
+  // The name of a new Lease is not known during authorization, so NodeRestriction checks it later.
   if (verb === 'create' || name === node) return yes;
   return no('can only access node lease with the same name as the requesting node');
 };

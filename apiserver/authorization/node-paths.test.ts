@@ -30,7 +30,7 @@ void t.test('a kubelet can read a pod’s Secret only while the pod is bound to 
   t.equal((await kubelet.request('GET', '/api/v1/pods?fieldSelector=spec.nodeName%3Dn1')).status, 200);
   t.equal((await kubelet.request('GET', '/api/v1/pods?fieldSelector=spec.nodeName%3Dn2')).status, 403);
   const evicted = await kubelet.request('POST', `${root}/pods/p/eviction`, { body: { metadata: { name: 'p' } } });
-  t.equal(evicted.status, 201, 'admission does not see an eviction again as a DELETE');
+  t.equal(evicted.status, 201, 'an eviction does not pass through admission a second time as a DELETE');
   t.equal((await kubelet.request('DELETE', `${root}/pods/p?gracePeriodSeconds=0`)).status, 200);
   t.equal(await read(kubelet), 403, 'the pod is gone');
 });

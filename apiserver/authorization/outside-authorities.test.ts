@@ -92,7 +92,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     return issuers;
   };
 
-  await t.test('claims name the user', async (t) => {
+  await t.test('claims are mapped to the user name and groups', async (t) => {
     const issuers = issuersWith(
       {},
       { username: { claim: 'sub', prefix: 'oidc:' }, groups: { claim: 'groups', prefix: 'g:' } },
@@ -347,7 +347,7 @@ void t.test('WebhookTokenAuthenticator returns the webhook’s user, and caches 
     kind: 'TokenReview',
     spec: { token: 'good' },
   });
-  t.ok(await tokens.authenticateToken('good', ['api']), 'an answer without audiences is for this server');
+  t.ok(await tokens.authenticateToken('good', ['api']), 'a response without audiences confirms this server');
   t.equal(await tokens.authenticateToken('good', ['vault']), undefined);
 });
 

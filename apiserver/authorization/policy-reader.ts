@@ -87,7 +87,7 @@ class StoredPolicy implements PolicyReader {
  */
 export class StoredPolicySource implements PolicySource {
   readonly #store: ObjectStore;
-  /** true once the stored default policy was complete; never false again */
+  /** true once the default policy is fully stored; never reset */
   #seeded = false;
 
   constructor(store: ObjectStore) {

@@ -46,7 +46,7 @@ void t.test('a label cannot aggregate a privileged role into an ordinary one', a
   t.equal(
     (await patch({ metadata: { finalizers: ['example.com/x'] } })).status,
     200,
-    'a change of only finalizers is allowed, as the garbage collector needs',
+    'changing only finalizers is allowed, because the garbage collector does that',
   );
 });
 
@@ -112,7 +112,7 @@ void t.test('an administrator of one namespace cannot reach anything outside it 
   }
   t.hasStrict((await admin.request('GET', '/api/v1/namespaces/victim')).json, { status: { phase: 'Active' } });
 
-  t.equal((await mallory.request('GET', '/api/v1/namespaces/tenant')).status, 200, 'the namespace itself is theirs');
+  t.equal((await mallory.request('GET', '/api/v1/namespaces/tenant')).status, 200, 'their own namespace is readable');
   const own = { ...review, spec: { user: 'admin', resourceAttributes: { namespace: 'tenant', verb: 'get' } } };
   const local = await mallory.request('POST', `${reviews}/namespaces/tenant/localsubjectaccessreviews`, { body: own });
   t.equal(local.status, 201, local.text);

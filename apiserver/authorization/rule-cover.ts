@@ -95,7 +95,7 @@ export function missingRights(held: readonly PolicyRule[], wanted: readonly Poli
     if (isCovered(rule, held)) continue;
     let checked = 0;
     for (const right of rightsOf(rule)) {
-      // `isCovered` has shown that a permission is missing. If we have found none by now, report the whole rule.
+      // Stop after `checkedMax` checks. If no missing permission has turned up yet, report the whole rule.
       if (++checked > checkedMax) return missing.length > 0 ? missing : [rule];
       if (held.some((own) => includes(own, right))) continue;
       missing.push(asRule(right));

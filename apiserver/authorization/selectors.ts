@@ -32,7 +32,7 @@ function valid<T>(read: () => readonly T[]): readonly T[] {
   }
 }
 
-/** Converts a request's selectors to the form that a SubjectAccessReview for a webhook has. */
+/** Converts a request's selectors to requirements, for the SubjectAccessReview that a webhook receives. */
 export function reviewSelectors({ fieldSelector = '', labelSelector = '' }: RequestSelectors): ReviewSelectors {
   const fields = valid(() => fieldRequirements(fieldSelector)).map(({ field, equals, value }) => ({
     key: field,

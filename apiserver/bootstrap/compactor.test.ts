@@ -16,7 +16,7 @@ const isReadable = (client: EtcdClient, revision: number): Promise<boolean> =>
     () => false,
   );
 
-void t.test('the history reaches back five to six minutes, while two of three servers keep restarting', async (t) => {
+void t.test('five to six minutes of history are kept, even if two of three servers keep restarting', async (t) => {
   const random = seededRandom(1);
   const clock = new TestClock();
   const client = new MemoryEtcd().client();

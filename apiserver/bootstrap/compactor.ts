@@ -18,8 +18,8 @@ const isOfKind = (error: unknown, kind: EtcdError['kind']): boolean =>
   error instanceof EtcdError && error.kind === kind;
 
 /**
- * Drops history that is older than five minutes. Of several servers, the one that writes the marker key first compacts.
- * If the store is full, it compacts the whole history, so that deleting objects frees space.
+ * Drops history that is older than five minutes. If several servers share the store, only the first to write the marker
+ * key compacts. If the store is full, it compacts the whole history, so that deleting objects frees space.
  */
 export function startCompactor(client: EtcdClient, prefix: string, log: Log, clock: Clock = systemClock): () => void {
   /** the revisions of earlier rounds, oldest first */

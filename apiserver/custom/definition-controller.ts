@@ -61,7 +61,7 @@ export class DefinitionController {
   }
 
   async stop(): Promise<void> {
-    this.#abort.abort(new Error('the server stops'));
+    this.#abort.abort(new Error('the server is stopping'));
     this.#wake();
     await this.#running;
   }

@@ -67,7 +67,7 @@ export class StoredForm implements ObjectCodec {
       if (json.length >= largeBytes) return convertLarge(json, 'stored');
     }
     const [stored] = await this.#convert([structuredClone(object)], `${group}/${storage}`, kinds.get(storage));
-    if (stored === undefined) throw new Error('lost in conversion');
+    if (stored === undefined) throw new Error('the conversion returned no object');
     return stored;
   }
 

@@ -81,8 +81,8 @@ void t.test('a call does not fail because the server has closed an idle connecti
 void t.test('close aborts running calls and refuses new ones', async (t) => {
   const client = new WebhookClient(new Egress());
   const url = await serve(t, () => client.close());
-  await t.rejects(client.ask({ url }, {}, timeoutMs), { message: `Post "${url}?timeout=20s": the server stops` });
-  await t.rejects(client.ask({ url }, {}, timeoutMs), /the server stops/);
+  await t.rejects(client.ask({ url }, {}, timeoutMs), { message: `Post "${url}?timeout=20s": the server is stopping` });
+  await t.rejects(client.ask({ url }, {}, timeoutMs), /the server is stopping/);
 });
 
 void t.test('a server’s certificate must match its name, unless the kubeconfig says insecure', async (t) => {

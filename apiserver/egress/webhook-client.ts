@@ -174,6 +174,6 @@ export class WebhookClient {
 
   /** Aborts running calls. */
   close(): void {
-    this.#ended.abort(new WebhookCallFailure('the server stops'));
+    this.#ended.abort(new WebhookCallFailure('the server is stopping'));
   }
 }

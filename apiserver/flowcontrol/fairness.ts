@@ -80,7 +80,7 @@ export function createFairness(limits: Limits = limitsDefault, storages: Storage
       void markDanglingSchemas({ schemas, levels }, objects, systemClock, ended.signal);
     },
     stop() {
-      ended.abort(new Error('the server stops'));
+      ended.abort(new Error('the server is stopping'));
       controller.stop();
     },
   };

@@ -19,7 +19,7 @@ export async function decodeAll(kvs: readonly KeyValue[], codec: ObjectCodec): P
   const converted = stored.length === 0 ? [] : await codec.fromStored(stored.map(([, { object }]) => object));
   for (const [i, [kv, one]] of stored.entries()) {
     const object = converted[i];
-    if (object === undefined) throw new Error(`${one.key}: lost in conversion`);
+    if (object === undefined) throw new Error(`${one.key}: the conversion returned no object`);
     shown.set(kv, new CachedObject(one.key, object, one.modRevision, one.lease, one.storedBytes, one.form));
   }
   return kvs.map((kv) => shown.get(kv) as CachedObject);

@@ -66,7 +66,7 @@ void t.test('errors in a manifest name the file and the object', (t) => {
     ['an unknown field', good.replace('spec:', 'spec:\n  other: 1'), /unknown field "spec\.other"/],
     ['a parameter', good.replace('spec:', 'spec:\n  paramKind: {apiVersion: v1, kind: ConfigMap}'), /paramKind/],
     ['another kind', 'apiVersion: v1\nkind: Pod\nmetadata: {name: a}', /Pod a: only ValidatingAdmissionPolicy and/],
-    ['a duplicate name', `${good}---${good}`, /a\.static\.k8s\.io is there twice/],
+    ['a duplicate name', `${good}---${good}`, /a\.static\.k8s\.io is defined twice/],
     [
       'a binding without its policy',
       binding('a.static.k8s.io'),

@@ -78,10 +78,10 @@ export function readAdmissionManifests(
       const where = `${path}: ${given.kind} ${nameOf(given)}`;
       const resource = given.apiVersion === apiVersion ? resources[given.kind] : undefined;
       if (resource === undefined) {
-        throw new Error(`${where}: only ${Object.keys(resources).join(' and ')} of ${apiVersion} may stand here`);
+        throw new Error(`${where}: only ${Object.keys(resources).join(' and ')} of ${apiVersion} are allowed here`);
       }
       const others = found.get(resource) ?? [];
-      if (others.some((other) => nameOf(other) === nameOf(given))) throw new Error(`${where} is there twice`);
+      if (others.some((other) => nameOf(other) === nameOf(given))) throw new Error(`${where} is defined twice`);
       try {
         others.push(complete(given));
       } catch (error) {

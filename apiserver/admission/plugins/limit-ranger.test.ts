@@ -50,7 +50,7 @@ const refused: [title: string, limits: object[], object: object, why: string][] 
     'minimum cpu usage per Container is 50m, but request is 10m',
   ],
   [
-    'no request where there is a minimum',
+    'a minimum is set, but the container has no request',
     [{ type: 'Container', min: { cpu: '50m' } }],
     pod({}),
     'minimum cpu usage per Container is 50m.  No request is specified',
@@ -62,7 +62,7 @@ const refused: [title: string, limits: object[], object: object, why: string][] 
     'maximum cpu usage per Container is 1, but limit is 2',
   ],
   [
-    'no limit where there is a maximum',
+    'a maximum is set, but the container has no limit',
     [{ type: 'Container', max: { memory: '1Gi' } }],
     pod({}),
     'maximum memory usage per Container is 1Gi.  No limit is specified',

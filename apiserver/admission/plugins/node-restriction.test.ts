@@ -96,7 +96,7 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'pods "p" is forbidden: unexpected operation "UPDATE", node "n1" can only create and delete mirror pods',
   ],
   [
-    'the status of another pod',
+    'the status of a pod on another node',
     'pods',
     pod('other', 'n2'),
     { old: pod('other', 'n2'), subresource: 'status' },
@@ -110,7 +110,7 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'pods "p" is forbidden: node "n1" cannot update labels through pod status',
   ],
   [
-    'eviction of another pod',
+    'eviction of a pod on another node',
     'pods',
     { metadata: { name: 'other' } },
     { subresource: 'eviction' },
@@ -173,7 +173,7 @@ const refused: [title: string, resource: string, object: object, parts: Parts, w
     'serviceaccounts "default" is forbidden: system:node:n1 is not authorized to request tokens for audience "x"',
   ],
   [
-    'claims',
+    'an update of a claim outside its status',
     'persistentvolumeclaims',
     { metadata: { name: 'c' } },
     { old: { metadata: { name: 'c' } } },

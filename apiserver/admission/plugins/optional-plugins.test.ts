@@ -31,7 +31,7 @@ void t.test('NamespaceExists refuses a missing namespace, and NamespaceAutoProvi
   const request = admissionRequest('pods', pod());
   await t.rejects(admit(namespaceExists(store), request), { message: 'namespaces "default" not found', code: 404 });
   await admit(namespaceAutoProvision(store), { ...request, dryRun: true });
-  t.equal(await store.get('', 'namespaces', '', 'default'), undefined, 'not for a dry run');
+  t.equal(await store.get('', 'namespaces', '', 'default'), undefined, 'a dry run creates no namespace');
   await admit(namespaceAutoProvision(store), request);
   await t.resolves(admit(namespaceExists(store), request));
 });

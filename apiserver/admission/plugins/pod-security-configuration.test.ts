@@ -22,7 +22,7 @@ void t.test('readPodSecurityConfiguration uses privileged for missing levels', (
 
 const refused: [title: string, given: unknown, message: RegExp][] = [
   ['another kind', { kind: 'X' }, /^a PodSecurityConfiguration of/],
-  ['nothing', undefined, /^a PodSecurityConfiguration of/],
+  ['no configuration', undefined, /^a PodSecurityConfiguration of/],
   ['an unknown level', { ...head, defaults: { warn: 'x' } }, /^defaults\.warn: Invalid value: "x": must be one of/],
   ['an invalid version', { ...head, defaults: { 'audit-version': '1' } }, /^defaults\.audit-version: Invalid value/],
   ['an unknown field', { ...head, exemptions: { users: [] } }, /^unknown field "exemptions\.users"$/],

@@ -13,7 +13,7 @@ function list(value: unknown, field: string): readonly string[] {
   throw new Error(`exemptions.${field}: a list of names is expected`);
 }
 
-/** Converts a value to text. Other types become JSON, which is never a valid level or version. */
+/** Returns a string unchanged. Values of other types become JSON, which is never a valid level or version. */
 const text = (value: unknown, fallback: string): string =>
   typeof value === 'string' ? value : value === undefined || value === null ? fallback : JSON.stringify(value);
 

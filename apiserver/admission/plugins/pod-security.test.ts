@@ -127,7 +127,7 @@ void t.test('PodSecurity accepts pods that respect the level', async (t) => {
   const probe = { containers: [{ name: 'c', image: 'i', livenessProbe: { httpGet: { host: 'h' } } }] };
   await t.resolves(check(old, pod(probe)), 'rules of later versions do not count');
   const user = { hostUsers: false, ...containers({ ...safe, runAsNonRoot: false, runAsUser: 0 }) };
-  await t.resolves(check({ [label('enforce')]: 'restricted' }, pod(user)), 'root of a user namespace');
+  await t.resolves(check({ [label('enforce')]: 'restricted' }, pod(user)), 'root in a user namespace is allowed');
 });
 
 void t.test('PodSecurity warns about pods and about workloads', async (t) => {

@@ -102,7 +102,7 @@ const alikeText = (name: string, count: number, text: string): string => {
   return `${name} (and ${count - 1} other ${count === 2 ? 'pod' : 'pods'}): ${text}`;
 };
 
-/** Enforces the Pod Security Standards by the labels of namespaces. */
+/** Enforces the Pod Security Standards at the levels that a namespace's labels set. */
 class PodSecurity implements AdmissionPlugin {
   readonly name = 'PodSecurity';
   readonly resources = ['namespaces', 'pods', ...Object.keys(templates)];

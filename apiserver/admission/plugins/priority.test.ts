@@ -53,7 +53,7 @@ void t.test('Priority keeps the values if an update omits them', async (t) => {
   t.strictSame(request.object['spec'], old.spec);
 });
 
-void t.test('Priority allows one default class', async (t) => {
+void t.test('Priority allows only one default class', async (t) => {
   const another = admissionRequest('scheduling.k8s.io/priorityclasses', {
     metadata: { name: 'x' },
     globalDefault: true,

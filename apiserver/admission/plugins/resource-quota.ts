@@ -25,8 +25,8 @@ export type ChangeStatus = (
 const waitersMax = 2_000;
 
 /**
- * Refuses writes that would exceed a namespace's quotas. It charges every other write to the quotas before the write is
- * stored. The quota controller corrects the usage after failed writes and deletes.
+ * Refuses writes that would exceed a namespace's quotas. It charges each accepted write to the quotas before the write
+ * is stored. The quota controller corrects the usage after failed writes and deletes.
  */
 class ResourceQuotaAdmission implements AdmissionPlugin {
   readonly name = 'ResourceQuota';

@@ -50,7 +50,11 @@ void t.test('ServiceAccount mounts no token if a pod opts out', async (t) => {
   t.equal((await admitted(pod({ automountServiceAccountToken: false }))).spec?.volumes, undefined);
   t.equal((await admitted(pod(), { automountServiceAccountToken: false })).spec?.volumes, undefined);
   const wants = pod({ automountServiceAccountToken: true });
-  t.equal((await admitted(wants, { automountServiceAccountToken: false })).spec?.volumes?.length, 1, 'the pod decides');
+  t.equal(
+    (await admitted(wants, { automountServiceAccountToken: false })).spec?.volumes?.length,
+    1,
+    'the pod overrides its account',
+  );
   const mounted = [{ name: 'own', mountPath }];
   const own = pod({ initContainers: [], containers: [{ name: 'a', volumeMounts: mounted }] });
   const { spec } = await admitted(own);

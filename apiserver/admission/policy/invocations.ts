@@ -30,7 +30,7 @@ export interface Binding extends KubeObject {
 export interface Invocation<P extends Policy, B extends Binding> {
   readonly policy: P;
   readonly binding: B;
-  /** the API version of the resource in which the policy sees the request */
+  /** the resource in the API version that the policy matched */
   readonly shown: ResourceEntry;
   readonly params: readonly (KubeObject | undefined)[];
 }

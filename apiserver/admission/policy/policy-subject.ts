@@ -30,7 +30,7 @@ export const compileVariables = (
   return { expressions, types };
 };
 
-/** Returns the request's Namespace object, if it has one. Throws 404 if it does not exist. */
+/** Returns the Namespace object of a namespaced request. Throws 404 if that namespace does not exist. */
 export const namespaceFor = async (request: AdmissionRequest, store: ObjectStore): Promise<KubeObject | undefined> => {
   if (isNamespaceObject(request.entry) || request.namespace === '') return undefined;
   const found = await store.get('', 'namespaces', '', request.namespace);

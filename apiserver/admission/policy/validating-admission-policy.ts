@@ -15,7 +15,7 @@ import { compileValidatingPolicy, validateOnce, type Verdict } from './validatin
 type Policy = ValidatingAdmissionPolicy & KubeObject;
 type Binding = ValidatingAdmissionPolicyBinding & KubeObject;
 
-/** A policy that denies the request. */
+/** A policy's denial of the request. */
 interface Denial {
   readonly policy: Policy;
   readonly binding: Binding | undefined;

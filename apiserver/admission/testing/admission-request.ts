@@ -16,7 +16,9 @@ interface Parts {
   readonly dryRun?: boolean;
 }
 
-/** `admissionRequest('apps/deployments', {…})`: a create in the namespace `default`, unless `parts` overrides that. */
+/**
+ * Builds a request for a resource such as `apps/deployments`. By default, it is a CREATE in the namespace `default`.
+ */
 export function admissionRequest(resource: string, object: object, parts: Parts = {}): TestRequest {
   const [group = '', plural = ''] = resource.includes('/') ? resource.split('/') : ['', resource];
   const entry = kind<KubeObject>({ group, version: 'v1', plural });

@@ -27,7 +27,10 @@ export interface ReviewAnswer {
   readonly patch: unknown;
 }
 
-/** Creates a review in the first version that the webhook accepts and we know. v1 and v1beta1 have the same fields. */
+/**
+ * Creates a review in the first of the webhook's versions that the server supports. v1 and v1beta1 have the same
+ * fields.
+ */
 export const reviewOf = async (
   request: AdmissionRequest,
   shown: ResourceEntry,

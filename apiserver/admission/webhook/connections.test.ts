@@ -74,7 +74,7 @@ void t.test('webhooks can deny CONNECT requests such as exec, and change their o
 
   hooks.at('/change', () => patch({ op: 'replace', path: '/command/0', value: 'true' }));
   await install(setup, 'mutating', 'change', { rules });
-  await eventually('another command runs', async () => {
+  await eventually('the kubelet receives the changed command', async () => {
     t.match(await connect('exec?command=sh&stdout=true'), /^400 seen$|^403 /);
     return asked.at(-1) === '/exec/default/p/c?output=1&command=true';
   });

@@ -32,7 +32,7 @@ const group = 'admissionregistration.k8s.io';
 
 type Configuration<W extends Webhook> = KubeObject & { webhooks?: W[] };
 
-/** Returns all webhooks, sorted by configuration and then in their order there. */
+/** Returns all webhooks, sorted by configuration and then by their position within it. */
 export const webhooksOf = async <W extends Webhook>(
   resource: 'mutatingwebhookconfigurations' | 'validatingwebhookconfigurations',
   store: ObjectStore,
@@ -84,8 +84,8 @@ const conditionsMatch = async (
 };
 
 /**
- * Returns the API version of the resource that the webhook sees; undefined if it does not match the request.
- * Throws a StatusError.
+ * Returns the resource in the API version that the webhook matches; undefined if the webhook does not match the
+ * request. Throws a StatusError.
  */
 export const shouldCall = async (
   webhook: Webhook,

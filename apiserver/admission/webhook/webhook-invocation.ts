@@ -95,7 +95,7 @@ const ask = async (
 };
 
 /**
- * Calls a webhook. Returns undefined if the call failed and failurePolicy ignores that.
+ * Calls a webhook. Returns undefined if the call failed and failurePolicy is `Ignore`.
  * Throws a StatusError if the request must not continue.
  */
 export const invokeWebhook = async (

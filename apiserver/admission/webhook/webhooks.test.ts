@@ -312,7 +312,7 @@ void t.test('mutating webhooks', async (t) => {
   });
 });
 
-void t.test('a patch of null changes nothing', (t) => {
+void t.test('a webhook response whose patch is null changes nothing', (t) => {
   const response = { uid: 'u', allowed: true, patchType: 'JSONPatch', patch: btoa('null') };
   const answer = { apiVersion: 'admission.k8s.io/v1', kind: 'AdmissionReview', response };
   t.equal(readReview({ uid: 'u', version: 'v1', body: {} }, answer, true).patch, undefined);

@@ -124,7 +124,10 @@ export const rbacObject = (kind: string, namespace: string, name: string, fields
   ...fields,
 });
 
-/** The role of a binding cannot change, so it follows from the binding's name. The role `missing` never exists. */
+/**
+ * A binding's roleRef is immutable, so it is derived from the binding's name instead of chosen at random. The role
+ * `missing` never exists.
+ */
 export const roleRefOf = (namespace: string, name: string): object => ({
   apiGroup: rbacGroup,
   kind: namespace === '' || name === 'two' ? 'ClusterRole' : 'Role',

@@ -25,7 +25,7 @@ export interface Call {
   readonly headers?: Readonly<Record<string, string | string[]>>;
 }
 
-/** A call of one of the `clients`, or of `admin`. */
+/** A request sent by one of the `clients`, or by `admin`. */
 export type Case = Call & { readonly client: string };
 
 const mergePatch = { 'content-type': 'application/merge-patch+json' };
