@@ -75,7 +75,7 @@ export class CachedAddresses implements KnownAddresses {
    */
   #refusalOfService(address: string, isOwn: (address: string) => boolean): string | undefined {
     const service = this.#objects(serviceKind).find((each) => (each as Service).spec?.clusterIPs?.includes(address));
-    if (service === undefined) return `${address} is an address for Services, and none has it`;
+    if (service === undefined) return `${address} is in the Service range, but no Service has it`;
     const { namespace = '', name = '' } = service.metadata ?? {};
     const slices = slicesOf(this.#objects(endpointSlice, namespace), name);
     const endpoints = slices.flatMap((slice) => slice.endpoints ?? []);

@@ -23,7 +23,7 @@ const watchersCatchUpMs = 20;
 const cachesCatchUpMs = 5_000;
 
 const changingVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
-/** The groups of reviews, which are not stored. The gate also ignores tokens, and Leases, which are heartbeats. */
+/** API groups of reviews, which are never stored. The gate also lets token requests and Lease renewals through. */
 const unstoredGroups: ReadonlySet<string> = new Set(['authentication.k8s.io', 'authorization.k8s.io']);
 
 const changesObjects = (info: RequestInfo): boolean =>

@@ -28,7 +28,7 @@ import { createMetricsApi } from './usage/create-metrics-api.ts';
 import { metricsGroup } from './usage/metrics-resources.ts';
 import { isKnown } from './authentication/authentication-stage.ts';
 
-/** The parts that answer requests. */
+/** The dependencies of the request handler. */
 export interface Routing {
   readonly auth: Auth;
   readonly services: EndpointServices;

@@ -23,7 +23,7 @@ import { ServiceAddresses } from './registry/service-addresses/service-addresses
 import { service } from '../api/kinds/core/service.ts';
 import { SimulatedHistory } from './usage/simulated-history.ts';
 
-/** The parts from which the endpoints' services are made. */
+/** The dependencies of `EndpointServices`. */
 export interface ServiceDependencies {
   readonly client: EtcdClient;
   readonly storages: Storages;

@@ -65,7 +65,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   };
   /** the timeout for requests that are not streams; default 60 s */
   readonly requestTimeoutMs?: number;
-  /** watches end after a random time between this and twice as long; default 1800 s */
+  /** a watch ends after a random time between this value and twice this value; default 1800 s */
   readonly watchSecondsMin?: number;
   /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect; default 0 */
   readonly goawayChance?: number;

@@ -244,7 +244,7 @@ void t.test('the server responds 503 and is not ready until its store responds',
   t.equal(answer.headers.get('retry-after'), '1');
   t.hasStrict(answer.json, { kind: 'Status', reason: 'ServiceUnavailable' });
   etcd.down = false;
-  await eventually('ready once the store is there', async () => (await admin.request('GET', '/readyz')).status === 200);
+  await eventually('ready once the store responds', async () => (await admin.request('GET', '/readyz')).status === 200);
 });
 
 void t.test('stop ends watches and frees the port', async (t) => {

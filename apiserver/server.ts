@@ -66,7 +66,7 @@ export interface ApiServer {
 const etcdPrefixDefault = '/registry';
 const serviceRangeDefault = '10.96.0.0/16';
 const graceMsDefault = 2_000;
-/** How often the wait for the watch caches checks whether the server is stopping. */
+/** How often to check for a shutdown while waiting for the watch caches. */
 const readyPollMs = 100;
 
 async function connectToMembers(options: ApiServerOptions, log: Log): Promise<EtcdClient> {

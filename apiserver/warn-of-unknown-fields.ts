@@ -58,7 +58,7 @@ const shapes = {
   },
 } satisfies Record<string, Shape>;
 
-/** Logs each unknown field of a flag's file. It does not throw, because earlier releases started with such files. */
+/** Logs each unknown field of a flag's file. It does not throw, because earlier releases accepted such files. */
 export function warnOfUnknownFields(
   flag: keyof typeof shapes,
   document: unknown,

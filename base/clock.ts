@@ -23,8 +23,8 @@ export interface Clock {
   /** the total of all calls of `advanceWallClock`; see elapsedMs */
   advancedMs?(): number;
   /**
-   * Calls `action` after each `advanceWallClock`. If the machine's clock is set, it soon calls `action(0)`. Returns a
-   * function that unsubscribes.
+   * Calls `action` after each `advanceWallClock`. Also calls `action(0)` shortly after the machine's clock jumps.
+   * Returns a function that unsubscribes.
    */
   onAdvance?(action: (byMs: number) => void): () => void;
 }
@@ -73,8 +73,8 @@ export function wallOrigin({ monotonicMs, nowMs }: Pick<Clock, 'monotonicMs' | '
 
 const clocks = { nowMs: () => Date.now(), monotonicMs: () => performance.now() };
 /**
- * Makes `beatTimeMs` a monotonic time that counts from 1970. All processes of a machine then do their periodic work at
- * the same instants, and wake each other less often.
+ * The offset that makes `beatTimeMs` a monotonic time since 1970. With this shared origin, all processes of a machine
+ * do their periodic work at the same instants, and wake each other less often.
  */
 const originMs = wallOrigin(clocks);
 export const beatTimeMs = (): number => originMs + performance.now();

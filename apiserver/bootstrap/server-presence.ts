@@ -63,7 +63,7 @@ export class ServerPresence {
     this.#options = options;
   }
 
-  /** Runs the first round. Throws if it fails, so the caller can try again. */
+  /** Announces this server now and then periodically. Throws if the first attempt fails, so the caller can retry. */
   async start(): Promise<void> {
     await this.#round();
     this.#cancel ??= systemClock.every(periodMs, () => {

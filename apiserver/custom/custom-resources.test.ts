@@ -425,7 +425,7 @@ void t.test('deleting a definition with the name of a built-in resource keeps th
   t.equal((await admin.request('GET', `${classes}/a`)).status, 200);
 });
 
-void t.test('of two definitions that arrive together with the same kind, only one gets it', async (t) => {
+void t.test('if two definitions with the same kind arrive together, only one is accepted', async (t) => {
   const etcd = new MemoryEtcd();
   const server = await startTestServer({ etcdClient: etcd.client() });
   t.teardown(() => server.stop());

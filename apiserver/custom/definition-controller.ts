@@ -173,7 +173,7 @@ export class DefinitionController {
   async #deleteInstances({ spec, status }: CustomResourceDefinition): Promise<number> {
     const { objects } = this.#options;
     const plural = status?.acceptedNames?.plural ?? spec.names.plural;
-    // With the name of a built-in resource, `objects` would list and delete the built-in objects.
+    // If the definition is named like a built-in resource, `objects` would list and delete the built-in objects.
     if (entryOfGroup(spec.group, plural) !== undefined) return 0;
     const left = [...(await objects.listNow(spec.group, plural))];
     const worker = async (): Promise<void> => {

@@ -94,7 +94,7 @@ async function answer(
   ctx: RequestContext,
 ): Promise<void> {
   const path = withoutTrailingSlashes(ctx.info.path);
-  // A client may know a new custom resource from another server, so this server catches up first.
+  // A client may have learned of a new custom resource from another server, so this server catches up first.
   if (path.startsWith('/apis')) await options.catchUp?.();
   if (ctx.method !== 'GET' && ctx.method !== 'HEAD') {
     refuseWrite(options, ctx, path);

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../request/request-context.ts';
 
-/** Sends a document with its ETag, or 304 if the client has it already. Then it does not call `body`. */
+/** Sends a document with its ETag, or 304 if the client has it already. For a 304, `body` is not called. */
 export async function sendTagged(
   ctx: RequestContext,
   tag: string,

@@ -128,7 +128,7 @@ void t.test('the certificate of a proxy must name tlsServerName or the proxy, no
     const { cluster } = read(http(`{tcp: {url: 'https://127.0.0.1:${proxy.port}', tlsConfig: {${files}, ${more}}}}`));
     return openTunnel(cluster as ConnectProxy, { host: 'hook.test', port: 443 });
   };
-  await t.rejects(dial(''), /nobody is there/);
-  await t.rejects(dial('tlsServerName: proxy.test'), /nobody is there/);
+  await t.rejects(dial(''), /no such route/);
+  await t.rejects(dial('tlsServerName: proxy.test'), /no such route/);
   await t.rejects(dial('tlsServerName: other.test'), /other\.test.* altnames/);
 });

@@ -104,7 +104,8 @@ export class Egress {
   #refusalAt(address: string): string | undefined {
     const canonical = canonicalAddress(address) ?? address;
     if (isLoopback(canonical)) return undefined;
-    if (this.#known === undefined) return `the addresses of the cluster are not known yet, and ${address} may be one`;
+    if (this.#known === undefined)
+      return `the addresses of the cluster are not known yet, and ${address} may be one of them`;
     return this.#known.refusalAt(canonical, isOwnAddress);
   }
 

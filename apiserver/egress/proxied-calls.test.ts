@@ -130,10 +130,14 @@ void t.test('calls use the proxy for their destination', async (t) => {
     for (const [what, [destination, call]] of Object.entries(ways)) {
       proxy.asked.length = 0;
       proxy.routes.set(`${away}:443`, port).set(`${away}:80`, plainPort);
-      t.match(await call(new Egress({ [destination]: way })), { by: /tls|plain|echo/ }, `${what} by ${name}`);
-      t.match(proxy.asked, [/^127\.9\.9\.9:(443|80)$/], `${what} is reached by the proxy`);
+      t.match(
+        await call(new Egress({ [destination]: way })),
+        { by: /tls|plain|echo/ },
+        `${what}, through a proxy on ${name}`,
+      );
+      t.match(proxy.asked, [/^127\.9\.9\.9:(443|80)$/], `${what} is reached through the proxy`);
       proxy.routes.clear();
-      await t.rejects(call(new Egress({ [destination]: way })), /proxy error from .* code 502: 502 nobody is there/);
+      await t.rejects(call(new Egress({ [destination]: way })), /proxy error from .* code 502: 502 no such route/);
     }
   }
   const [what] = Object.keys(ways);

@@ -4,8 +4,8 @@ import { posix } from 'node:path';
 const escapedToo = /[!'()*?#]/g;
 
 /**
- * Cleans a path like client-go: `//x/../y/` → `/y`, without empty parts, dots and a final slash. `decoded` must not
- * contain `%xx`.
+ * Cleans a path like client-go: `//x/../y/` → `/y`, without empty segments, dot segments or a final slash. The path
+ * must already be percent-decoded.
  */
 export function requestPath(decoded: string): string {
   const clean = posix.join('/', decoded).replace(/(?<=.)\/$/, '');

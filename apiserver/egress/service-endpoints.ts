@@ -11,7 +11,7 @@ export interface ReadyEndpoint {
   readonly port: number;
 }
 
-/** Returns a Service's slices. `all` are those of its namespace. */
+/** Returns a Service's EndpointSlices. `all` holds the EndpointSlices of its namespace. */
 export const slicesOf = (all: readonly KubeObject[], name: string): EndpointSlice[] =>
   all.filter(({ metadata }) => metadata?.labels?.[serviceNameLabel] === name) as unknown as EndpointSlice[];
 

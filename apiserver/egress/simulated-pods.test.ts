@@ -65,7 +65,11 @@ void t.test('the API server never calls simulated pods', async (t) => {
     ['the same address as IPv4-mapped IPv6', { url: 'https://[::ffff:10.244.1.7]:8443/x' }, isSimulated],
     ['the address of the Service', { url: `https://${clusterIp}/x` }, isSimulated],
     ['an address that no pod has yet', { url: 'https://10.244.1.8/x' }, /of node n, whose pods are simulated/],
-    ['an address that no Service has', { url: 'https://10.96.77.77/x' }, /is an address for Services, and none has it/],
+    [
+      'an address that no Service has',
+      { url: 'https://10.96.77.77/x' },
+      /is in the Service range, but no Service has it/,
+    ],
   ] as const) {
     const refused = await tryWebhook(clientConfig, 'Fail');
     t.match(refused, { status: 500, json: { message: /^Internal error occurred: failed calling webhook / } }, name);

@@ -1,4 +1,4 @@
-/** Why a webhook did not respond, with the messages of Go's HTTP client and client-go. */
+/** A failed webhook call. The messages are those of Go's HTTP client and client-go. */
 import { hostPort } from '../../base/net/host-port.ts';
 
 export class WebhookCallFailure extends Error {

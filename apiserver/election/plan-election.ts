@@ -11,7 +11,7 @@ export type Candidate = LeaseCandidate & { readonly spec: LeaseCandidateSpec };
 
 /** How long a candidate may take to answer a ping. A new Lease also has this duration. */
 export const answerMs = 5_000;
-/** Candidates that did not renew for this time are gone. */
+/** A candidate that has not renewed for this long counts as gone. */
 const candidateMs = 30 * 60_000;
 
 export interface ElectionStep {

@@ -9,8 +9,8 @@ const isEmpty = (value: Option): boolean =>
 const emptyOf = (value: Option): Option => (typeof value === 'boolean' ? false : typeof value === 'string' ? '' : []);
 
 /**
- * Runs admission for exec, attach, port-forward and proxies, whose options are an object of this kind.
- * Webhooks may refuse or change them. Returns the final options.
+ * Runs admission for exec, attach, port-forward and proxies, passing their options as an object of `kind`. Webhooks may
+ * refuse the request or change the options. Returns the final options.
  */
 export async function admitConnect<T extends object>(request: ResourceRequest, kind: string, asked: T): Promise<T> {
   const { admission } = request.services;

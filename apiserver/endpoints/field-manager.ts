@@ -1,4 +1,4 @@
-/** Finds the manager's name for the fields that a request sets. */
+/** Finds the name of a request's field manager. */
 import { memoized } from '../../base/memoized.ts';
 import { byteLength } from '../../api/meta/names.ts';
 import { fieldManagerLengthMax } from '../../api/meta/object-meta.ts';

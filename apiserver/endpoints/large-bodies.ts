@@ -67,7 +67,7 @@ export const readLarge = (request: ResourceRequest): Promise<KubeObject> => run(
 export const buildLargeObject = (request: ResourceRequest, live?: KubeObject): Promise<KubeObject> =>
   run('make', request, live);
 
-/** Encodes an object, or with `list` an item of that list, as protobuf or YAML. */
+/** Encodes an object as protobuf or YAML. If `list` is given, encodes the object as an item of such a list. */
 export async function encodeLarge(json: string, form: Form, list?: GroupVersionKind): Promise<Uint8Array> {
   const input: EncodingInput = { json, form, ...(list && { list }) };
   return (await runOnThread<EncodingOutput>(input)).body;

@@ -36,7 +36,7 @@ export interface EndpointServices extends ObjectServices {
   readonly simulatedHistory?: { report(node: string, selection: UsageSelection): Promise<object | undefined> };
   /** connects to the nodes; absent in tests that do not need them */
   readonly kubelets?: KubeletConnections;
-  /** watches end after a random time between this and twice as long; by default half an hour */
+  /** a watch ends after a random time between this value and twice this value; default: half an hour */
   readonly watchSecondsMin?: number;
 }
 

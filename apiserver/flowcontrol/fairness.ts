@@ -1,4 +1,4 @@
-/** Creates the parts that decide the order of requests under load. */
+/** Sets up API Priority and Fairness, or plain limits on in-flight requests if it is disabled. */
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { FlowSchema, PriorityLevelConfiguration } from '../../api/types/flowcontrol-v1.ts';

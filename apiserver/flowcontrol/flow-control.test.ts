@@ -251,7 +251,7 @@ void t.test('flowStage holds a seat per request, and responds 429 if none is fre
   const admin = fakeContext({ user: { name: 'a', groups: ['system:masters'] }, info: { resource: 'pods' } });
   let served = false;
   await flowStage(full)(admin, async () => void (served = true));
-  t.ok(served, 'administrators always get in');
+  t.ok(served, 'administrators are never rejected');
 });
 
 void t.test('inFlightStage counts reads and writes separately', async (t) => {

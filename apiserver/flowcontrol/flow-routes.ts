@@ -79,12 +79,16 @@ export const flowRoutes = (controller: FlowController): NonResourceRoute[] =>
 const levelGauges: readonly [name: string, help: string, value: (level: FlowController['levels'][number]) => number][] =
   [
     ['current_inqueue_requests', 'Requests that wait in queues.', ({ counts }) => counts.waitingRequests],
-    ['current_executing_requests', 'Requests that have their seats.', ({ counts }) => counts.executingRequests],
+    ['current_executing_requests', 'Requests that are executing.', ({ counts }) => counts.executingRequests],
     ['current_executing_seats', 'Seats in use.', ({ counts }) => counts.executingSeats],
-    ['nominal_limit_seats', 'Seats by shares.', ({ limits }) => limits.nominal],
-    ['current_limit_seats', 'Seats now, borrowed and lent ones counted.', ({ seats }) => seats],
+    [
+      'nominal_limit_seats',
+      'Nominal number of seats, from the concurrency shares of the level.',
+      ({ limits }) => limits.nominal,
+    ],
+    ['current_limit_seats', 'Current number of seats, after borrowing and lending.', ({ seats }) => seats],
     ['lower_limit_seats', 'Seats that are never lent.', ({ limits }) => limits.min],
-    ['upper_limit_seats', 'Seats with all that may be borrowed.', ({ limits }) => limits.max],
+    ['upper_limit_seats', 'Maximum number of seats, including borrowed ones.', ({ limits }) => limits.max],
   ];
 
 export function flowMetrics(controller: FlowController): string {
@@ -102,7 +106,7 @@ export function flowMetrics(controller: FlowController): string {
   );
   return [
     ...gauges,
-    metric(`${prefix}_dispatched_requests_total`, 'counter', 'Requests that got seats.', dispatched),
-    metric(`${prefix}_rejected_requests_total`, 'counter', 'Requests that got none.', rejected),
+    metric(`${prefix}_dispatched_requests_total`, 'counter', 'Requests that were dispatched.', dispatched),
+    metric(`${prefix}_rejected_requests_total`, 'counter', 'Requests that were rejected.', rejected),
   ].join('');
 }

@@ -79,7 +79,7 @@ export class PriorityLevel {
   get limits(): SeatLimits {
     return this.#limits;
   }
-  /** the current number of seats, including borrowed and without lent ones */
+  /** the current number of seats, after borrowing and lending */
   get seats(): number {
     return this.#seats;
   }

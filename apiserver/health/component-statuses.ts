@@ -28,7 +28,7 @@ export function componentStatuses({ store, checks, nowMs }: ComponentStatusOptio
         | Lease
         | undefined;
       const { holderIdentity, renewTime = '', leaseDurationSeconds = leaseSecondsDefault } = lease?.spec ?? {};
-      if (!holderIdentity) throw new Error(`nobody holds the Lease kube-system/${name}`);
+      if (!holderIdentity) throw new Error(`the Lease kube-system/${name} has no holder`);
       if (!(nowMs() - Date.parse(renewTime) <= leaseDurationSeconds * 1000)) {
         throw new Error(`the Lease kube-system/${name} was last renewed at ${renewTime}`);
       }

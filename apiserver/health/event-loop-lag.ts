@@ -73,10 +73,10 @@ export function eventLoopMetrics(): () => string {
     // without a new measurement, report the last one
     if (lateness.count === 0) lateness.record(Math.max(1, Math.round(lastMs * 1e6)));
     const texts = [
-      histogram(delayNames[0], 'How late the event loop begins periodic work.', delays),
+      histogram(delayNames[0], 'Event loop delay: how late a periodic timer fires.', delays),
       histogram(
         delayNames[1],
-        'How late the event loop begins periodic work because it computes, in CPU time. Counted while it is busy.',
+        'The part of the event loop delay that its own CPU time causes. Sampled only while the process is busy.',
         ownDelays,
       ),
       gauge('', 'Lag of event loop in seconds.', lastMs * 1e6),

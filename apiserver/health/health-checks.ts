@@ -10,8 +10,8 @@ import type { Storages } from '../objects/storages.ts';
 const resultValidMs = 30_000;
 
 /**
- * Checks the store with a quorum read. The result is reused for a while, as long as the store's member has a leader.
- * Without a quorum, the member loses its leader within an election timeout.
+ * Checks the store with a quorum read. The result is reused for a while, as long as the store member in use has a
+ * leader. Without a quorum, the member loses its leader within an election timeout.
  */
 function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
   let provenAtMs = -Infinity;

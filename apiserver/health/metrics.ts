@@ -13,7 +13,8 @@ export interface MetricsOptions {
   /** how many objects of each resource the store holds, according to the watch caches */
   readonly objectCounts?: () => Iterable<readonly [resource: string, count: number]>;
   /**
-   * true if the server serves the resource now. Other names get no labels, or clients could create unlimited series.
+   * true if the server serves the resource now. Unknown resources get empty labels, so that clients cannot create
+   * unlimited series.
    */
   readonly serves: (name: ResourceName) => boolean;
 }

@@ -12,8 +12,8 @@ export interface AdmissionRequest {
   readonly namespace: string;
   readonly name: string;
   /**
-   * undefined on DELETE.
-   * For some subresources, this is the sent Eviction, Binding or TokenRequest, and for connections their options
+   * undefined on DELETE. For some subresources, this is the posted Eviction, Binding or TokenRequest. On CONNECT, it
+   * holds the connection's options
    */
   readonly object: KubeObject | undefined;
   readonly old: KubeObject | undefined;

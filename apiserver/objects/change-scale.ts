@@ -1,4 +1,4 @@
-/** The replicas of an object as a Scale, whatever its kind. */
+/** Reads and changes the replica count of any kind of object, through a Scale. */
 import { parentEntries, scaleEntries, type ReplicasPath } from '../../api/apply/scale-fields.ts';
 import { decodePatched } from '../../api/codec/body.ts';
 import type { ScaleAccess } from '../../api/kinds/kind.ts';

@@ -29,7 +29,7 @@ function converted(entry: ResourceEntry, object: KubeObject, apiVersion: string)
   if (entry.custom) return { ...object, apiVersion };
   const from = siblingIn(entry, object.apiVersion ?? '');
   const to = siblingIn(entry, apiVersion);
-  if (from === undefined || to === undefined) throw new Error(`${object.apiVersion} has no form in ${apiVersion}`);
+  if (from === undefined || to === undefined) throw new Error(`cannot convert ${object.apiVersion} to ${apiVersion}`);
   const whole = normal(object, gvkOf(from));
   const stored = from.conversion === undefined ? whole : from.conversion.toStored(whole);
   const result = to.conversion === undefined ? stored : to.conversion.fromStored(stored);

@@ -9,7 +9,10 @@ import type { Prepared } from './object-preparation.ts';
 import type { PreviousObject, ObjectWrite } from './object-write.ts';
 import { shareParts } from './shared-parts.ts';
 
-/** A step is one task for the worker thread. This names the step's resource, so that the thread finds its entry. */
+/**
+ * A step is one task for the worker thread. These fields name the step's resource, so that the thread can look up its
+ * ResourceEntry.
+ */
 export interface StepResource {
   readonly group: string;
   readonly version: string;
@@ -45,7 +48,9 @@ export interface CheckedObject {
   readonly isUnchanged: boolean;
 }
 
-/** True if the request body or the object's current version (`storedBytes`) is large enough for the thread. */
+/**
+ * True if the request body or the object's current version (`storedBytes`) is large enough to need the worker thread.
+ */
 export const isLarge = ({ bodyBytes }: Pick<ObjectWrite, 'bodyBytes'>, storedBytes = 0): boolean =>
   Math.max(bodyBytes, storedBytes) >= largeBytes;
 

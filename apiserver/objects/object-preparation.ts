@@ -174,7 +174,7 @@ export function checkName(
 }
 
 /**
- * True for no version or "0". kubeadm writes "0" to replace the Service of the cluster's nameserver unconditionally.
+ * True for no version or "0". kubeadm writes "0" to replace the cluster's DNS Service unconditionally.
  */
 export const isAnyVersion = (resourceVersion = ''): boolean => Number(resourceVersion) === 0;
 

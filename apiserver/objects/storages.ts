@@ -83,7 +83,7 @@ export class Storages {
     return storage;
   }
 
-  /** Keeps or creates the storage of these custom resources, and drops that of all other custom resources. */
+  /** Keeps or creates storage for these custom resources, and drops the storage of all other custom resources. */
   retain(custom: readonly ResourceEntry[]): void {
     const kept = new Set(custom.map((entry) => `${entry.storage}@${entry.info.version}`));
     for (const [key, { storage }] of this.#custom) {

@@ -1,4 +1,4 @@
-/** Objects that other API servers, or older releases of them, have left in the store. */
+/** Objects that other API servers or older releases have left in the store. */
 import t from 'tap';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';

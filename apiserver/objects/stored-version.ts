@@ -26,7 +26,7 @@ export function inRequestedVersion(entry: ResourceEntry, stored: CachedObject): 
 
 /**
  * Converts an object that is stored in another version to the version in which this server stores it.
- * Other API servers, and older releases of them, may have stored objects in other versions.
+ * Other API servers and older releases may have stored objects in other versions.
  */
 function asWritten(entry: ResourceEntry, object: KubeObject): KubeObject {
   const { kind = entry.info.kind, apiVersion = '' } = object;

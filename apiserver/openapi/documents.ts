@@ -12,7 +12,7 @@ import { pathsV2 } from './v2-paths.ts';
 
 export type Served = readonly ResourceInfo[];
 
-/** Increase it if the documents change for the same resources, because clients cache them by their hash. */
+/** Part of the hash by which clients cache documents. Increase it if the same resources yield different documents. */
 const documentRevision = 4;
 
 const info = { title: 'Kubernetes', version: serverVersion.gitVersion };

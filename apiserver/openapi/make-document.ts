@@ -5,7 +5,7 @@ import type { DescribedResource, DocumentForm, DocumentInput, DocumentOutput } f
 import { serverThread } from '../thread/server-thread.ts';
 import { documentV3, type Served } from './documents.ts';
 
-/** a v3 document whose custom schemas are shorter than this in total is created on the main thread */
+/** a v3 document is created on the main thread if its custom schemas total fewer characters than this */
 const longCharacters = 64 * 1024;
 
 /**

@@ -77,7 +77,7 @@ const extensions: readonly (readonly [keyof FieldFact, `x-kubernetes-${string}`]
 const zeros: Readonly<Record<string, unknown>> = { string: '', boolean: false, integer: 0, number: 0 };
 const rawExtension = 'io.k8s.apimachinery.pkg.runtime.RawExtension';
 
-/** Returns Go's value of an omitted field; undefined if there is none, or if a schema cannot express it. */
+/** Returns the value that an omitted field gets in Go; undefined if there is none, or if a schema cannot express it. */
 function defaultOf(fact: FieldFact, value: Schema): unknown {
   if (fact.default !== undefined) return declaredDefault(fact.default);
   if (fact.pointer || fact.type === rawExtension) return undefined;

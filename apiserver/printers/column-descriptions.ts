@@ -17,8 +17,7 @@ const sharedColumns = lookupTable<string>({
 });
 
 /**
- * Matches the sentence to remove from a description. In Kubernetes, the column descriptions of role bindings lack this
- * sentence.
+ * Matches a sentence of field descriptions that Kubernetes omits from the column descriptions of role bindings.
  */
 const sentenceToRemove = (type: string): RegExp =>
   type.startsWith('io.k8s.api.rbac.') ? / This field is immutable\.$/ : /$/;

@@ -14,7 +14,7 @@ import type { KubeletConnections } from '../kubelet/kubelet-connections.ts';
 import { logQueryOf } from './log-query.ts';
 import { chosenContainer } from './pod-container.ts';
 
-/** the limit of the kubelet's error text */
+/** how much of a kubelet's error response is read */
 const errorBytesMax = 50_000;
 
 export async function podOf({ ctx, entry, storage }: ResourceRequest): Promise<Pod> {

@@ -138,7 +138,7 @@ async function tunnel({ ctx, services }: ResourceRequest, target: Target, protoc
   try {
     const client = await acceptWebSocket(ctx, protocol);
     if (upstream.socket.destroyed) {
-      client.terminate(); // the kubelet has already disconnected, so there will be no other event
+      client.terminate(); // the kubelet has already disconnected, so no close event will follow
       return;
     }
     const stream = createWebSocketStream(client);

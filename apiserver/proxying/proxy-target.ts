@@ -16,7 +16,7 @@ export interface ProxyTarget {
   readonly scheme: string;
   /** `host:port`, or just a host */
   readonly authority: string;
-  /** true for kubelets, which get our certificate, and whose certificate we verify */
+  /** true for kubelets: we present our client certificate to them, and verify theirs */
   readonly isKubelet: boolean;
 }
 
@@ -58,7 +58,7 @@ function blockList(family: 'ipv4' | 'ipv6', nets: readonly Net[]): BlockList {
 }
 
 /**
- * Addresses that pods never have: loopback, link-local (where clouds provide secrets), multicast and unspecified ones.
+ * Addresses that pods never have: loopback, link-local (cloud metadata services), multicast and unspecified ones.
  */
 const nonPodRanges = {
   ipv4: blockList('ipv4', [

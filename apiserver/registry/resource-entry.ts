@@ -23,7 +23,7 @@ interface CustomResource {
   readonly identity: string;
 }
 
-/** Reserves further keys of the store for an object, such as addresses and ports. */
+/** Reserves addresses and ports for an object, as additional keys in the store. */
 export interface Allocator {
   /** adds missing addresses and ports, and returns the keys to reserve and release with the write */
   reserve(object: KubeObject, old: KubeObject | undefined): Promise<ReservedKeys>;

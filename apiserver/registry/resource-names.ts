@@ -1,4 +1,4 @@
-/** The names of a resource for keys of the store, errors and codecs. */
+/** The names by which store keys, errors and codecs refer to a resource. */
 import type { ResourceEntry } from './resource-entry.ts';
 
 export function keyOf(entry: ResourceEntry, prefix: string, namespace: string, name: string): string {

@@ -19,7 +19,7 @@ const storeErrors: Partial<Record<EtcdErrorKind, (message: string) => StatusErro
     newTimeout(`the store did not answer in time, so the request may or may not have taken effect: ${why}`),
 };
 
-/** Converts any thrown value into the error for the client. Only a StatusError passes its details on. */
+/** Converts any thrown value into the error for the client. Only a StatusError keeps its `details`. */
 export function statusErrorOf(error: unknown): StatusError {
   if (error instanceof StatusError) return error;
   if (error instanceof EtcdError) {

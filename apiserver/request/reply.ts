@@ -38,7 +38,7 @@ export interface Reply {
 
 const unreadBytesMax = 1024 * 1024;
 
-/** Copies a body to the client, with backpressure. The caller ends the stream, also after an error. */
+/** Copies a body to the client, with backpressure. The caller must end the stream, even after an error. */
 export async function copyBody(body: AsyncIterable<Uint8Array>, stream: ReplyStream): Promise<void> {
   for await (const chunk of body) {
     stream.write(chunk);

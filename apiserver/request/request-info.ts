@@ -8,7 +8,7 @@ export type ResourceVerb = 'get' | 'list' | 'watch' | 'create' | 'update' | 'pat
 /** The resource and verb of a request, parsed from its method and URL alone (RequestInfo in k8s.io/apiserver). */
 export interface RequestInfo {
   readonly isResourceRequest: boolean;
-  /** a ResourceVerb, or the lower-case HTTP method where `isResourceRequest` is false */
+  /** a ResourceVerb, or the lower-case HTTP method if `isResourceRequest` is false */
   readonly verb: string;
   /** the path without the query; it is decoded unless this is a resource request */
   readonly path: string;

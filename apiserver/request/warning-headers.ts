@@ -4,7 +4,7 @@ const totalLengthMax = 4 * 1024;
 
 /**
  * Converts any string to a valid header value for Node: one line, with a character per byte.
- * For an invalid value, Node would throw an error after the response was already decided.
+ * An invalid value would make Node throw after the request has already been handled.
  */
 export const headerText = (text: string): string =>
   /^[\x20-\x7e]*$/.test(text) ? text : Buffer.from(text.replaceAll(/\p{Cc}+/gu, ' '), 'utf8').toString('latin1');

@@ -14,7 +14,8 @@ const orderOf = ({ info: { group, version, resource } }: ResourceEntry): number 
 
 /**
  * Returns the report on each built-in resource that the server stores, by the name of its StorageVersion: `core.pods`,
- * `apps.deployments`. Resources with the same objects, such as the events of both groups, have one report.
+ * `apps.deployments`. Resources that share their objects, such as core Events and those of events.k8s.io, have one
+ * report.
  */
 export function storageReports(
   enables: (group: string, version: string, resource: string) => boolean,

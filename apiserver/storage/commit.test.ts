@@ -72,7 +72,7 @@ const increment = (now?: CachedObject) => ({
   object: { metadata: { ...object.metadata, labels: { count: `${countOf(now) + 1}` } } },
 });
 
-void t.test('an update happens once, whatever others do to the object while its response is lost', async (t) => {
+void t.test('an update whose response is lost happens once, whatever other clients do meanwhile', async (t) => {
   const check = async (seed: number): Promise<void> => {
     const random = seededRandom(seed);
     const etcd = new MemoryEtcd();

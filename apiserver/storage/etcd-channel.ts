@@ -8,7 +8,7 @@ import { TransferAwareCalls } from './patient-calls.ts';
 
 export const etcdWire = loadProto(etcdCoreProto);
 
-/** The time that a member has to answer a status call, or to send anything else. */
+/** A ping fails if the member sends no bytes at all for this long. */
 const pingTimeoutMs = 1_000;
 /** the upper limit of the ping timeout, which is extended while bytes arrive or this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
@@ -18,8 +18,8 @@ const pingTimeoutMsMax = 30_000;
  */
 const versionWithoutStatus = '3.5.28';
 /**
- * Stands for the leader's id if the member denies the status call, so we assume that there is a leader.
- * If there is none, calls fail and move to another member anyway.
+ * A placeholder for the leader's id if the member denies the status call. We then assume that there is a leader. If
+ * there is none, calls fail and move to another member anyway.
  */
 const unknownLeader = -1n;
 
@@ -46,7 +46,7 @@ export class EtcdChannel {
   /** absent for a member in this process */
   #patient: TransferAwareCalls | undefined;
   #pinging: Promise<boolean> | undefined;
-  /** the number of running calls with a single response */
+  /** the number of running unary calls */
   #unaryCalls = 0;
 
   constructor(url: string, connect: () => EtcdTransport) {

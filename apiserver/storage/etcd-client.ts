@@ -47,7 +47,7 @@ export interface Guard {
   readonly modRevision: number;
 }
 
-/** Requires that no key from `key` to before `rangeEnd` was put after `revision`. */
+/** Requires that no key in [`key`, `rangeEnd`) was put after `revision`. */
 export interface RangeGuard {
   readonly key: string;
   readonly rangeEnd: string;

@@ -6,13 +6,13 @@ import { EtcdEndpoints } from './etcd-endpoints.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
 void t.test(
-  'EtcdEndpoints without a quorum logs a switch of members once, and again only after a member had a leader',
+  'without a quorum, EtcdEndpoints logs only its first failover, until a member has a leader again',
   async (t) => {
     let leader = 0n;
     const status = etcdWire.codec('etcdserverpb.StatusResponse');
     const transport: EtcdTransport = {
       unary: () => Promise.resolve(status.encode({ version: '3.6.0', leader })),
-      stream: () => t.fail('nobody watches') as never,
+      stream: () => t.fail('unexpected watch') as never,
       close: () => {},
     };
     const said: string[] = [];
@@ -36,7 +36,7 @@ void t.test('EtcdEndpoints switches back to its own member some time after it re
     open.add(url);
     return {
       unary: () => Promise.resolve(status.encode({ version: '3.6.0', leader: 7n })),
-      stream: () => t.fail('nobody watches') as never,
+      stream: () => t.fail('unexpected watch') as never,
       close: () => void open.delete(url),
     };
   };
@@ -46,7 +46,7 @@ void t.test('EtcdEndpoints switches back to its own member some time after it re
   const other = endpoints.pick();
   t.equal(other.url, 'http://other');
   await other.ping();
-  await eventually('the own member is in use again', () => endpoints.pick().url === 'http://own');
+  await eventually('its own member is in use again', () => endpoints.pick().url === 'http://own');
   t.strictSame([...open].sort(), ['http://other', 'http://own'], 'both stay open, since watches may use the other');
   await eventually('the other connection is closed', () => !open.has('http://other'));
   t.ok(open.has('http://own'));

@@ -6,8 +6,9 @@ const modIsLess = { result: 2, target: 2 };
 /** etcd's default of --max-txn-ops */
 const operationsMax = 128;
 /**
- * The number of operations in a nested transaction. etcd adds the sizes of all nesting levels, so 64 at the top and two
- * levels of 32 reach its limit of 128. That allows 64 × 32 × 32 = 65,536 operations, more than fit into a request.
+ * The number of operations in a nested transaction. etcd's limit of 128 applies to the sum over all nesting levels, so
+ * we use 64 at the top and two levels of 32. That allows 64 × 32 × 32 = 65,536 operations, more than fit into a
+ * request.
  */
 const nestedWidth = 32;
 const topWidth = 64;

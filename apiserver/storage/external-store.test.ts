@@ -99,7 +99,7 @@ void t.test('watch progress requests are trusted in the same etcd releases as in
 function refusing(code: number, message: string): () => EtcdTransport {
   return () => ({
     unary: () => Promise.reject(new GrpcError(code as GrpcError['code'], message)),
-    stream: () => t.fail('nobody watches') as never,
+    stream: () => t.fail('unexpected watch') as never,
     close: () => {},
   });
 }

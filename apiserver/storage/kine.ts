@@ -2,7 +2,7 @@ import { encodeWrite } from './etcd-transaction.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
 export const kineRefusal =
-  'the store is kine, which takes only the transactions of kube-apiserver; Kuorum needs etcd or `kuorum etcd`';
+  'the store is kine, which supports only the transactions of kube-apiserver; Kuorum needs etcd or `kuorum etcd`';
 
 export const isKineError = (error: unknown): boolean =>
   error instanceof Error && /unsupported operations in txn request|not implemented by kine/.test(error.message);

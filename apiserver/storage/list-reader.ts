@@ -38,14 +38,14 @@ interface Found {
   readonly rest: number;
 }
 
-/** the limit of cached results */
+/** the maximum number of cached results */
 const foundMax = 32;
 
 /** how long a list waits until the cache has reached a version */
 const freshnessTimeoutMs = 3_000;
 /** how long the first list of a resource waits for its cache */
 const fillingTimeoutMs = 500;
-/** the number of objects that a selector checks without a pause */
+/** the most objects that a selector checks without yielding to the event loop */
 const selectedAtOnceMax = 2_000;
 
 const expiredContinue =

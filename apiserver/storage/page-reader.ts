@@ -1,6 +1,8 @@
 import type { EtcdClient, RangeRequest, RangeResponse } from './etcd-client.ts';
 
-/** The number of keys in the first page. It is so low that the page fits into memory even with the largest objects. */
+/**
+ * The number of keys in the first page. It is low enough that the page fits into memory even with the largest objects.
+ */
 const firstPageKeys = 64;
 const keysMax = 2_000;
 const wantedBytes = 8 * 1024 * 1024;

@@ -13,7 +13,7 @@ const sentBytesPerMs = 125;
  */
 export class TransferAwareCalls {
   readonly #transport: EtcdTransport;
-  /** the size of all requests without a response */
+  /** the total size of the requests that still await a response */
   #requestBytes = 0;
 
   constructor(transport: EtcdTransport) {
@@ -32,7 +32,7 @@ export class TransferAwareCalls {
           message: (bytes) => void (answer = bytes),
           ended: (error) => {
             if (error === undefined && answer !== undefined) resolve(answer);
-            else reject(error ?? new GrpcError(grpcCode.internal, 'the server answered nothing'));
+            else reject(error ?? new GrpcError(grpcCode.internal, 'the server ended the call without a response'));
           },
         },
       );

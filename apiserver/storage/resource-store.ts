@@ -52,7 +52,10 @@ type Refused = Extract<CommitResult, { done: false }>;
 
 const cacheLagMsMax = 5000;
 
-/** Writes objects of one resource. Each write compares the object's revision. The callers create the error messages. */
+/**
+ * Writes objects of one resource. Each write is conditional on the object's revision. The callers turn failures into
+ * API errors.
+ */
 export class ResourceStore {
   readonly cache: WatchCache;
   readonly #client: EtcdClient;
@@ -113,7 +116,7 @@ export class ResourceStore {
     return undefined;
   }
 
-  /** Writes the first form of the object that the store does not reject as too large. */
+  /** Tries the object's encodings in order, until the store does not reject one as too large. */
   async #put(
     place: Required<Pick<Commit, 'key' | 'expected' | 'lease'>>,
     object: KubeObject,

@@ -65,7 +65,7 @@ void t.test('SharedLeases', async (t) => {
     t.equal(granted.length, 3);
   });
 
-  await t.test('the next write repeats a failed grant, and a failed write keeps its lease', async (t) => {
+  await t.test('the next write retries a failed grant, and a failed write does not discard the lease', async (t) => {
     const { shared, failNext } = leases();
     failNext();
     await t.rejects(shared.write(5, same), { message: 'no leader' });

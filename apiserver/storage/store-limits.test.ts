@@ -1,4 +1,6 @@
-/** Whatever Kubernetes stores must fit into a store with etcd's default limits, and a full store must recover. */
+/**
+ * Any object that Kubernetes can store must fit into a store with etcd's default limits, and a full store must recover.
+ */
 import { randomBytes } from 'node:crypto';
 import t from 'tap';
 import type { Test } from 'tap';

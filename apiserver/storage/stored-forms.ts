@@ -5,7 +5,7 @@ import { parseGroupVersion, typeOf } from '../../api/schema/schema.ts';
 import { encodeForStore } from './stored-json.ts';
 import { withProtobufMark } from './write-mark.ts';
 
-/** etcd's default limit of a request */
+/** etcd's default request size limit */
 const requestBytesMax = 1.5 * 1024 * 1024;
 
 export interface StoredForm {

@@ -19,7 +19,10 @@ const startPattern = /^\{"kind":"([\w.-]+)","apiVersion":"([\w./-]+)","metadata"
 const startBytesMax = 400;
 const startsMax = 10_000;
 const quote = 0x22;
-/** Joining the parts in this buffer yields one flat string. V8 would flatten a concatenation later, for each reader. */
+/**
+ * Joining the parts in this buffer yields one flat string. With concatenation, V8 would have to flatten the string
+ * later, for each reader.
+ */
 const joined = Buffer.allocUnsafeSlow(16 * 1024);
 
 /** caches kind and apiVersion by the JSON prefix that contains them, so that all objects of a kind share one object */

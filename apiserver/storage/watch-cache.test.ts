@@ -64,7 +64,7 @@ void t.test('the cache does not advance its revision past an object whose conver
   };
   await put('a');
   const reached = cache.waitFor(await put('b'), 60_000);
-  fail(new Error('the webhook is away'));
+  fail(new Error('the webhook is down'));
   t.equal(await reached, true);
   t.strictSame(
     [...cache.range(prefix)].map(({ key }) => key),

@@ -4,7 +4,7 @@ import type { ReplyStream } from '../request/reply.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import { acceptWebSocket } from './web-sockets.ts';
 
-/** The length before each protobuf frame. A WebSocket message needs none. */
+/** The size of the length prefix of each protobuf frame. A WebSocket message needs none. */
 const frameLengthBytes = 4;
 
 /**
@@ -17,7 +17,7 @@ export async function watchOverWebSocket(
   isProtobuf: boolean,
 ): Promise<ReplyStream> {
   if (offered.length > 1) {
-    throw newBadRequest(`a watch takes one WebSocket protocol at most, not: ${offered.join(', ')}`);
+    throw newBadRequest(`a watch accepts at most one WebSocket protocol, but got: ${offered.join(', ')}`);
   }
   const socket = await acceptWebSocket(ctx, offered[0] ?? '');
   return new WatchSocket(socket, ctx.signal, isProtobuf);

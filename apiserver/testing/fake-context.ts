@@ -39,7 +39,7 @@ export class FakeReply implements Reply {
     this.isCut = true;
   }
   stream(): never {
-    throw new Error('not in this test');
+    throw new Error('FakeReply does not support streams');
   }
 }
 

@@ -68,6 +68,6 @@ void t.test('kubectl reads discovery, OpenAPI and version', { skip }, async (t) 
   t.strictSame(
     server.requests.filter((request) => !/ (200|304)$/.test(request)),
     [],
-    'nothing asked for was missing',
+    'every request of kubectl succeeded',
   );
 });

@@ -36,7 +36,7 @@ const rows: readonly Row[] = [
   ['an unknown field is refused', 'POST', `${deployments}?fieldValidation=Strict`, deployment({ replicaz: 1 })],
   ['a wrong type', 'POST', deployments, deployment({ replicas: 'many' })],
   ['an invalid object', 'POST', deployments, deployment({ replicas: -1 })],
-  ['no JSON', 'POST', deployments, '{"kind": nothing, "metadata": {"name": "a"}}'],
+  ['invalid JSON', 'POST', deployments, '{"kind": nothing, "metadata": {"name": "a"}}'],
   ['another namespace', 'POST', configMaps, { metadata: { name: 'a', namespace: 'other' } }],
   ['a definition', 'POST', definitionsPath, cronTabs()],
   ['a bad definition', 'POST', definitionsPath, badDefinition()],
@@ -47,7 +47,7 @@ const rows: readonly Row[] = [
   ['patch', 'PATCH', `${configMaps}/known`, { data: { a: null, b: '2' } }, merge],
   ['patch the name', 'PATCH', `${configMaps}/known`, { metadata: { name: 'other' } }, merge],
   ['patch a missing object', 'PATCH', `${configMaps}/unknown`, { data: {} }, merge],
-  ['a patch of no known type', 'PATCH', `${configMaps}/unknown`, {}, 'application/patch'],
+  ['an unknown patch type', 'PATCH', `${configMaps}/unknown`, {}, 'application/patch'],
   ['apply', 'PATCH', `${configMaps}/known?fieldManager=me`, configMap('known', { b: '2' }), apply],
   ['apply with a conflict', 'PATCH', `${configMaps}/known?fieldManager=me`, configMap('known', { a: '2' }), apply],
   ['apply a new object', 'PATCH', `${configMaps}/new?fieldManager=me`, configMap('new', { a: '2' }), apply],
@@ -65,7 +65,7 @@ const customRows: readonly Row[] = [
   ['create', 'POST', `${tabs}?fieldManager=new`, { ...tab({ image: 'a' }), metadata: { name: 'new' } }],
   ['an unknown field', 'POST', tabs, tab({ image: 'a', imago: 1 })],
   ['a field that is missing', 'POST', tabs, tab({ replicas: 11 })],
-  ['a rule', 'POST', tabs, tab({ image: 'latest' })],
+  ['a violated CEL rule', 'POST', tabs, tab({ image: 'latest' })],
   ['another kind', 'POST', tabs, tab({ image: 'a' }, { kind: 'Other' })],
   ['replace', 'PUT', `${tabs}/known`, tab({ image: 'b' })],
   ['patch', 'PATCH', `${tabs}/known`, { spec: { image: 'latest' } }, merge],
@@ -77,7 +77,7 @@ const customRows: readonly Row[] = [
     'application/strategic-merge-patch+json',
   ],
   ['apply', 'PATCH', `${tabs}/known?fieldManager=me`, tab({ image: 'c' }), apply],
-  ['apply by force', 'PATCH', `${tabs}/known?fieldManager=me&force=true`, tab({ image: 'c' }), apply],
+  ['apply with force', 'PATCH', `${tabs}/known?fieldManager=me&force=true`, tab({ image: 'c' }), apply],
 ];
 
 function configMap(name: string, data: Record<string, string>): object {

@@ -22,7 +22,7 @@ type Input = BodyStep | ObjectStep | ConversionInput | DefinitionInput | Encodin
 type Output = StepOutput | EncodingOutput | DocumentOutput;
 
 const documents = new DocumentMaker();
-/** The resource entries of each definition. They need no webhook converter, because such objects never get here. */
+/** The resource entries of each definition. Objects that need a conversion webhook are never converted here. */
 const definitions = new KeptObjects(
   (definition) => customEntries(definition as CustomResourceDefinition, nameConverter).entries,
 );

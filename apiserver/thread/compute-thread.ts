@@ -1,4 +1,4 @@
-/** A thread for long computations, during which the event loop keeps answering. */
+/** Runs long computations on a worker thread, so that the event loop stays responsive. */
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';

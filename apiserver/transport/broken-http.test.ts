@@ -25,7 +25,7 @@ function exchange(
     let answer = '';
     const timer = setTimeout(() => {
       socket.destroy();
-      reject(new Error(`neither answer nor end; so far: ${answer.slice(0, 200)}`));
+      reject(new Error(`the server neither responded nor closed the connection; received: ${answer.slice(0, 200)}`));
     }, timeoutMs);
     const done = (): void => {
       clearTimeout(timer);
@@ -61,7 +61,7 @@ const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> 
     /^HTTP\/1\.1 400 /,
   ],
   'headers above the size limit': [`${head}a: ${'x'.repeat(1_100_000)}`, /^HTTP\/1\.1 431 /],
-  'headers of 100 KB, such as a long selector produces': [
+  'headers of 100 KB, as with a long selector': [
     `${head}a: ${'x'.repeat(100_000)}\r\nConnection: close\r\n\r\n`,
     /^HTTP\/1\.1 200 /,
   ],
@@ -101,7 +101,7 @@ void t.test('malformed HTTP gets an error or a closed connection, and other clie
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const isWell = async (t: Test, name: string): Promise<void> => {
-    t.equal((await server.admin.request('GET', '/readyz')).status, 200, `${name}: others are served`);
+    t.equal((await server.admin.request('GET', '/readyz')).status, 200, `${name}: other clients are served`);
   };
   for (const [name, [text, outcome]] of Object.entries(http1)) {
     t.match(
@@ -126,6 +126,6 @@ void t.test('malformed HTTP gets an error or a closed connection, and other clie
     stream.close(8);
     if (i % 100 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
-  await isWell(t, 'beside streams that are opened and reset');
+  await isWell(t, 'during a flood of reset streams');
   session.destroy();
 });

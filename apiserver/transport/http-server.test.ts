@@ -89,7 +89,7 @@ void t.test('HttpServer', async (t) => {
     t.equal(await http1(identity, 10, 10), '200');
     t.equal(await http2(identity, 10, true), '200');
     t.equal(await http2(identity, 10, true, {}), '200');
-    t.strictSame(bodies.slice(-3), [10, 10, 10], 'also a body without Content-Type and Content-Length');
+    t.strictSame(bodies.slice(-3), [10, 10, 10], 'even without Content-Type and Content-Length');
   });
   await t.test('unread large responses do not block other requests on the same connection', async (t) => {
     const session = connectHttp2(`https://127.0.0.1:${patient.port}`, tls(identity));

@@ -135,7 +135,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
       throw new StreamError(
         id,
         errorCode.refusedStream,
-        'too many requests, or too much that the client does not take',
+        'too many open requests, unread responses or incomplete request bodies',
       );
     }
     const { method, path, contentLength, headers, parsed } = head;
@@ -209,7 +209,11 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
       throw new StreamError(stream.id, errorCode.protocolError, 'the body is not as long as content-length says');
     }
     if (!isAdmitted && partsBytes > unknownBodyBytesMax) {
-      throw new StreamError(stream.id, errorCode.flowControlError, 'more DATA than the stream has room for');
+      throw new StreamError(
+        stream.id,
+        errorCode.flowControlError,
+        'DATA exceeds the flow control window of the stream',
+      );
     }
     if (partsBytes > maxRequestBytes) this.#refuseTooLarge(stream);
     else if (endStream && isAdmitted) this.#answer(stream, bodyOf(stream));

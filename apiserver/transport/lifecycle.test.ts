@@ -83,7 +83,7 @@ void t.test('HttpServer’s compression and GOAWAY', async (t) => {
     t.equal((await get('/small', 'gzip')).encoding, undefined, 'small responses are not compressed');
   });
 
-  await t.test('a client that must reconnect gets its response and GOAWAY', async (t) => {
+  await t.test('with goawayChance, a client gets its response and then a GOAWAY', async (t) => {
     const session = connectHttp2(`https://127.0.0.1:${server.port}`, { ca: ca.cert });
     t.teardown(() => session.destroy());
     const goaway = once(session, 'goaway');

@@ -22,7 +22,9 @@ export interface Outlet {
   drained(): Promise<void>;
   /** Ends the response so that the client notices that it is incomplete. */
   cut(): void;
-  /** Calls `listener` when the client has read everything, or has disconnected, even if that has already happened. */
+  /**
+   * Calls `listener` once the client has read everything or has disconnected, even if that happened before this call.
+   */
   onceOver(listener: () => void): void;
 }
 

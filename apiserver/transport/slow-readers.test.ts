@@ -1,5 +1,6 @@
 /**
- * Clients that do not read their responses hold memory for a limited time: HTTP/1.1 and HTTP/2, answers and streams.
+ * Clients that do not read their responses hold memory for a limited time. The tests cover whole and streamed
+ * responses, over HTTP/1.1 and HTTP/2.
  */
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
@@ -80,9 +81,9 @@ void t.test('clients that read nothing', async (t) => {
   const http1Get = (path: string): Buffer => Buffer.from(`GET ${path} HTTP/1.1\r\nhost: x\r\nauthorization: x\r\n\r\n`);
   const ways: Record<string, (path: string) => TLSSocket> = {
     'HTTP/1.1': (path) => silent('http/1.1', http1Get(path)),
-    'HTTP/2 whose windows are closed': (path) =>
+    'HTTP/2 with closed flow control windows': (path) =>
       silent('h2', Buffer.concat([preface, frame(4, 0, 0, Buffer.alloc(0)), http2Get(path)])),
-    'HTTP/2 whose windows are wide open': (path) =>
+    'HTTP/2 with huge flow control windows': (path) =>
       silent(
         'h2',
         Buffer.concat([

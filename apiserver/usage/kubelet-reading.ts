@@ -29,7 +29,7 @@ const series: Readonly<Record<string, 'cpuSeconds' | 'memoryBytes' | 'startedMs'
   node_memory_working_set_bytes: 'memoryBytes',
 };
 
-/** Kubernetes names need no escapes, so a quote ends a label. */
+/** Kubernetes names contain no escapes, so the next quote ends the label's value. */
 const labelIn = (labels: string, name: string): string =>
   new RegExp(`(?:^|,)${name}="([^"]*)"`).exec(labels)?.[1] ?? '';
 

@@ -41,7 +41,7 @@ void t.test('NodeReadings calls kubelets only on request', async (t) => {
   t.equal(asked.length, 3, 'one new reading is compared with the last one');
   pass(600);
   await milliCores('a');
-  t.equal(asked.length, 5, 'an average of ten minutes would hide the present use');
+  t.equal(asked.length, 5, 'an average over ten minutes would hide the current usage');
 });
 
 void t.test('NodeReadings asks a kubelet once for simultaneous requests', async (t) => {

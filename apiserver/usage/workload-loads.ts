@@ -49,7 +49,7 @@ const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> =>
 export class WorkloadLoads {
   readonly #store: Store;
   readonly #nowMs: number;
-  /** by an owner's uid and depth. Without the depth, a cycle of owners would wait for its own result */
+  /** by an owner's uid and depth. Without the depth, a lookup in a cycle of owners would await its own result */
   readonly #loads = new Map<string, Promise<Load | undefined>>();
   /** the share of each ready pod by the uid of the workload */
   readonly #shares = new Map<string, Promise<Partial<Use>>>();

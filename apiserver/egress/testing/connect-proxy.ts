@@ -35,7 +35,7 @@ export async function startConnectProxy({ socketPath, tls }: TestProxyPlace = {}
     asked.push(url);
     const port = routes.get(url);
     if (port === undefined) {
-      client.end('HTTP/1.1 502 nobody is there\r\n\r\n');
+      client.end('HTTP/1.1 502 no such route\r\n\r\n');
       return;
     }
     const target = connect(port, '127.0.0.1', () => {

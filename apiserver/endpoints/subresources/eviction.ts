@@ -14,7 +14,7 @@ import { writeOf, type ResourceRequest } from '../resource-request.ts';
 
 const evictionKind = { group: 'policy', version: 'v1', kind: 'Eviction' };
 
-/** The eviction's own options with the request's dry run. */
+/** Returns the eviction's DeleteOptions, with `dryRun` set if the request is a dry run. */
 function deleteOptionsOf(eviction: Eviction, dryRun: boolean, name: string): DeleteOptions {
   const options = (eviction.deleteOptions ?? {}) as DeleteOptions & Record<string, unknown>;
   const breaking = 'ignoreStoreReadErrorWithClusterBreakingPotential';

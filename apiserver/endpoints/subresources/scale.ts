@@ -36,7 +36,7 @@ const scaleInfo: ResourceInfo = {
   typeName: 'io.k8s.api.autoscaling.v1.Scale',
 };
 
-/** GET, PUT and PATCH of `/scale`, which has the replicas of a workload of any kind. */
+/** GET, PUT and PATCH of `/scale`, which exposes the replica count of any kind of workload. */
 export async function scale(request: ResourceRequest): Promise<void> {
   const { ctx, entry } = request;
   const access = entry.scale;

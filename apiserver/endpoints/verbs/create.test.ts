@@ -14,7 +14,7 @@ const job = {
   spec: { template: { spec: { restartPolicy: 'Never', containers } } },
 };
 
-void t.test('generateName sets the name before the kind derives other fields from it', async (t) => {
+void t.test('generateName sets the name before other fields are derived from it', async (t) => {
   const etcd = new MemoryEtcd().client();
   let taken = '';
   const server = await startTestServer({

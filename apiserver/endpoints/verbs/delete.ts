@@ -23,7 +23,7 @@ export function deleteOptionsOf(ctx: ResourceRequest['ctx']): DeleteOptions {
   return options;
 }
 
-/** Answers that the object is gone, for deletions that do not return it. */
+/** Sends a success Status, for deletions that do not return the object. */
 function sendSuccess({ ctx, entry }: ResourceRequest, form: Form, code: number, uid?: string): void {
   const { group, resource } = entry.info;
   const details = { name: ctx.info.name, ...(group && { group }), kind: resource, ...(uid && { uid }) };

@@ -4,7 +4,7 @@ import { negotiateOrThrow } from '../negotiation.ts';
 import { versionOf } from '../request-options.ts';
 import { placeOf, type ResourceRequest } from '../resource-request.ts';
 
-/** GET of one object: the latest version, or with resourceVersion any version that is not older. */
+/** GET of one object. Returns the latest version or, if resourceVersion is set, any version at least that new. */
 export async function get(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
   const form = negotiateOrThrow(ctx, entry);

@@ -28,8 +28,8 @@ function patchKindOf(ctx: Pick<BodyContext, 'headers'>, custom: object | undefin
   const mediaType = mediaTypeOf(ctx);
   const kind = patchMediaTypes[mediaType];
   if (kind !== undefined && (custom === undefined || customPatchTypes.includes(mediaType))) return kind;
-  // the errors differ as in kube-apiserver, where the router refuses the type for built-in kinds, but the handler
-  // refuses it for custom kinds
+  // Built-in and custom kinds get different errors, as in kube-apiserver: its router refuses the patch type for
+  // built-in kinds, and its handler for custom kinds.
   if (custom !== undefined) throw newUnsupportedMediaType([...customPatchTypes, applyMediaType]);
   throw new StatusError(415, 'UnsupportedMediaType', '415: Unsupported Media Type', {});
 }

@@ -6,7 +6,7 @@ const leases = '/apis/coordination.k8s.io/v1/namespaces/default/leases';
 const events = '/api/v1/namespaces/default/events';
 const rbac = '/apis/rbac.authorization.k8s.io/v1/namespaces/default';
 
-void t.test('PUT of a missing name', async (t) => {
+void t.test('PUT of an object that does not exist', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;

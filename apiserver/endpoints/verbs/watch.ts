@@ -21,7 +21,10 @@ import { listPrefix, type ResourceRequest } from '../resource-request.ts';
 import { WatchFrames, type EventType } from './watch-frames.ts';
 import { WatchStream, type Frame } from './watch-stream.ts';
 
-/** A watch ends after a random time between this and twice as long, so that clients spread over the servers again. */
+/**
+ * A watch ends after a random time between this value and twice this value, so that clients are rebalanced across the
+ * servers.
+ */
 const watchTimeoutSecondsMin = 1_800;
 const bookmarkPeriodMs = 60_000;
 const freshnessTimeoutMs = 3_000;
@@ -31,7 +34,7 @@ interface Start {
   /** sends a bookmark that marks the end of the initial state */
   readonly marksInitialEnd: boolean;
   readonly missed: readonly CacheEvent[];
-  /** events up to this version are in `initial` or `missed`, or not wanted */
+  /** the watch sends only events after this version */
   readonly after: number;
 }
 

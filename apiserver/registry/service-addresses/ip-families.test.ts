@@ -27,7 +27,7 @@ interface Case {
 
 const cases: readonly Case[] = [
   {
-    name: 'a Service that asks for nothing gets the default family',
+    name: 'a Service that requests no family gets the default one',
     served: ['IPv6', 'IPv4'],
     spec: { selector },
     settled: { ipFamilyPolicy: 'SingleStack', ipFamilies: ['IPv6'] },

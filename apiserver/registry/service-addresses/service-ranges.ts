@@ -17,7 +17,7 @@ export class ServiceRange {
     const block = IpBlock.parse(cidr);
     if (block === undefined || block.bits < prefixes[block.family].min || block.bits > prefixes[block.family].max) {
       const known = Object.entries(prefixes).map(([family, { min, max }]) => `${family} with /${min} to /${max}`);
-      throw new Error(`invalid service cluster IP range ${JSON.stringify(cidr)}: ${known.join(' and ')} is supported`);
+      throw new Error(`invalid service cluster IP range ${JSON.stringify(cidr)}: use ${known.join(' or ')}`);
     }
     this.cidr = cidr;
     this.family = block.family;
@@ -63,7 +63,7 @@ export class ServiceRanges {
     if (others.length > 1) throw new Error('--service-cluster-ip-range must not contain more than two entries');
     if (others[0]?.family === primary.family) {
       throw new Error(
-        `--service-cluster-ip-range has two ranges of ${primary.family}: a second one must be of the other`,
+        `--service-cluster-ip-range has two ranges of ${primary.family}; the second must be of the other IP family`,
       );
     }
     this.primary = primary;

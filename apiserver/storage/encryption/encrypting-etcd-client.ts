@@ -19,7 +19,7 @@ export interface EncryptingOptions {
 }
 
 /**
- * An EtcdClient that encrypts and decrypts values by an EncryptionConfiguration.
+ * An EtcdClient that encrypts and decrypts values according to an EncryptionConfiguration.
  * If it cannot decrypt a value, `unreadable` has the reason.
  */
 export class EncryptingEtcdClient implements EtcdClient {

@@ -54,7 +54,11 @@ void t.test('AES-GCM has Kubernetes’ layout: nonce, ciphertext, tag, with the 
     secrets,
   );
   t.equal(Buffer.from(transformer?.open(stored, at).value ?? []).toString(), 'x');
-  t.throws(() => transformer?.open(stored, '/registry/secrets/default/b'), /message authentication failed/, 'moved');
+  t.throws(
+    () => transformer?.open(stored, '/registry/secrets/default/b'),
+    /message authentication failed/,
+    'a value that was moved to another key is rejected',
+  );
   t.end();
 });
 
@@ -182,7 +186,11 @@ void t.test('an API server on an encrypted store', async (t) => {
     t.equal((await other.admin.request('DELETE', `${gone}&gracePeriodSeconds=0`)).status, 422);
     const fresh = { metadata: { name: 'fresh' } };
     t.equal((await other.admin.request('POST', path, { body: fresh })).status, 201);
-    t.equal((await other.admin.request('DELETE', gone.replace('/a?', '/fresh?'))).status, 409, 'it can be read');
+    t.equal(
+      (await other.admin.request('DELETE', gone.replace('/a?', '/fresh?'))).status,
+      409,
+      'a readable object is not deleted this way',
+    );
     t.equal((await other.admin.request('DELETE', gone)).status, 200);
     t.equal((await other.admin.request('DELETE', gone)).status, 404);
     t.equal((await other.admin.request('DELETE', gone.replace('/a?', '/p?'))).status, 200);

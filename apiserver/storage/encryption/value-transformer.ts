@@ -60,7 +60,7 @@ export class ValueTransformer {
     return prefix.length === 0 ? sealed : Buffer.concat([prefix, sealed]);
   }
 
-  /** Decrypts a value. If no key works, it throws an error with the reason of each. */
+  /** Decrypts a value. If no key works, it throws an error that says why each key failed. */
   open(value: Uint8Array, at: string): Opened {
     const problems: string[] = [];
     for (const { prefix, noKey, keys } of this.#readers) {

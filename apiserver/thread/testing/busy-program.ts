@@ -1,4 +1,6 @@
-/** A program for a thread, which computes until the shared flag is set, or ends without a response. */
+/**
+ * A worker for tests. Depending on its input, it spins until a shared flag is set, fails, or exits without replying.
+ */
 import { parentPort } from 'node:worker_threads';
 
 interface Message {

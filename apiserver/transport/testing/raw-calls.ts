@@ -12,7 +12,7 @@ export interface Call {
   readonly method: string;
   readonly path: string;
   readonly body: Buffer;
-  /** without it, HTTP/1.1 sends chunks */
+  /** whether to send Content-Length; without that header, HTTP/1.1 uses chunked encoding */
   readonly hasLength: boolean;
   readonly readsSlowly: boolean;
   /** the client disconnects after this stage */
