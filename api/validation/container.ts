@@ -244,8 +244,9 @@ export function validateEphemeralContainers(context: PodContext, path: string): 
       errors.push(...forbiddenIf(isSet, `${at}.${key}`, 'cannot be set for an Ephemeral Container'));
     }
     for (const [i, mount] of (container.volumeMounts ?? []).entries()) {
-      if (mount.subPath) {
-        errors.push(forbidden(`${at}.volumeMounts[${i}].subPath`, 'cannot be set for an Ephemeral Container'));
+      for (const key of ['subPath', 'subPathExpr'] as const) {
+        if (!mount[key]) continue;
+        errors.push(forbidden(`${at}.volumeMounts[${i}].${key}`, 'cannot be set for an Ephemeral Container'));
       }
     }
     return errors;
