@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
+import { escapedHeaderName } from '../base/http/header-bytes.ts';
 import type { ClientConfig } from './types.ts';
 import type { Impersonation } from './types.ts';
 
@@ -8,21 +9,16 @@ type Headers = Record<string, string | string[]>;
 /** As in client-go, we read token files again after this time, because tokens are renewed. */
 const tokenFileMaxAgeMs = 60_000;
 
-/** Percent-encodes the characters of an `extra` key that are not allowed in a header name. */
-const headerName = (text: string): string =>
-  text
-    .toLowerCase()
-    .replaceAll(/[^!#$&'*+.^_`|~0-9a-z-]/gu, (character) =>
-      [...Buffer.from(character)].map((byte) => `%${byte.toString(16).toUpperCase().padStart(2, '0')}`).join(''),
-    );
-
 function impersonationHeaders({ user = '', uid, groups = [], extra = {} }: Impersonation): Headers {
   return {
     'impersonate-user': user,
     ...(uid !== undefined && { 'impersonate-uid': uid }),
     ...(groups.length > 0 && { 'impersonate-group': [...groups] }),
     ...Object.fromEntries(
-      Object.entries(extra).map(([name, values]) => [`impersonate-extra-${headerName(name)}`, [...values]]),
+      Object.entries(extra).map(([name, values]) => [
+        `impersonate-extra-${escapedHeaderName(name.toLowerCase())}`,
+        [...values],
+      ]),
     ),
   };
 }

@@ -1,6 +1,8 @@
+import { validateHeaderName } from 'node:http';
 import t from 'tap';
 import { fakeContext } from '../testing/fake-context.ts';
 import { forwardResponse, requestHeaders } from './proxy.ts';
+import { userHeaders } from './remote-connections.ts';
 
 void t.test('requestHeaders drops hop-by-hop, credential and identity headers, and forwards the rest', (t) => {
   const headers = {
@@ -18,6 +20,14 @@ void t.test('requestHeaders drops hop-by-hop, credential and identity headers, a
   const handedOn = requestHeaders(fakeContext({ headers }));
   t.strictSame(Object.keys(handedOn).sort(), ['accept', 'audit-id', 'x-forwarded-for']);
   t.match(handedOn['x-forwarded-for'], /^10\.0\.0\.1, /);
+  t.end();
+});
+
+void t.test('userHeaders turns any key of extra into a valid header name that decodes to the key', (t) => {
+  const key = `${String.fromCharCode(...Array(256).keys()).toLowerCase()}😀`;
+  const name = Object.keys(userHeaders({ name: 'a', groups: [], extra: { [key]: ['v'] } })).at(-1)!;
+  t.doesNotThrow(() => validateHeaderName(name));
+  t.equal(decodeURIComponent(name), `x-remote-extra-${key}`);
   t.end();
 });
 

@@ -4,7 +4,7 @@ import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { User } from '../../api/meta/user.ts';
-import { headerBytes } from '../../base/http/header-bytes.ts';
+import { escapedHeaderName, headerBytes } from '../../base/http/header-bytes.ts';
 import { HttpAgent } from '../egress/http-agent.ts';
 import type { RemoteService } from './remote-services.ts';
 
@@ -18,9 +18,6 @@ interface CachedAgent {
 const connectionsMax = 10_000;
 const connectTimeoutMs = 5_000;
 
-/** Escapes keys for header names like client-go: all characters that HTTP forbids there, and `%`. */
-const escaped = (key: string): string => key.replaceAll(/[^A-Za-z0-9!#$&'*+.^_`|~-]+/g, encodeURIComponent);
-
 /** Returns the headers that name the user. The other server trusts them because of our certificate. */
 export function userHeaders({ name, uid, groups, extra = {} }: User): Record<string, string | string[]> {
   return {
@@ -29,7 +26,7 @@ export function userHeaders({ name, uid, groups, extra = {} }: User): Record<str
     ...(groups.length > 0 && { 'x-remote-group': groups.map(headerBytes) }),
     ...Object.fromEntries(
       Object.entries(extra).map(([key, values]) => [
-        `x-remote-extra-${escaped(key)}`.toLowerCase(),
+        `x-remote-extra-${escapedHeaderName(key)}`.toLowerCase(),
         values.map(headerBytes),
       ]),
     ),
