@@ -45,14 +45,14 @@ const fieldValidation = query(
 const writeParameters = [dryRun, fieldManager, fieldValidation];
 const listParameters = [
   query('allowWatchBookmarks', 'Ask for watch events of type BOOKMARK.', boolean),
-  query('continue', 'The continue token of an earlier answer, for the next chunk of a list.'),
+  query('continue', 'The continue token of an earlier response, for the next chunk of a list.'),
   query('fieldSelector', 'A selector to restrict the list of returned objects by their fields.'),
   query('labelSelector', 'A selector to restrict the list of returned objects by their labels.'),
-  query('limit', 'The most objects to return in one answer.', integer),
+  query('limit', 'The maximum number of objects in one response.', integer),
   query('resourceVersion', 'Sets a constraint on what resource versions a request may be served from.'),
   query('resourceVersionMatch', 'How resourceVersion is applied to list calls.'),
-  query('sendInitialEvents', 'Begin a watch with an event for each present object.', boolean),
-  query('timeoutSeconds', 'Ends the list or watch after so many seconds.', integer),
+  query('sendInitialEvents', 'Begin a watch with an event for each existing object.', boolean),
+  query('timeoutSeconds', 'Ends the list or watch after this many seconds.', integer),
   query('watch', 'Watch for changes to the described resources and return them as a stream.', boolean),
 ];
 const deleteParameters = [
