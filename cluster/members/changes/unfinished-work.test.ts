@@ -21,7 +21,6 @@ t.setTimeout(300_000); // only to catch a hang; busy machines are slow
 
 const folder = mkdtempSync(join(tmpdir(), 'kuorum-unfinished-'));
 t.teardown(() => rmSync(folder, { recursive: true, force: true }));
-t.capture(process.stdout, 'write', () => true);
 const said: string[] = [];
 const say = (line: string): void => void said.push(line);
 const cluster = await TestCluster.start(3);
