@@ -15,7 +15,7 @@ const recentChangeMs = 120_000;
 const verdictMsMax = { young: 5000, old: 60_000 } as const;
 
 interface Verdict {
-  /** undefined: it works */
+  /** undefined if the object works */
   readonly broken: Broken | undefined;
   /** the kinds that the verdict depends on, and the uids whose events it depends on */
   readonly read: readonly string[];

@@ -170,7 +170,7 @@ void t.test('an object that is unready for no known cause counts as broken after
   t.strictSame(await said(300), ['bad: has not been ready for 5m, cause unknown']);
 });
 
-void t.test('a problem ends as soon as another object corrects it, but remains in the history', async (t) => {
+void t.test('a problem ends as soon as the missing object appears, but remains in the history', async (t) => {
   const record = recordOf([objectOf('v1/Service', 'web', { spec: { selector: { app: 'web' } } })]);
   const finder = new ProblemFinder(record, () => true);
   const count = async (atMs?: number): Promise<number> => (await finder.find('', nowMs, atMs)).problems.length;

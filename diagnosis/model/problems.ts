@@ -7,7 +7,7 @@ import { levelRanks } from './state-words.ts';
 /** An object that does not work. */
 export interface Broken {
   readonly link: ObjectLink;
-  /** its owner, the owner of that, and so on: the ReplicaSet and the Deployment of a pod */
+  /** the chain of owners, nearest first, such as a pod's ReplicaSet and Deployment */
   readonly owners: readonly ObjectLink[];
   readonly cause: Cause;
   /** RFC 3339 */

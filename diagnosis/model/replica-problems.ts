@@ -13,7 +13,7 @@ function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause
     return { id: health, level: 'bad', what: 'does not run', why: `It was ${why}.`, advice: command('start') };
   }
   if (isCutOff) {
-    const advice = `Connect it again on the page Replicas, or with \`kuorum stop ${name}\` and \`kuorum start ${name}\`.`;
+    const advice = `Reconnect it on the Replicas page, or with \`kuorum stop ${name}\` and \`kuorum start ${name}\`.`;
     return {
       id: 'cut',
       level: 'bad',
@@ -33,7 +33,7 @@ function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause
   }
   return health === 'healthy'
     ? undefined
-    : { id: health, level: 'wait', what: 'works with difficulty', why, advice: command('logs') };
+    : { id: health, level: 'wait', what: 'is degraded', why, advice: command('logs') };
 }
 
 function outlook(replicas: readonly ReplicaView[]): string {

@@ -5,7 +5,7 @@ export interface ReplicaView {
   readonly role: string;
   readonly term: number | null;
   readonly revision: number | null;
-  /** writes that it has not applied yet; null if it does not answer */
+  /** the number of writes that it has not applied yet; null if it does not answer */
   readonly lag: number | null;
   readonly memoryBytes: number;
   readonly storeBytes: number | null;

@@ -1,6 +1,6 @@
 /** An object's health: `good` needs no colour, `wait` may recover by itself, and `bad` will not. */
 export type Level = 'good' | 'wait' | 'bad';
-/** For sorting: what needs attention comes first. */
+/** The sort order: the worst level comes first. */
 export const levelRanks: Readonly<Record<Level, number>> = { bad: 0, wait: 1, good: 2 };
 
 const badWords =

@@ -99,7 +99,7 @@ void t.test('addPast inserts another record’s changes as the earlier history o
   t.end();
 });
 
-void t.test('the record forgets what is older than an hour', (t) => {
+void t.test('the record drops changes that are older than an hour', (t) => {
   const { record, at } = recordAt();
   const kind = 'deployments.apps';
   for (const name of ['a', 'b']) record.putListed(kind, [deployment(name, 1)]);

@@ -88,8 +88,8 @@ function joinPast(object: Recorded, past: Recorded): void {
 }
 
 /**
- * The cluster's objects, and how they were during the last hour.
- * A version of the past is found by going back from the newest one, so the oldest changes can be dropped at any time.
+ * The cluster's objects, with their versions of the last hour. An older version is rebuilt by going back from the
+ * newest one, so the oldest changes can be dropped at any time.
  */
 export class ClusterRecord {
   readonly events = new EventNotes();
@@ -146,7 +146,7 @@ export class ClusterRecord {
     return [...(this.#owned.get(uid) ?? [])];
   }
 
-  /** Returns the object's owner, the owner of that, and so on, as far as this record knows them. */
+  /** Returns the object's chain of owners, nearest first, as far as this record contains them. */
   ownersOf(object: Recorded): Recorded[] {
     const owners: Recorded[] = [];
     while (owners.length < 10) {
@@ -347,7 +347,7 @@ export class ClusterRecord {
     const change: Change = { id, atMs: time, version, type, object, isIntended: isWanted, before, ...links };
     if (older !== undefined) older.newer = change;
     object.lastChange = change;
-    // kinds are read concurrently, so their history does not come in order
+    // kinds are read concurrently, so their changes may arrive out of order
     let place = this.#changes.length;
     while (place > this.#dropped && (this.#changes[place - 1]?.atMs ?? 0) > time) place--;
     if (place === this.#changes.length) this.#changes.push(change);

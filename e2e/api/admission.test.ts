@@ -63,14 +63,14 @@ async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
   await eventually(`${name} has an account`, async () => (await kubectl(`get sa default -n ${name}`)).code === 0);
 }
 
-void t.test('admission by kubectl', { skip }, async (t) => {
+void t.test('admission plugins check and modify the requests of kubectl', { skip }, async (t) => {
   const kubectl = await start(t);
   // A new quota is recounted after two seconds, and the recount misses objects that were admitted but are not stored
   // yet. So create the quota for the second test early.
   await createNamespace(kubectl, 'many');
   await kubectl('create quota five -n many --hard=pods=5');
 
-  await t.test('a ResourceQuota counts objects, refuses excess ones and frees the space of deleted ones', async (t) => {
+  await t.test('a ResourceQuota counts objects, refuses excess ones and releases deleted ones', async (t) => {
     await createNamespace(kubectl, 'q');
     await kubectl('create quota small -n q --hard=pods=1,requests.cpu=500m,count/configmaps=3,services.nodeports=1');
     const used = async (name: string): Promise<string> => {

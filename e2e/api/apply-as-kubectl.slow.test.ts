@@ -1,4 +1,4 @@
-/** `cluster.apply(file)` stores what `kubectl apply -f file` stores, and refuses what it refuses. */
+/** `cluster.apply(file)` stores the same objects as `kubectl apply -f file`, and refuses the same files. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import t from 'tap';
@@ -83,33 +83,29 @@ const definition = {
   },
 };
 
-void t.test(
-  'manifests mean the same to the library and to kubectl',
-  { skip: skipUnlessInstalled('kubectl') },
-  async (t) => {
-    const cluster = await startCluster({ controllers: false });
-    t.teardown(() => cluster.stop());
-    await cluster.apply(definition);
-    await cluster.waitFor(definition, 'Established');
-    const empty = await cluster.snapshot();
-    const stored = async () => {
-      const lists = await Promise.all(
-        ['configmaps', 'pods', 'anys'].map((kind) => cluster.list(kind, { namespace: 'default' })),
-      );
-      return lists.flat().map(({ metadata: { name, labels }, ...rest }) => ({ name, labels, ...rest }));
-    };
-    const dir = t.testdir(files);
-    for (const name of Object.keys(files)) {
-      const args = ['--kubeconfig', cluster.kubeconfig, 'apply', '-f', join(dir, name)];
-      const { code, stderr } = await execute(kubectlBinaries()[0] ?? '', args, { env: { HOME: dir } });
-      const theirs = code === 0 ? await stored() : 'refused';
-      await cluster.restore(empty);
-      let why = '';
-      const ours = await cluster
-        .apply(join(dir, name))
-        .then(stored, (error: Error) => ((why = error.message), 'refused'));
-      await cluster.restore(empty);
-      t.strictSame(ours, theirs, `${name}: ${code === 0 ? 'stored' : 'refused'}`, { stderr, why });
-    }
-  },
-);
+void t.test('the library interprets manifests as kubectl does', { skip: skipUnlessInstalled('kubectl') }, async (t) => {
+  const cluster = await startCluster({ controllers: false });
+  t.teardown(() => cluster.stop());
+  await cluster.apply(definition);
+  await cluster.waitFor(definition, 'Established');
+  const empty = await cluster.snapshot();
+  const stored = async () => {
+    const lists = await Promise.all(
+      ['configmaps', 'pods', 'anys'].map((kind) => cluster.list(kind, { namespace: 'default' })),
+    );
+    return lists.flat().map(({ metadata: { name, labels }, ...rest }) => ({ name, labels, ...rest }));
+  };
+  const dir = t.testdir(files);
+  for (const name of Object.keys(files)) {
+    const args = ['--kubeconfig', cluster.kubeconfig, 'apply', '-f', join(dir, name)];
+    const { code, stderr } = await execute(kubectlBinaries()[0] ?? '', args, { env: { HOME: dir } });
+    const theirs = code === 0 ? await stored() : 'refused';
+    await cluster.restore(empty);
+    let why = '';
+    const ours = await cluster
+      .apply(join(dir, name))
+      .then(stored, (error: Error) => ((why = error.message), 'refused'));
+    await cluster.restore(empty);
+    t.strictSame(ours, theirs, `${name}: ${code === 0 ? 'stored' : 'refused'}`, { stderr, why });
+  }
+});

@@ -87,7 +87,7 @@ async function garbage(t: Test, ports: readonly number[], client: WireClient): P
     );
     const caller = new Caller(ports[i % ports.length] ?? 0);
     callers.push(caller);
-    // some begin as if they spoke HTTP/2, some as if HTTP/1
+    // some inputs begin like HTTP/2, and some like HTTP/1
     const starts = [
       Buffer.alloc(0),
       preface,
@@ -172,7 +172,7 @@ function greet(port: number, tls: Partial<ClientTls>, ca: string): Promise<strin
   return new Promise((resolve) => {
     const socket = connectTls({ port, host, ca, cert: tls.cert, key: tls.key, ALPNProtocols: ['h2'] });
     socket.once('secureConnect', () => socket.write(Buffer.concat([preface, emptySettings])));
-    // with TLS 1.3 a refusal comes after the client believes that it is connected
+    // with TLS 1.3, the server refuses a certificate only after the client has finished its handshake
     socket.once('data', () => {
       resolve('');
       socket.destroy();

@@ -200,7 +200,7 @@ void t.test('an informer sees the pods of a Deployment start and stop', async (t
   await eventually('all are gone', async () => (await listPods()).items.length === 0);
   // with foreground deletion, owners are deleted after their dependents
   const hasSets = async (): Promise<boolean> => (await apps.listNamespacedReplicaSet({ namespace })).items.length > 0;
-  await eventually('their ReplicaSets too', async () => !(await hasSets()));
+  await eventually('their ReplicaSets are gone', async () => !(await hasSets()));
   await eventually(
     'the informer has seen the deletions',
     () => informer.list().length === 0 && left.size === came.size,

@@ -79,7 +79,7 @@ void t.test('kubectl manages custom resources', { skip: kubectl === '' && 'no ku
   await t.rejects(words('get', 'ct'), /could not find the requested resource|doesn't have a resource type/);
 });
 
-void t.test('@kubernetes/client-node', async (t) => {
+void t.test('@kubernetes/client-node manages custom resources', async (t) => {
   const [config, other] = configs.map((path) => {
     const made = new KubeConfig();
     made.loadFromFile(path);

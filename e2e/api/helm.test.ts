@@ -51,7 +51,7 @@ const steps = (chart: string): readonly Step[] => [
   ['kubectl get crd widgets.shop.example.com', /widgets/],
 ];
 
-void t.test('Helm', { skip }, async (t) => {
+void t.test('Helm installs, upgrades, tests, rolls back and removes a chart', { skip }, async (t) => {
   const cluster = await startCluster({ replicas: 1, nodes: 1, lease: '60s' });
   t.teardown(() => cluster.destroy());
   const chart = join(cluster.dataDir, 'shop');

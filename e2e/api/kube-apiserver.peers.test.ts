@@ -94,7 +94,7 @@ interface List {
   readonly items: readonly { readonly metadata: { readonly name: string } }[];
 }
 
-void t.test('the real kube-apiserver on a store of three', { skip }, async (t) => {
+void t.test('the real kube-apiserver works on a store of three members', { skip }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-real-apiserver-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const certificates = await CertificateFolder.create(join(folder, 'etcd'), 'etcd-ca');

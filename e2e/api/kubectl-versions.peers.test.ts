@@ -46,7 +46,7 @@ const versionSteps: readonly Step[] = [
 ];
 
 const skipAll = current === undefined && 'kubectl is not installed';
-void t.test('kubectl changes a Deployment in every way', { skip: skipAll }, async (t) => {
+void t.test('kubectl subcommands that change a Deployment work', { skip: skipAll }, async (t) => {
   const cluster = await startCluster({ replicas: 1, nodes: 2, lease: '60s' });
   t.teardown(() => cluster.destroy());
   const session = new ShellSession({ kubeconfig: cluster.kubeconfig, home: cluster.dataDir, kubectl: current ?? '' });

@@ -1,4 +1,4 @@
-/** pods/proxy, services/proxy and nodes/proxy, to a server at an address of this machine that is not loopback. */
+/** Tests pods/proxy, services/proxy and nodes/proxy against a server on a non-loopback address of this machine. */
 import { createServer } from 'node:http';
 import { request } from 'node:https';
 import type { AddressInfo } from 'node:net';

@@ -1,5 +1,5 @@
 /**
- * StorageVersionMigrations retire old versions of custom resources, with the identity that the controllers have in a
+ * StorageVersionMigrations retire old versions of custom resources. The controllers run with the same identity as in a
  * cluster.
  */
 import t from 'tap';

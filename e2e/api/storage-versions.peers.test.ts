@@ -1,4 +1,7 @@
-/** Both API servers report the same storage versions, but Kuorum reads no versions that Kubernetes has retired. */
+/**
+ * Kuorum reports the same storage versions as kube-apiserver. The decodable versions are not compared, because Kuorum
+ * cannot read versions that Kubernetes has retired.
+ */
 import t from 'tap';
 import type { StorageVersionList } from '../../api/types/apiserverinternal-v1alpha1.ts';
 import { eventually } from '../../testing/eventually.ts';

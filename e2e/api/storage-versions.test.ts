@@ -1,4 +1,7 @@
-/** With the feature StorageVersionAPI, API servers report how they store objects, until they are gone. */
+/**
+ * With the feature StorageVersionAPI, each API server reports its storage versions. Its reports are removed when it
+ * stops.
+ */
 import t, { type Test } from 'tap';
 import type { Feature } from '../../api/schema/features.ts';
 import type { StorageVersion } from '../../api/types/apiserverinternal-v1alpha1.ts';

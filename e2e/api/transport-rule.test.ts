@@ -93,7 +93,9 @@ async function openRequests(): Promise<number> {
   return gauges.reduce((sum, value) => sum + Math.abs(Number(value)), 0) - 1;
 }
 
-/** Counts the requests that the heap still holds after a collection. Each open connection may keep its last one. */
+/**
+ * Counts the requests that the heap still holds after a garbage collection. Each open connection may keep its last one.
+ */
 const heldRequests = (): number =>
   (v8 as unknown as { queryObjects(of: unknown, options: object): number }).queryObjects(HttpReply, {
     format: 'count',

@@ -314,7 +314,7 @@ void t.test('a data directory in use by another process is refused', async (t) =
   t.teardown(() => first.stop('SIGKILL'));
   await first.printed(/ready to serve client requests/);
   refused(t, await kuorum(flags(2)), /^kuorum: .* is in use by another process/, 'a second member on it');
-  t.equal(first.child.exitCode, null, 'the first continues');
+  t.equal(first.child.exitCode, null, 'the first member keeps running');
   t.equal(await first.stop('SIGTERM'), 0);
   const close = await listening(base + 10);
   const taken = await kuorum(flags(1));

@@ -13,7 +13,7 @@ void t.test('the help bundle prints the same help as the whole program', async (
   t.strictSame(await kuorum(['etcd', '--help']), { code: 0, stdout: etcdHelp(), stderr: '' });
 });
 
-void t.test('a command runs although one of its arguments looks like a request for help', async (t) => {
+void t.test('a command runs even if one of its arguments is the word "help"', async (t) => {
   const { code, stderr } = await kuorum(['url', 'help', '--data-dir', '/nonexistent']);
   t.equal(code, 1);
   t.match(stderr, /^kuorum: .*\/nonexistent/);

@@ -54,7 +54,7 @@ class Home {
     return stdout;
   }
 
-  /** Runs the main use case, in an empty folder and, where root can arrange it, without a network. */
+  /** Runs the main use case in an empty folder. If the test runs as root, the program also has no network. */
   async useCluster(program: string): Promise<void> {
     const ownNetwork = isRoot ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : [];
     const use =

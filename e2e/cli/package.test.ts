@@ -11,7 +11,7 @@ const example = (): string => /```ts\n([^]*?)```/.exec(readFileSync('README.md',
 const more = `
 const several = await startCluster({ replicas: 3 });
 await several.killLeader();
-// @ts-expect-error a single replica has no leader to spare
+// @ts-expect-error killLeader needs more than one replica
 await cluster.killLeader();
 `;
 
@@ -40,7 +40,7 @@ async function tryLibrary(dir: string): Promise<void> {
   await mustRun('sh', '-c', `cd '${app}' && '${process.execPath}' suite.mjs`);
 }
 
-void t.test('the packed package runs without the sources: each component and the library', async (t) => {
+void t.test('each component and the library run from the packed package, without sources', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'kuorum-package-'));
   t.teardown(() => rmSync(dir, { recursive: true, force: true }));
   await mustRun('tar', '-xzf', await packInto(dir), '-C', dir);

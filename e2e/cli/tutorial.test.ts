@@ -15,7 +15,7 @@ const skip = kubectlBinaries().length > 0 ? (ociMissing() ?? false) : 'needs kub
 
 // a separate network namespace ensures that no registry is contacted
 if (!hasOwnNetwork) void t.test('the tutorial without a network', { skip, timeout: 600_000 }, inOwnNetwork);
-else void t.test('the commands of the tutorial', { skip, timeout: 600_000 }, playTutorial);
+else void t.test('the tutorial shows the real output', { skip, timeout: 600_000 }, playTutorial);
 
 async function playTutorial(t: Test): Promise<void> {
   // on a busy machine there may be an extra election, with a different reason

@@ -78,7 +78,7 @@ function checkStatusFields(t: Test, status: ClusterStatus, dataDir: string): voi
   }
 }
 
-void t.test('kuorum up in the foreground, down, reset', async (t) => {
+void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (t) => {
   const cluster = await placeCluster(1);
   t.teardown(() => cluster.destroy());
   const { dataDir, kubeconfig } = cluster;

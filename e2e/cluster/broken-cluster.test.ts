@@ -38,7 +38,7 @@ const processes = (): string[] =>
     }
   });
 
-void t.test('two `up` at once start one cluster', async (t) => {
+void t.test('two concurrent `up` commands start only one cluster', async (t) => {
   const up = [
     'up',
     '--detach',

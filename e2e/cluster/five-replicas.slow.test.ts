@@ -23,7 +23,7 @@ async function answered(ask: () => Promise<Answer>): Promise<Answer> {
 }
 const configMap = (name: string): object => ({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } });
 
-void t.test('five replicas', async (t) => {
+void t.test('five replicas tolerate two failures, and lose no data after a third', async (t) => {
   const cluster = await startCluster({ replicas: 5, nodes: 0 });
   t.teardown(() => cluster.destroy());
   const counting = countingWriter(cluster.kubeconfig, 'counter');

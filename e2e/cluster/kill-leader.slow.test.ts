@@ -15,7 +15,7 @@ const electionTimeoutMs = 1000;
 const extraWrites = 30;
 const rounded = (values: readonly number[]): string => values.map((ms) => `${Math.round(ms)} ms`).join(', ');
 
-void t.test('a cluster of three survives kill -9, pauses and the end of all processes', async (t) => {
+void t.test('a cluster of three survives kill -9, pauses and a crash of all replicas', async (t) => {
   const cluster = await startCluster({ nodes: 0 });
   t.teardown(() => cluster.destroy());
   const counting = countingWriter(cluster.kubeconfig, 'counter');
@@ -23,7 +23,7 @@ void t.test('a cluster of three survives kill -9, pauses and the end of all proc
   const writers = [counting, creating];
   t.teardown(() => Promise.allSettled(writers.map((writer) => writer.stop())));
 
-  await t.test(`kill leader ${kills} times, each followed by start: writes continue`, async (t) => {
+  await t.test(`writes continue while the leader is killed and restarted ${kills} times`, async (t) => {
     const outagesMs: number[] = [];
     for (let kill = 1; kill <= kills; kill++) {
       const outage = await faultLeader(cluster, 'kill', writers);

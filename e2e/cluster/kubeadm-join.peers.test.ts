@@ -59,7 +59,7 @@ const skip = containerdMissing() ?? skipUnlessInstalled('kubelet', 'kubeadm', 'k
 if (!hasOwnNetwork) void t.test('a stock kubelet joins', { skip, timeout }, (t) => inOwnNetwork(t, timeout));
 else {
   void t.test(
-    'a stock kubelet joins with kubeadm, and its pod is scheduled, logged and reached',
+    'a stock kubelet joins with kubeadm, and scheduling, logs, exec and proxy work for its pod',
     { timeout },
     async (t) => {
       const folder = mkdtempSync(join(tmpdir(), 'kuorum-kubeadm-'));

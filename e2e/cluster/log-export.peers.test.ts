@@ -53,7 +53,7 @@ const linesMax = 300;
 const counting = `let i = 0; setInterval(() => i < ${linesMax} && console.log('line', i++), 50)`;
 
 void t.test(
-  'a real collector gets each line of a container once, though kubelet and front restart',
+  'a real collector gets each line of a container once, even if the kubelet and the balancer restart',
   { skip: skipUnlessInstalled('otelcol', 'kubectl') || (ociMissing() ?? false) },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-otlp-'));

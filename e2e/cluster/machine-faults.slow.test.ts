@@ -16,7 +16,7 @@ const write = (machine: TestMachine) =>
 const filesOf = (machine: TestMachine) =>
   machine.ok('find .kuorum .local/state/kuorum/clusters -mindepth 1 2>/dev/null || :');
 
-void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeout }, async (t) => {
+void t.test('a cluster of several machines handles faults', { skip: machinesSkipReason(), timeout }, async (t) => {
   const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
   t.teardown(stop);
   const { a, b, c, d } = machines;
@@ -25,7 +25,7 @@ void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeo
   for (const machine of [b, c]) await machine.ok('cat >cluster.yaml', 'nodes: {count: 0}');
   await d.ok('cat >cluster.yaml', 'nodes: {runtime: simulated}');
 
-  await step('a lone machine has no outside port, also after its invitation expires (kubernetes#86936)', async (t) => {
+  await step('a lone machine has no external port, except during an invitation (kubernetes#86936)', async (t) => {
     const outside = "ss -Hltn | grep -vE '127.0.0.1|::1' | wc -l";
     t.equal(await a.ok(outside), '0');
     const line = await a.ok('kuorum invite --ttl 1s');
@@ -149,7 +149,7 @@ void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeo
     t.match(await b.until('kuorum status', survives), survives);
   });
 
-  await step('after a power cut of all, no start depends on the first machine (k3s#2316, k0sctl#561)', async (t) => {
+  await step('after a power cut, the cluster starts without its first machine (k3s#2316, k0sctl#561)', async (t) => {
     for (const machine of [a, b, c, d]) await machine.powerCut();
     c.address = '198.51.100.23';
     for (const machine of [d, c, b]) await machine.boot();
@@ -177,7 +177,7 @@ void t.test('a cluster of several machines', { skip: machinesSkipReason(), timeo
     t.match(await c.until('kuorum member list', /(voter[^]*){3}/), /replica-5 .* voter/);
   });
 
-  await step('a machine leaves', async (t) => {
+  await step('a machine that leaves deletes its files and disappears from the status', async (t) => {
     t.match((await a.run('kuorum leave')).stderr, /leaving deletes this machine's data. Add --yes/);
     t.match(await a.ok('kuorum leave --yes'), /has left/);
     t.equal(await filesOf(a), '');

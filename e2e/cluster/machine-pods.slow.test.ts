@@ -1,6 +1,6 @@
 /**
- * Real containers on several machines: the guide's session, and the guide's other guarantees.
- * The tests build on each other.
+ * Real containers on several machines: runs the commands of docs/guides/several-machines.md, and checks its other
+ * guarantees. The tests build on each other.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -43,7 +43,7 @@ const webhook = `require('https').createServer({ key: process.env.KEY, cert: pro
   response.end(JSON.stringify({ ...review, response: { uid: review.request.uid, allowed: false, status: { message: 'no, says the pod' } } }));
 }).listen(443)`;
 
-void t.test('pods on several machines', { skip: machinesSkipReason(), timeout }, async (t) => {
+void t.test('pods work across several machines', { skip: machinesSkipReason(), timeout }, async (t) => {
   const { machines, stop } = await startMachines('a', 'b', 'c', 'd');
   t.teardown(stop);
   const { a, b, c, d } = machines;
@@ -116,7 +116,7 @@ void t.test('pods on several machines', { skip: machinesSkipReason(), timeout },
     },
   );
 
-  await step('a NetworkPolicy tells pods of other machines apart', async (t) => {
+  await step('a NetworkPolicy distinguishes between pods on other machines', async (t) => {
     const spec = {
       podSelector: { matchLabels: { name: 'b' } },
       ingress: [{ from: [{ podSelector: { matchLabels: { name: 'a' } } }] }],
@@ -154,7 +154,7 @@ void t.test('pods on several machines', { skip: machinesSkipReason(), timeout },
     t.match(await c.until('kubectl create secret generic s --dry-run=server 2>&1', /says the pod/), /denied/);
   });
 
-  await step('a volume stays on its machine, and its next pod goes there', async (t) => {
+  await step('a volume stays on its machine, and its next pod is scheduled there', async (t) => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
     const user = (name: string, machine: string) =>
       pod(name, machine, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }, { volumes });

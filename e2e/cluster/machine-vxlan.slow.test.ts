@@ -9,7 +9,7 @@ t.setTimeout(timeout);
 
 const server = `require('http').createServer((request, response) => response.end(request.socket.remoteAddress + ' '.repeat(3e6))).listen(80, '0.0.0.0')`;
 
-void t.test('the kernel carries the packets of pods', { skip: machinesSkipReason(), timeout }, async (t) => {
+void t.test('with VXLAN, the kernel forwards pod traffic', { skip: machinesSkipReason(), timeout }, async (t) => {
   const { machines, stop } = await startMachines('a', 'b', 'c');
   t.teardown(stop);
   const { a, b, c } = machines;

@@ -52,7 +52,7 @@ void t.test('replicas are replaced, removed and added while a client keeps writi
   t.strictSame(await counting.faults(), [], 'nothing that was acknowledged is lost');
 });
 
-void t.test('recover after two of three replicas lost their disks', async (t) => {
+void t.test('`recover` restores the cluster after two of three replicas lost their disks', async (t) => {
   await cluster.kubectl(['create', 'configmap', 'kept', '--from-literal=a=1']);
   await cluster.until('the replicas have converged', converged);
 

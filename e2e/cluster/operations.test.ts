@@ -29,7 +29,7 @@ const withPorts = (text: string, cluster: number, store: number): string =>
     .replaceAll(/:(\d?)23(79|80)\b/g, (_, member, port) => `:${store + 10 * Number(member) + Number(port) - 79}`);
 
 void t.test(
-  'the commands of the guides on operations',
+  'the commands of the operations guides print the documented output',
   { skip: skipUnlessInstalled('kubectl', 'etcdctl', 'curl') },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-operations-'));

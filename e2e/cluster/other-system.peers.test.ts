@@ -24,7 +24,7 @@ for (const [name, { differences, needs = 'nft', says = /Ready/ }] of Object.entr
 }
 
 void t.test(
-  'read-only holds with runc 1.4',
+  'read-only mounts stay read-only with runc 1.4',
   { skip: otherSystemSkipReason() || skipUnlessInstalled('runc-1.4') },
   async (t) => {
     const { isRight, output } = await onOtherSystem(['without=crun', `program=runc:${findPeer('runc-1.4')}`]);

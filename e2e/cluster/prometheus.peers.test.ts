@@ -42,7 +42,7 @@ const mayBeEmpty = new RegExp(
   ].join('|'),
 );
 
-/** Alerts about latency, which are rightly pending if other tests keep the machine busy. */
+/** Alerts about latency, which may be pending when other tests keep the machine busy. */
 const aboutSpeed = /Slow|Duration|Latency/;
 
 interface Answer<T> {
@@ -102,6 +102,6 @@ void t.test('kube-prometheus-stack has data for its dashboards, and no alert fir
   t.strictSame(
     alerts.map(({ labels }) => labels.alertname).filter((name) => !aboutSpeed.test(name)),
     ['Watchdog'],
-    'nothing fires or is about to',
+    'only Watchdog is firing or pending',
   );
 });

@@ -79,7 +79,7 @@ const objects = [
 
 if (!hasOwnNetwork) void t.test('rolling restarts under load', options, (t) => inOwnNetwork(t, 1_400_000));
 else {
-  void t.test(`${restartsCount} rolling restarts fail no request`, options, async (t) => {
+  void t.test(`${restartsCount} rolling restarts cause no failed request`, options, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-restarts-'));
     t.teardown(() => rm(folder, { recursive: true }));
     process.env['KUORUM_IMAGES'] = join(folder, 'images');

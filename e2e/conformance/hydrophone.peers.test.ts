@@ -9,7 +9,7 @@ import { buildHydrophoneImages, hydrophoneOutcomes, hydrophonePrograms, runHydro
 
 t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
-void t.test('hydrophone', { skip: skipUnlessInstalled(...hydrophonePrograms) }, async (t) => {
+void t.test('Hydrophone runs a conformance test', { skip: skipUnlessInstalled(...hydrophonePrograms) }, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-hydrophone-'));
   process.env['KUORUM_IMAGES'] = join(folder, 'store');
   t.teardown(async () => {

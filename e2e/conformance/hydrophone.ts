@@ -41,11 +41,11 @@ export const buildHydrophoneImages = (folder: string): Promise<string> =>
 
 export interface HydrophoneRun {
   readonly kubeconfig: string;
-  /** gets `hydrophone.log`, and the suite's `e2e.log` and `junit_01.xml` */
+  /** the output folder, for `hydrophone.log` and the suite's `e2e.log` and `junit_01.xml` */
   readonly folder: string;
   /** runs only tests whose names match; default: the conformance tests */
   readonly focus?: string | undefined;
-  /** tests that run at the same time, except those that must run alone */
+  /** how many tests run in parallel; serial tests still run alone */
   readonly lanes?: number;
 }
 

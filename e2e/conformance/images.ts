@@ -9,8 +9,8 @@ import { findPeer } from '../../testing/peers.ts';
 /** The programs in the images. `npm run peers -- conformance` builds them. */
 const programs = ['agnhost', 'nonewprivs', 'resource-consumer', 'consume-cpu', 'sample-apiserver', 'etcd-3.7'] as const;
 /**
- * Tools that are copied from this machine with their libraries, because Debian's busybox lacks these tools, or options
- * of them that tests use.
+ * Tools that are copied from this machine with their libraries, because Debian's busybox lacks them, or lacks options
+ * that the tests use.
  */
 const tools = ['bash', 'curl', 'dig', 'getent', 'nc', 'printenv', 'wget'] as const;
 /** Further tools in agnhost, which tests use to inspect nodes and the network. */
@@ -43,7 +43,7 @@ const images: readonly Image<typeof layers>[] = [
     layers: ['shell'],
     config: { Entrypoint: ['sh', '-c', "trap 'exit 0' TERM INT; sleep 2147483647 & wait"] },
   },
-  // the control plane's tests of DRA only use its shell
+  // the DRA control plane tests use only the shell of this image
   { names: ['registry.k8s.io/sig-storage/hostpathplugin:v1.17.1'], layers: ['shell'], config: { Cmd: ['sh'] } },
   { names: [testImage('nonroot:1.5')], layers: ['shell', 'tools'], config: { User: '1234', Cmd: ['sh'] } },
   { names: [testImage('nonewprivs:1.4')], layers: ['shell', 'nonewprivs'], config: { Cmd: ['nnp'] } },

@@ -23,7 +23,7 @@ async function runBatches(names: readonly string[], { count, run, isStopped }: L
   await Promise.all(Array.from({ length: count }, lane));
 }
 
-/** Runs tests in several lanes, and then in one lane those that must run alone. */
+/** Runs most tests in parallel lanes, and then the serial tests one at a time. */
 export async function runInLanes(names: readonly string[], lanes: Lanes): Promise<void> {
   // autoscaler tests also run alone, because the pods of one such test request most of a small cluster's CPU
   const isAlone = (name: string): boolean => /\[(Serial|Feature:HPA)\]/.test(name);

@@ -80,7 +80,7 @@ void t.test('mergeOutcomes keeps earlier results of tests that did not run now',
   t.strictSame(mergeOutcomes(earlier, now), [now[0], earlier[1], now[2]]);
 });
 
-void t.test('obstacleOf knows which tests cannot pass, and why', async (t) => {
+void t.test('obstacleOf returns why a test needs real containers', async (t) => {
   t.equal(
     obstacleOf('[sig-network] DNS should provide DNS for the cluster [Conformance]')?.why,
     'talks to containers over the network of pods',

@@ -57,6 +57,8 @@ const unsupported: readonly (readonly [tests: RegExp, why: string])[] = [
   [/NativeHistograms/, chosen('metrics have no native histograms')],
 ];
 
-/** Returns why a test cannot pass here: a missing image or kernel feature, or a difference that we chose. */
+/**
+ * Returns why a test cannot pass here: a missing image or kernel feature, or a deliberate difference from Kubernetes.
+ */
 export const whyUnsupported = (name: string): string | undefined =>
   unsupported.find(([tests]) => tests.test(name))?.[1];

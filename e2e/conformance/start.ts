@@ -3,11 +3,11 @@
  *
  *     npm run conformance                                        the tests that can pass on simulated nodes
  *     npm run conformance -- --containers --focus sig-node       tests that need real containers, of one area
- *     npm run conformance -- --set all --left --lanes 8          the sets beyond conformance, from where they stopped
+ *     npm run conformance -- --set all --left --lanes 8          resumes the test sets beyond conformance
  *     npm run conformance -- --list                              names only
  *
- * docs/reference/conformance.md describes all options. obstacles.ts lists the needs of tests, and sets.ts the further
- * sets.
+ * docs/reference/conformance.md describes all options. obstacles.ts lists the tests that need real containers, and
+ * sets.ts defines the sets beyond conformance.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -149,7 +149,7 @@ function clusterMissing(): string | undefined {
     ...(flags.hydrophone ? hydrophonePrograms : []).filter((name) => findPeer(name) === undefined),
     ...(addons.length > 0 ? addonPrograms : []).filter((name) => findPeer(name) === undefined),
   ];
-  if (missing.length > 0) return `not there: ${missing.join(', ')} (npm run peers -- conformance)`;
+  if (missing.length > 0) return `missing programs: ${missing.join(', ')} (npm run peers -- conformance)`;
   return onContainerd ? containerdClusterMissing() : undefined;
 }
 
@@ -186,7 +186,7 @@ async function runOn(
   names: readonly string[],
   record: (outcomes: readonly TestOutcome[]) => void,
 ): Promise<void> {
-  print(`${names.length} tests; what e2e.test prints: ${logs}`);
+  print(`${names.length} tests; output of e2e.test: ${logs}`);
   // Ctrl-C also reaches e2e.test, which writes its report and ends. Then the cluster stops
   let isInterrupted = false;
   const interrupt = (): void => void (isInterrupted = true);
@@ -204,7 +204,7 @@ async function runByHydrophone(): Promise<TestOutcome[]> {
   const folder = logs;
   const cluster = await startOwnCluster(addons, buildHydrophoneImages);
   try {
-    print(`what Hydrophone prints: ${join(folder, 'hydrophone.log')}`);
+    print(`output of Hydrophone: ${join(folder, 'hydrophone.log')}`);
     const { kubeconfig } = cluster;
     const code = await runHydrophone({
       kubeconfig,
@@ -267,15 +267,15 @@ async function runSelected(program: string): Promise<number> {
 }
 
 const program = findPeer('e2e.test');
-if (program === undefined) throw new Error('e2e.test is not here: npm run peers -- conformance');
+if (program === undefined) throw new Error('e2e.test is not installed. Run npm run peers -- conformance');
 if (!['oci', 'containerd'].includes(flags.runtime)) throw new Error('--runtime must be oci or containerd');
 if (!['kuorum', 'kube-proxy'].includes(proxy)) throw new Error('--proxy must be kuorum or kube-proxy');
 if (!['kuorum', 'coredns'].includes(dns)) throw new Error('--dns must be kuorum or coredns');
 if (timeoutMs === undefined) throw new Error('--timeout must be a duration such as 90m');
-if (!(Number(flags.lanes) >= 1)) throw new Error('--lanes must be a number from 1');
+if (!(Number(flags.lanes) >= 1)) throw new Error('--lanes must be at least 1');
 if (sets?.some((set) => !setNames.includes(set))) throw new Error(`--set takes all, or some of ${setNames.join(',')}`);
 const startsContainers = withContainers && !flags.list && flags.kubeconfig === undefined;
 const missing = startsContainers ? clusterMissing() : undefined;
-if (missing !== undefined) throw new Error(`no real containers here: ${missing}`);
+if (missing !== undefined) throw new Error(`cannot run real containers: ${missing}`);
 if (startsContainers && process.getuid?.() === 0 && !hasOnlyLoopback()) process.exitCode = await againInOwnNetwork();
 else if ((await runSelected(program)) !== 0) process.exitCode = 1;

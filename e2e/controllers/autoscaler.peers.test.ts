@@ -105,7 +105,7 @@ async function outcomes(cluster: Cluster): Promise<Record<string, Outcome>> {
       {
         replicas: scales.get(name),
         metrics: status?.currentMetrics,
-        // do not compare the message of FailedGetObjectMetric, because kube-controller-manager mixes up its words
+        // do not compare the message of FailedGetObjectMetric, because kube-controller-manager swaps words in it
         // before 1.37
         conditions: status?.conditions?.map(({ type, status: state, reason, message }) => [
           type,
@@ -171,7 +171,7 @@ const theirFlags = (kubeconfig: string): string[] => [
 ];
 
 const skip = skipUnlessInstalled('kube-controller-manager');
-void t.test(`it decides as kube-controller-manager does (KUORUM_SEED=${seed})`, { skip }, async (t) => {
+void t.test(`the autoscaler matches kube-controller-manager (KUORUM_SEED=${seed})`, { skip }, async (t) => {
   const answers: PreparedAnswers = new Map();
   const adapter = await startMetricsAdapter(answers);
   t.teardown(() => adapter.close());

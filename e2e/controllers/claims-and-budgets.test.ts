@@ -53,33 +53,30 @@ void t.test('a disruption budget reads the desired replicas of a custom resource
   t.match(await status(), { desiredHealthy: 2, currentHealthy: 0, disruptionsAllowed: 0 });
 });
 
-void t.test(
-  'a pod gets its claim for a device from a template, and is evicted from a device that breaks',
-  async (t) => {
-    const { admin, list, exists } = await startControllersAlone(t);
-    const claims = admin.resource<ResourceClaim>(refs.resourceClaims);
-    const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpus' } }] };
-    const template = { metadata: { name: 'gpu' }, spec: { spec: { devices } } };
-    await admin.resource(refs.resourceClaimTemplates).create(template, 'default');
-    const resourceClaims = [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }];
-    const pod = { metadata: { name: 'p' }, spec: { nodeName: 'n1', containers, resourceClaims } };
-    await admin.resource(refs.pods).create(pod, 'default');
-    await eventually('the claim is there', async () => (await list(refs.resourceClaims)).length === 1);
-    const [{ metadata: { name = '' } = {} } = {}] = await list(refs.resourceClaims);
+void t.test('a pod gets its ResourceClaim from a template, and is evicted when its device is tainted', async (t) => {
+  const { admin, list, exists } = await startControllersAlone(t);
+  const claims = admin.resource<ResourceClaim>(refs.resourceClaims);
+  const devices = { requests: [{ name: 'r', exactly: { deviceClassName: 'gpus' } }] };
+  const template = { metadata: { name: 'gpu' }, spec: { spec: { devices } } };
+  await admin.resource(refs.resourceClaimTemplates).create(template, 'default');
+  const resourceClaims = [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }];
+  const pod = { metadata: { name: 'p' }, spec: { nodeName: 'n1', containers, resourceClaims } };
+  await admin.resource(refs.pods).create(pod, 'default');
+  await eventually('the claim is there', async () => (await list(refs.resourceClaims)).length === 1);
+  const [{ metadata: { name = '' } = {} } = {}] = await list(refs.resourceClaims);
 
-    // allocate the device, as the scheduler would
-    const results = [{ request: 'r', driver, pool: 'n1', device: 'gpu-1' }];
-    await claims.patch(name, 'merge', { status: { allocation: { devices: { results } } } }, 'default', 'status');
-    const reserved = async () => (await claims.get(name, 'default')).status?.reservedFor?.[0]?.name;
-    await eventually('the claim is reserved for the pod', async () => (await reserved()) === 'p');
+  // allocate the device, as the scheduler would
+  const results = [{ request: 'r', driver, pool: 'n1', device: 'gpu-1' }];
+  await claims.patch(name, 'merge', { status: { allocation: { devices: { results } } } }, 'default', 'status');
+  const reserved = async () => (await claims.get(name, 'default')).status?.reservedFor?.[0]?.name;
+  await eventually('the claim is reserved for the pod', async () => (await reserved()) === 'p');
 
-    const taint = { key: 'broken', effect: 'NoExecute' };
-    const rule = { metadata: { name: 'broken' }, spec: { deviceSelector: { driver, device: 'gpu-1' }, taint } };
-    await admin.resource(refs.deviceTaintRules).create(rule);
-    const evicted = async (): Promise<boolean> =>
-      (await admin.resource(refs.pods).get('p', 'default')).metadata?.deletionTimestamp !== undefined;
-    await eventually('the pod is evicted', evicted);
-    await admin.resource(refs.pods).delete('p', 'default', { gracePeriodSeconds: 0 });
-    await eventually('its claim is deleted, too', async () => !(await exists(refs.resourceClaims, name)));
-  },
-);
+  const taint = { key: 'broken', effect: 'NoExecute' };
+  const rule = { metadata: { name: 'broken' }, spec: { deviceSelector: { driver, device: 'gpu-1' }, taint } };
+  await admin.resource(refs.deviceTaintRules).create(rule);
+  const evicted = async (): Promise<boolean> =>
+    (await admin.resource(refs.pods).get('p', 'default')).metadata?.deletionTimestamp !== undefined;
+  await eventually('the pod is evicted', evicted);
+  await admin.resource(refs.pods).delete('p', 'default', { gracePeriodSeconds: 0 });
+  await eventually('its claim is deleted, too', async () => !(await exists(refs.resourceClaims, name)));
+});

@@ -174,5 +174,5 @@ void t.test('a CSI driver changes the attributes of a volume when its claim name
   await classes.delete('gold');
   await classes.delete('silver');
   await eventually('the former class is deleted', async () => !(await exists(refs.volumeAttributesClasses, 'silver')));
-  t.ok(await exists(refs.volumeAttributesClasses, 'gold'), 'one that is used stays');
+  t.ok(await exists(refs.volumeAttributesClasses, 'gold'), 'the class in use is kept');
 });

@@ -1,4 +1,4 @@
-/** Runs the example of docs/guides/gang-scheduling.md, and compares what is printed with what the page says. */
+/** Runs the example of docs/guides/gang-scheduling.md, and compares its output with the page. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

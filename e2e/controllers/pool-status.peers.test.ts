@@ -60,7 +60,7 @@ async function answersOf(server: TestServer): Promise<Record<string, unknown>> {
   );
 }
 
-void t.test('pools have the same status', { skip: skipUnlessInstalled('kube-controller-manager') }, async (t) => {
+void t.test('pool statuses match upstream', { skip: skipUnlessInstalled('kube-controller-manager') }, async (t) => {
   const theirs = await startWithPools(t);
   const ours = await startWithPools(t);
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-pools-'));

@@ -1,4 +1,4 @@
-/** The controller of ResourcePoolStatusRequests, with the rights that it has in a cluster. */
+/** The controller of ResourcePoolStatusRequests, with the permissions that it has in a cluster. */
 import t from 'tap';
 import type { ResourcePoolStatusRequestStatus } from '../../api/types/resource-v1alpha3.ts';
 import { startTestServer } from '../../testing/api-server.ts';

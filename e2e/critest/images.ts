@@ -74,7 +74,7 @@ const ofCriTools = 'k8s-staging-cri-tools';
 export async function critestImages(): Promise<ReadonlyMap<string, MadeImage>> {
   const shell = await shellLayer();
   const path = findPeer('effective-uid');
-  if (path === undefined) throw new Error('effective-uid is not here: npm run peers -- critest');
+  if (path === undefined) throw new Error('effective-uid is not installed. Run npm run peers -- critest');
   const effectiveUid = { path: 'bin/effective-uid', content: await readFile(path), mode: 0o6755 };
   const image = (config: ImageConfig, ...more: (string | ArchiveEntry)[]): MadeImage =>
     makeImage([shell, ...(more.length > 0 ? [more] : [])], {

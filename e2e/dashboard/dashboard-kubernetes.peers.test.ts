@@ -33,7 +33,7 @@ const definition = {
 };
 
 void t.test(
-  'the dashboard shows a cluster of Kubernetes itself',
+  'the dashboard works with the real kube-apiserver',
   { skip: skipUnlessInstalled('chromium', 'kube-apiserver') },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-dashboard-'));

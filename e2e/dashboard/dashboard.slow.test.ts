@@ -62,7 +62,7 @@ const causes = [
 
 const views = ['', 'changes', 'list/pods', 'list/nodes', 'object/deployments.apps/default/crash'];
 
-void t.test('the dashboard of a running cluster', { skip: skipUnlessInstalled('chromium', 'kubectl') }, async (t) => {
+void t.test('the dashboard shows a live cluster', { skip: skipUnlessInstalled('chromium', 'kubectl') }, async (t) => {
   const cluster = await startCluster({ replicas: 3, nodes: 2 });
   t.teardown(() => cluster.destroy());
   const browser = await startBrowser(t);

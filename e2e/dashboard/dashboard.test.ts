@@ -11,7 +11,7 @@ t.setTimeout(300_000); // busy machines are slow
 
 const markup = '<img src=x onerror="document.title=1">';
 
-void t.test('a page of the dashboard', { skip: skipUnlessInstalled('chromium') }, async (t) => {
+void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chromium') }, async (t) => {
   const [server, browser] = await Promise.all([startTestServer(), startBrowser(t)]);
   t.teardown(() => server.stop());
   const { admin } = server;
@@ -28,7 +28,7 @@ void t.test('a page of the dashboard', { skip: skipUnlessInstalled('chromium') }
     await page.getByRole('button', { name: /web cannot start: its image does not exist/ }).click();
     await page.locator('.marked', { hasText: 'image: web:9' }).waitFor();
     await page.locator('.events', { hasText: markup }).waitFor();
-    t.equal(await page.locator('img').count(), 0, "users' text that looks like HTML stays text");
+    t.equal(await page.locator('img').count(), 0, 'HTML in user data is shown as text');
     t.notOk(page.url().includes('link'), 'the URL contains no secret');
   });
 
@@ -51,7 +51,7 @@ void t.test('a page of the dashboard', { skip: skipUnlessInstalled('chromium') }
     await page.locator('.change', { hasText: 'web was created' }).first().waitFor();
   });
 
-  await t.test('other sites, other host names and used links get nothing', async (t) => {
+  await t.test('the dashboard refuses other sites, other host names and links that were used before', async (t) => {
     const other = createServer((_request, response) => response.setHeader('content-type', 'text/html').end('<p>other'));
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));
     t.teardown(() => other.close());
@@ -77,6 +77,6 @@ void t.test('a page of the dashboard', { skip: skipUnlessInstalled('chromium') }
   t.strictSame(faults, [], 'the page has no faults');
   await dashboard.close();
   await page.getByText('The dashboard has ended').waitFor();
-  t.notOk((await page.content()).includes('cart'), 'nothing of the cluster stays in the page');
+  t.notOk((await page.content()).includes('cart'), 'no cluster data remains in the page');
   t.strictSame(await page.evaluate('[document.cookie, sessionStorage.length, localStorage.length]'), ['', 0, 0]);
 });

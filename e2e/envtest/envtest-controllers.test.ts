@@ -62,7 +62,7 @@ void t.test('envtest with controllers collects garbage and deletes namespaces', 
 });
 
 void t.test(
-  "its kubectl is the user's, even if the folder is in PATH",
+  "kubectl in the assets folder runs the user's kubectl, even if that folder is first in PATH",
   { skip: skipUnlessInstalled('kubectl') },
   async (t) => {
     const env = { PATH: `${assets}:${process.env['PATH']}` };

@@ -1,6 +1,5 @@
 /**
- * An operator with a webhook, from an image that was built on this machine, does its work in a cluster with real
- * containers.
+ * Runs an operator with a webhook from a locally built image, in a cluster with real containers.
  */
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -38,7 +38,7 @@ async function checkPermissions(t: Test, url: string): Promise<void> {
 }
 
 for (const release of etcdReleases) {
-  void t.test(`three members of ours → ${release.name} → ours`, { skip: release.skip }, async (t) => {
+  void t.test(`a backup moves from Kuorum to ${release.name} and back`, { skip: release.skip }, async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'kuorum-e2e-backup-'));
     t.teardown(() => rmSync(directory, { recursive: true, force: true }));
     const cluster = await TestCluster.start(3);
@@ -68,7 +68,7 @@ for (const release of etcdReleases) {
     t.teardown(() => etcd.stop());
     const other = new TestClient(etcd.urls[0]!);
     t.teardown(() => other.close());
-    t.strictSame(await contentOf(other), before, 'a real etcd serves the same');
+    t.strictSame(await contentOf(other), before, 'a real etcd serves the same data');
 
     await other.call('KV/Put', { key: bytes('k1'), value: bytes('theirs'), lease: 77n }); // revision 28
     await other.call('KV/DeleteRange', { key: bytes('k2') }); // revision 29
@@ -94,7 +94,7 @@ for (const release of etcdReleases) {
     t.strictSame(await contentOf(again), after, 'we serve the data that etcd then wrote');
   });
 
-  void t.test(`users and roles: ours → ${release.name} → ours`, { skip: release.skip }, async (t) => {
+  void t.test(`users and roles move to ${release.name} and back`, { skip: release.skip }, async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'kuorum-e2e-backup-'));
     t.teardown(() => rmSync(directory, { recursive: true, force: true }));
     const cluster = await TestCluster.start(1);
@@ -144,7 +144,7 @@ for (const release of etcdReleases) {
   });
 
   void t.test(
-    `a compacted store of ${release.name}, with and without anything left`,
+    `a compacted store of ${release.name} is restored at its revision, even if it is empty`,
     { skip: release.skip },
     async (t) => {
       const directory = mkdtempSync(join(tmpdir(), 'kuorum-e2e-backup-'));

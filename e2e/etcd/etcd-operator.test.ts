@@ -46,7 +46,7 @@ const runner =
   (program: string, ...args: string[]): Promise<Outcome> =>
     execute(program, args, { env: { ETCDCTL_API: '3', ...env } });
 
-void t.test('etcdctl on the whole cluster, by http:// URLs', { skip }, async (t) => {
+void t.test('the cluster-wide commands of etcdctl work with http:// URLs', { skip }, async (t) => {
   const cluster = await startEtcd({ program: 'kuorum', count: 3 });
   t.teardown(() => cluster.stop());
   for (const program of programs) {
@@ -108,7 +108,7 @@ function shown(url: string, certificates: { cert?: string; key?: string }): Prom
   });
 }
 
-void t.test('a running cluster takes new certificates, including those of a new CA', { skip }, async (t) => {
+void t.test('a running cluster reloads certificates, including those of a new CA', { skip }, async (t) => {
   const folder = new Folder(t);
   const old = await TestCa.make('CN=old');
   const next = await TestCa.make('CN=next');

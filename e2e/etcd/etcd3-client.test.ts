@@ -19,7 +19,7 @@ function eventsOf(watcher: Watcher): string[] {
   return lines;
 }
 
-void t.test('etcd3 on a store of three', async (t) => {
+void t.test('etcd3 works with a store of three members', async (t) => {
   const store = await startEtcd({ program: 'kuorum', count: 3 });
   t.teardown(() => store.stop());
   const etcd = new Etcd3({ hosts: [...store.urls] });
@@ -81,7 +81,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     t.equal(await etcd.get('txn').string(), 'next');
   });
 
-  await t.test('leases: kept alive, released, revoked, lost', async (t) => {
+  await t.test('leases are renewed, revoked and released, and a lost lease is reported', async (t) => {
     const kept = etcd.lease(6);
     await kept.put('leased').value('x');
     let renewals = 0;
@@ -122,7 +122,7 @@ void t.test('etcd3 on a store of three', async (t) => {
     await eventually('all events arrive', () => allEvents.length === 3 && oneTold.length === 1, timeoutMs);
     t.strictSame(allEvents, ['put w/a=1', 'put w/b=2', 'delete w/a']);
     t.strictSame(oneTold, ['delete w/a']);
-    // past events may come with the first answer, before the result of `create` has a listener
+    // avoid `create`: past events may arrive with the first response, before a listener could be attached
     const again = etcd.watch().prefix('w/').startRevision(header.revision).watcher();
     const replayedEvents = eventsOf(again);
     await eventually('past events are replayed', () => replayedEvents.length === 3, timeoutMs);

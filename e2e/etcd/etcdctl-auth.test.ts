@@ -172,7 +172,7 @@ for (const release of etcdctlReleases()) {
 }
 
 void t.test(
-  'etcdctl with tokens that are JWTs, and with names in certificates',
+  'etcdctl authenticates with JWTs and with the common name of a certificate',
   { skip: skipUnlessInstalled('etcdctl') },
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-auth-'));

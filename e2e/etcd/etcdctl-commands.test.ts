@@ -180,7 +180,7 @@ async function commands(t: Test, program: string): Promise<void> {
       (await execute(program, ['get', '--print-value-only', key], { env: there })).stdout.trim();
     await eventually('the first is copied', async () => (await copied('copy/1')) === 'one', timeoutMs);
     await etcdctl('put m/2 two');
-    await eventually('so is the next', async () => (await copied('copy/2')) === 'two', timeoutMs);
+    await eventually('a later write is copied', async () => (await copied('copy/2')) === 'two', timeoutMs);
     await copying.stop();
     t.pass();
   });

@@ -33,42 +33,38 @@ function start(program: string, port: number, ...args: string[]) {
 }
 
 for (const name of etcdctlReleases()) {
-  void t.test(
-    `${name} lock and elect, which wait on the client side`,
-    { skip: skipUnlessInstalled(name) },
-    async (t) => {
-      const { port } = await startMember(t);
-      const etcdctl = (...args: string[]) => start(findPeer(name)!, port, ...args);
+  void t.test(`${name} lock and elect block until the holder stops`, { skip: skipUnlessInstalled(name) }, async (t) => {
+    const { port } = await startMember(t);
+    const etcdctl = (...args: string[]) => start(findPeer(name)!, port, ...args);
 
-      const holder = etcdctl('lock', 'm');
-      await holder.printed(1);
-      t.match(holder.lines()[0], /^m\/[0-9a-f]+$/);
-      const next = etcdctl('lock', 'm');
-      const after = etcdctl('lock', 'm', 'echo', 'held');
-      t.strictSame([next.lines(), after.lines()], [[], []]);
-      await holder.stop();
-      await Promise.race([next.printed(1), after.printed(1)]);
-      await next.printed(1);
-      await next.stop();
-      t.equal(await after.ended, 0);
-      t.strictSame(after.lines(), ['held']);
+    const holder = etcdctl('lock', 'm');
+    await holder.printed(1);
+    t.match(holder.lines()[0], /^m\/[0-9a-f]+$/);
+    const next = etcdctl('lock', 'm');
+    const after = etcdctl('lock', 'm', 'echo', 'held');
+    t.strictSame([next.lines(), after.lines()], [[], []]);
+    await holder.stop();
+    await Promise.race([next.printed(1), after.printed(1)]);
+    await next.printed(1);
+    await next.stop();
+    t.equal(await after.ended, 0);
+    t.strictSame(after.lines(), ['held']);
 
-      const listener = etcdctl('elect', '-l', 'e');
-      const first = etcdctl('elect', 'e', 'one');
-      await first.printed(2);
-      t.match(first.lines(), [/^e\/[0-9a-f]+$/, 'one']);
-      await listener.printed(2);
-      const second = etcdctl('elect', 'e', 'two');
-      await first.stop();
-      await second.printed(2);
-      t.equal(second.lines()[1], 'two');
-      await listener.printed(4);
-      t.strictSame(
-        listener.lines().filter((line) => !line.startsWith('e/')),
-        ['one', 'two'],
-      );
-      await second.stop();
-      await listener.stop();
-    },
-  );
+    const listener = etcdctl('elect', '-l', 'e');
+    const first = etcdctl('elect', 'e', 'one');
+    await first.printed(2);
+    t.match(first.lines(), [/^e\/[0-9a-f]+$/, 'one']);
+    await listener.printed(2);
+    const second = etcdctl('elect', 'e', 'two');
+    await first.stop();
+    await second.printed(2);
+    t.equal(second.lines()[1], 'two');
+    await listener.printed(4);
+    t.strictSame(
+      listener.lines().filter((line) => !line.startsWith('e/')),
+      ['one', 'two'],
+    );
+    await second.stop();
+    await listener.stop();
+  });
 }

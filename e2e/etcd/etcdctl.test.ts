@@ -90,7 +90,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     await etcdctl('put', 'w/a', '2');
     await etcdctl('del', 'w/a');
     const changes = / PUT w\/a 1 PUT w\/a 1 w\/a 2 DELETE w\/a 2 w\/a$/;
-    await eventually('all is seen, in order', () => changes.test(watching.lines().join(' ')));
+    await eventually('all events arrive in order', () => changes.test(watching.lines().join(' ')));
     await watching.stop();
     const again = background(['watch', 'w/a', `--rev=${since + 1}`], env);
     await eventually('past events are replayed', () => again.lines().length >= 8);

@@ -37,7 +37,7 @@ function conversation(url: string) {
 }
 
 void t.test(
-  'the JSON gateway by curl, over TLS and HTTP/2 and over HTTP/1.1',
+  'curl can use the JSON gateway over TLS, with HTTP/2 and with HTTP/1.1',
   { skip: skipUnlessInstalled('curl') },
   async (t) => {
     const { port } = await startMember(t, { tls: ['--auto-tls', '--peer-auto-tls'] });

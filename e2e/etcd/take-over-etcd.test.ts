@@ -1,4 +1,4 @@
-/** Kuorum refuses the data directory of a real etcd, and the command that the error names imports it. */
+/** Kuorum refuses the data directory of a real etcd, and its error names a command that imports the data. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

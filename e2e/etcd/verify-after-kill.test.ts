@@ -12,7 +12,7 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const writers = 8;
 const writesEach = 120;
 
-/** Puts, deletions, transactions, leases that expire or are revoked, compactions; ends when the member is gone. */
+/** Sends puts, deletions, transactions, lease requests and compactions until the member is gone. */
 async function write(client: TestClient, writer: number, onWrite: () => void): Promise<void> {
   const put = (key: string, value: string, lease = 0n) =>
     client.call('KV/Put', { key: bytes(key), value: bytes(value), lease });

@@ -2,7 +2,7 @@ import t from 'tap';
 import { FuzzSession } from './session.ts';
 
 t.setTimeout(300_000);
-/** A short run. `npm run fuzz` runs for any given time. */
+/** A short run. `npm run fuzz` runs for as long as you specify. */
 const requests = 200;
 
 void t.test('an API server survives fuzzed requests', async (t) => {
@@ -16,7 +16,7 @@ void t.test('an API server survives fuzzed requests', async (t) => {
       `${method} ${path.slice(0, 200)}: ${failure.why.slice(0, 1000)}; replay: npm run fuzz -- --seed 11 --until ${index}`,
     );
   }
-  t.strictSame(await session.problems(), [], 'what is stored can be read and written back');
+  t.strictSame(await session.problems(), [], 'stored objects can be read and written back');
   t.comment(JSON.stringify(Object.fromEntries(session.codes)));
   t.ok((session.codes.get(200) ?? 0) + (session.codes.get(201) ?? 0) > requests / 20, 'some requests succeeded');
 });

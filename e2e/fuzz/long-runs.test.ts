@@ -7,7 +7,7 @@ import { messageFromJson } from '../../wire/proto/from-json.ts';
 
 const run = (character: string): string => character.repeat(200_000);
 
-void t.test('a long run of one character takes linear time', (t) => {
+void t.test('parsers handle a long run of one character in linear time', (t) => {
   const message = protobuf.parse('syntax = "proto3"; message M { bytes key = 1; }').root.lookupType('M');
   const annotations = { 'api-approved.kubernetes.io': `https://${run('a')} b` };
   const definition = { metadata: { annotations }, spec: { group: 'a.k8s.io' } };

@@ -39,7 +39,7 @@ const depthMax = 4;
 const isObject = (value: unknown): value is Json =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Makes and mutates values by the schemas of a server's types. */
+/** Makes and mutates values according to the schemas of a server's types. */
 export class SchemaValues {
   readonly #definitions: Readonly<Record<string, Schema>>;
   readonly #ofKind = new Map<string, Schema>();

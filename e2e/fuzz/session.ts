@@ -153,8 +153,8 @@ export class FuzzSession {
     const { items: inYaml } = parse(yaml.body.toString(), { maxAliasCount: 0 }) as { items: unknown[] };
     // the server itself changes the status of APIServices, so two reads may differ
     const isQuiet = target.group !== 'apiregistration.k8s.io';
-    if (isQuiet && JSON.stringify(inYaml) !== JSON.stringify(items)) return `${target.path}: YAML is not what JSON is`;
-    if (rows.length !== items.length) return `${target.path}: ${rows.length} rows of ${items.length} objects`;
+    if (isQuiet && JSON.stringify(inYaml) !== JSON.stringify(items)) return `${target.path}: YAML and JSON differ`;
+    if (rows.length !== items.length) return `${target.path}: ${rows.length} rows for ${items.length} objects`;
     if (answers.protobuf.status === 200) {
       const decoded = decodeObject(answers.protobuf.body) as { items?: unknown[] };
       if ((decoded.items ?? []).length !== items.length) return `${target.path}: protobuf lacks objects`;
@@ -173,7 +173,7 @@ export class FuzzSession {
         headers: { 'content-type': 'application/json' },
         body,
       });
-      if (back.status !== 200) return `${path} does not take back what it gave: ${back.body.toString()}`;
+      if (back.status !== 200) return `${path} refuses its own object, written back unchanged: ${back.body.toString()}`;
     }
     return undefined;
   }

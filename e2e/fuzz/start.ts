@@ -16,7 +16,7 @@ const { values } = scriptFlags(import.meta.url, {
     /** the number of requests or connections before a new server with the next seed */
     round: { type: 'string', default: '5000' },
     only: { type: 'string' },
-    /** the last request of the first seed */
+    /** stops after the request with this index, in the first seed */
     until: { type: 'string' },
   },
 });
@@ -44,7 +44,7 @@ let part = 'requests';
 /** An uncaught error of the product counts as a failure. */
 process.on('uncaughtException', (error) => {
   print(
-    `\n# the process would have ended: ${error.stack}\n  replay: npm run fuzz -- --only ${part} --seed ${seed} --until ${current}`,
+    `\n# an uncaught error would have crashed the process: ${error.stack}\n  replay: npm run fuzz -- --only ${part} --seed ${seed} --until ${current}`,
   );
   failed++;
 });

@@ -36,4 +36,4 @@ for (const [settings, members] of byServer(groups)) {
     for (const group of members) await compare(send, group);
   }, settings);
 }
-print(`\n${same} of ${all} alike`);
+print(`\n${same} of ${all} answers match`);

@@ -22,7 +22,7 @@ async function playAll(send: Send): Promise<Map<string, KindAnswer[]>> {
   return answers;
 }
 
-void t.test('answers as Kubernetes 1.36', { skip: skipUnlessInstalled('kube-apiserver', 'etcd') }, async (t) => {
+void t.test('answers match Kubernetes 1.36', { skip: skipUnlessInstalled('kube-apiserver', 'etcd') }, async (t) => {
   const real = await withRealServer(playAll, settings);
   const ours = await withOwnServer(playAll, settings);
   for (const { name } of groups) {

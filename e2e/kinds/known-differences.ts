@@ -1,15 +1,15 @@
 /** In Kubernetes 1.37, declarative validation rules run last and have different messages than hand-written ones. */
-const laterRules = 'words and order are those of rules in code';
+const laterRules = 'the messages and their order are those of the hand-written rules';
 
 /** Cases with intended differences, and their reasons, which docs/reference/divergence.md also lists. */
 const known: readonly (readonly [group: string, title: RegExp, why: string])[] = [
   ['apply', /^broken YAML$/, "YAML syntax errors use the parser's words"],
-  ['pods', /^ephemeral changes$/, 'a forbidden change is not shown as a difference of texts'],
+  ['pods', /^ephemeral changes$/, 'a forbidden change is not shown as a line-by-line diff'],
   ['autoscaling', /^v1 as a table$/, "rows have the version's annotations"],
   ['custom', /^another version$/, 'a body of another version is not pruned first'],
   ['operators', /^apply a null$/, 'an apply drops nulls, as other writes do'],
   ['operators', /^a new finalizer after that$/, 'the cause is listed once'],
-  ['workloads', /^daemonsets as a table$/, 'metadata in a row is whole'],
+  ['workloads', /^daemonsets as a table$/, 'a row has all metadata of its object'],
   ['access', /^role with an empty rule$|^binding of bad subjects$/, laterRules],
   ['networking', /^ingress with an empty list of rules$/, 'an empty list is shown as a missing one'],
   ['certificates', /^request is approved and denied$|^request is denied after all$/, laterRules],
@@ -29,7 +29,7 @@ const known: readonly (readonly [group: string, title: RegExp, why: string])[] =
 export const knownDifference = (group: string, title: string): string | undefined =>
   known.find(([of, pattern]) => of === group && pattern.test(title))?.[2];
 
-/** True for lines of `differences` that are never a mistake. */
+/** True for lines of `differences` that are expected in any case. */
 export const isKnownLine = (line: string): boolean =>
   // our OpenAPI models have no descriptions for fields whose type is another model
   /columnDefinitions\[\d+\]\.description: "",/.test(line);

@@ -55,7 +55,7 @@ function withoutStructs(text: string): string {
   return out + rest;
 }
 
-/** The violations of a LimitRange, which kube-apiserver lists in a random order. */
+/** Matches the violations of a LimitRange, which kube-apiserver lists in a random order. */
 const violations = /\[(?:minimum|maximum) [^\]]* usage per [^\]]*\]/g;
 const nextViolation = /, (?=(?:minimum|maximum) |\S+ max limit to request ratio )/;
 

@@ -25,7 +25,7 @@ export async function withRealServer<T>(
   const program = findPeer('kube-apiserver');
   const etcd = ['etcd-3.7', 'etcd-3.6', 'etcd'].map(findPeer).find((path) => path !== undefined);
   if (program === undefined || etcd === undefined)
-    throw new Error('kube-apiserver or etcd is not here: `npm run peers`');
+    throw new Error('kube-apiserver or etcd is not installed. Run `npm run peers`');
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-kinds-'));
   const certificates = await CertificateFolder.create(join(folder, 'store'), 'store-ca');
   const usages = ['client', 'server'] as const;
@@ -38,7 +38,7 @@ export async function withRealServer<T>(
       folder,
       etcdServers: store.urls,
       etcdCertificates: certificates,
-      // allow privileged containers here, so that pod security decides about them
+      // allow privileged containers here, so that only the PodSecurity plugin refuses them
       flags: [
         `--emulated-version=1.${minor}`,
         '--allow-privileged=true',

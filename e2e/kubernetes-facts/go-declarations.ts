@@ -1,5 +1,6 @@
 /**
- * Reads type declarations from Go source as gofmt writes it. It knows what `types.go` of Kubernetes' API modules uses:
+ * Reads type declarations from Go source as gofmt writes it. It supports only the syntax that `types.go` uses in
+ * Kubernetes' API modules:
  *
  *     // +structType=atomic                                         marker of the type
  *     type KeySelector struct {

@@ -4,7 +4,7 @@ import { type GoField, type GoFile, type GoType } from './go-declarations.ts';
 export interface FieldFact {
   type: string;
   proto?: number;
-  /** the name in protobuf where it is not the JSON name */
+  /** the name in protobuf, if it differs from the JSON name */
   protoName?: string;
   [fact: string]: boolean | number | string | string[] | undefined;
 }

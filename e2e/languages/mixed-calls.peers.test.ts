@@ -53,7 +53,7 @@ const clients: Record<string, { needs: string[]; prepare(t: Test, folder: string
 
 for (const [language, client] of Object.entries(clients)) {
   void t.test(
-    `the client of ${language} gets every answer`,
+    `all calls of the ${language} client succeed`,
     { skip: skipUnlessInstalled(...client.needs) },
     async (t) => {
       const folder = copyOf(t, 'mixed-calls');

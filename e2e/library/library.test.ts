@@ -1,4 +1,4 @@
-/** The library for the users' test suites, as the package offers it. */
+/** Tests the built library, which users import in their test suites. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';

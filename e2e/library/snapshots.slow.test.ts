@@ -145,7 +145,7 @@ for (const replicas of [1, 3] as const) {
         return differences.length === 0;
       };
       await eventually('the cluster has settled', isEqual).catch(() => {});
-      await sleep(1000); // a late controller would act now
+      await sleep(1000); // give slow controllers time to make a wrong change
       await isEqual();
       t.strictSame(differences, [], `seed ${seed}`);
     }
@@ -177,7 +177,7 @@ void t.test(`${clustersInARow} clusters in a row leave nothing behind`, async (t
     collect();
     const { heapUsed } = process.memoryUsage();
     if (i === clustersToWarmUp) heapBytes = heapUsed;
-    else t.ok(heapUsed - heapBytes < heapBytesMax, `${heapUsed - heapBytes} bytes more after the last`);
+    else t.ok(heapUsed - heapBytes < heapBytesMax, `${heapUsed - heapBytes} bytes of heap growth`);
   }
   t.strictSame(childrenOf(process.pid), children, 'processes');
   t.strictSame(readdirSync(`${folder}/tmp`), [], 'folders');

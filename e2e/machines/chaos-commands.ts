@@ -29,7 +29,7 @@ async function changesNothing({ machine, voters }: CommandContext, line: string,
   const { code, stdout, stderr } = await machine.run(line);
   check((code !== 0) === isRefused, 1, `${line} exited with ${code}: ${stdout}${stderr}`);
   check(!stderr.includes('etcdserver:'), 2, `${line} printed a bare error of etcd: ${stderr}`);
-  check(before === (await membersOn(witness)), 2, `${line} has changed the members`);
+  check(before === (await membersOn(witness)), 2, `${line} changed the member list`);
 }
 
 /** Returns when each replica restarted, from the output of `kuorum upgrade` with a time before each line. */

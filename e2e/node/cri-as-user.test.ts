@@ -19,7 +19,7 @@ const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 const nobody = 65_534;
 
 void t.test(
-  'an ordinary user runs containers with kuorum cri, which keep running without it',
+  'an ordinary user runs containers with kuorum cri, and they keep running while it is stopped',
   { skip, timeout: 300_000 },
   async (t) => {
     const home = await mkdtemp(join(tmpdir(), 'kuorum-user-'));

@@ -87,7 +87,7 @@ const both = ['IPv6', 'IPv4'];
 
 if (!hasOwnNetwork) void t.test('dual stack', options, inOwnNetwork);
 else {
-  void t.test('nodes, pods, Services and names have both families', options, async (t) => {
+  void t.test('nodes, pods, Services and DNS names have both IP families', options, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-dual-'));
     t.teardown(() => rm(folder, { recursive: true }));
     process.env['KUORUM_IMAGES'] = join(folder, 'images');

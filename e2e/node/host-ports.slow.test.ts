@@ -49,7 +49,7 @@ async function pageOf(url: string): Promise<string> {
 
 if (!hasOwnNetwork) void t.test('Services at 127.0.0.1', options, inOwnNetwork);
 else {
-  void t.test('NodePorts, load balancers and names answer on this machine', options, async (t) => {
+  void t.test('NodePorts, load balancers and .localhost names answer on this machine', options, async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-host-ports-'));
     t.teardown(() => rm(folder, { recursive: true }));
     process.env['KUORUM_IMAGES'] = join(folder, 'images');

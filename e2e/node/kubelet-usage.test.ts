@@ -41,7 +41,7 @@ void t.test(
     });
     await node.untilPhase('busy', 'Running');
     const labels = '{container="c",namespace="default",pod="busy"}';
-    await eventually('the pod has used a tenth of a second', async () => {
+    await eventually('the pod has used 0.1 s of CPU time', async () => {
       const { text } = await ask(node, '/metrics/resource', token);
       return (valueIn(text, `container_cpu_usage_seconds_total${labels}`) ?? 0) > 0.1;
     });

@@ -62,7 +62,7 @@ const textOf = (read: () => string): string => {
   }
 };
 
-/** Processes whose command line or folder has this text, with their states. */
+/** Returns the processes whose command line contains `text` or whose working directory begins with it. */
 const processesWith = (text: string): { readonly pid: string; readonly state: string }[] =>
   readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name) && name !== String(process.pid))

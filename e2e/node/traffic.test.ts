@@ -28,7 +28,7 @@ const greeting = (port: number, host = 'localhost'): Promise<string> =>
     request.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
   });
 
-/** Passes requests to the Services that Ingresses of its class name for the host, and reports their addresses. */
+/** A minimal ingress controller. It routes requests by host name, and writes its address into each Ingress's status. */
 const controller = `
 const { readFileSync } = require('node:fs');
 const http = require('node:http');

@@ -12,7 +12,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   const [program = '', flag = '', script = '', next] = words;
   const field = `${path}.${container.args?.length ? 'args' : 'command'}`;
   if (container.command?.[0]?.startsWith('-')) {
-    const why = `command replaces the program of the image, so ${program} is taken for a program.`;
+    const why = `command replaces the program of the image, so ${program} is run as a program.`;
     return [{ why, advice: 'Move the options to args.', field: `${path}.command` }];
   }
   const pasted = words.find((word) => /^[–—“‘]\S/.test(word));
@@ -40,9 +40,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
       return [{ why, advice: guess(`Put the whole line into one item: ${withShell}.`), field }];
     }
     if (!/^[^-].*\s/.test(flag) || !logContains(suspect, /can(no|')t open|no such file/i)) return [];
-    return [
-      { why: 'The shell takes the command line for the name of a file.', advice: `Add -c: ${withShell}.`, field },
-    ];
+    return [{ why: 'The shell reads the command line as a file name.', advice: `Add -c: ${withShell}.`, field }];
   }
   const joined = words.find((word) => /^--?[\w.-]+ \S/.test(word) && logContains(suspect, word.replace(/^-+/, '')));
   if (joined !== undefined) {
@@ -77,7 +75,7 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
         // reason
         const advised = (advice: string): string => (isShown ? advice : guess(advice));
         if (name === holder && index === at) {
-          const why = `The variable ${name} refers to itself, but ${text} does not get the value that the image has.`;
+          const why = `The variable ${name} refers to itself, but ${text} does not expand to the value from the image.`;
           return { why, advice: advised('Write the whole value.'), field };
         }
         if (own === undefined) {

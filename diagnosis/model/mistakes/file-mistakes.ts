@@ -139,7 +139,7 @@ export const modeMistakes = (suspect: Suspect): Mistake[] =>
     return {
       why: `The files of ${title} have the mode 0${mode.toString(8)}${isDecimal ? `, because ${mode} without a leading 0 is decimal` : ''}.`,
       advice: guess(
-        'Set defaultMode: 0755 for scripts, or 0444 for files that a user other than root reads. Nobody can write there.',
+        'Set defaultMode: 0755 for scripts, or 0444 for files that a user other than root reads. The files are read-only.',
       ),
       field: `spec.volumes.${suspect.pod.spec?.volumes?.indexOf(volume)}.${type}`,
     };

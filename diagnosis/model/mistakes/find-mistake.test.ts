@@ -110,7 +110,7 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/guess: write \$\(T\)/, env({ T: 1 }, ['$T'])],
   [/Move the options to args/, { ...command('--port=80'), ...refused('executable file not found') }],
   [/typographic dash/, command('web', '–port')],
-  [/listens on port 3000, but the probe asks port 8080/, probed('Server listening on port 3000')],
+  [/listens on port 3000, but the probe connects to port 8080/, probed('Server listening on port 3000')],
   [/listens on 127\.0\.0\.1, which/, probed(' * Running on http://127.0.0.1:8080')],
   [/refused A guess: check that the program listens/, probed('started at 12:30:45\nlistening on :8080')],
   [/the mode 0644.*0755/, { ...script('#!/bin/sh\n'), ...refused('exec: "/s/run.sh": permission denied') }],

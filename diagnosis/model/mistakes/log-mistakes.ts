@@ -25,12 +25,12 @@ const heapAdvice: Advise = ({ container }) =>
   `Raise the size of its heap${container.resources?.limits?.['memory'] ? ", and the container's memory limit with it" : ''}.`;
 
 const loginAdvice: Advise = (_, line) =>
-  `Check the user and the password.${/for user/i.test(line) ? ' A database keeps the password of its first start in its volume.' : ''}`;
+  `Check the user and the password.${/for user/i.test(line) ? ' A database still uses the password from its first start, which is stored in its volume.' : ''}`;
 
 const argumentAdvice: Advise = ({ container }) =>
   wordsOf(container).length === 0
     ? "Check the image's own command, because the pod sets no command or args."
-    : "Correct args. command replaces the image's ENTRYPOINT, and args its CMD.";
+    : "Correct args. Note that command replaces the image's ENTRYPOINT, and args replaces its CMD.";
 
 const readOnlyAdvice: Advise = ({ container }, line) => {
   const mount = container.volumeMounts?.find(({ readOnly, mountPath }) => readOnly && line.includes(`${mountPath}/`));
@@ -43,7 +43,7 @@ const takenAdvice: Advise = ({ pod: { spec } }) => {
   if (spec?.hostNetwork === true) return "Use another port. With hostNetwork, the pod shares the node's ports.";
   const isAlone = spec?.containers.length === 1 && !spec.initContainers?.some(({ restartPolicy }) => restartPolicy);
   return isAlone
-    ? 'The program opens the port twice, because its pod has no other container.'
+    ? 'The pod has no other container, so the program must be opening the port twice.'
     : 'Use another port. The containers of a pod share their ports.';
 };
 
@@ -60,7 +60,7 @@ const rules: readonly Rule[] = [
   ],
   [
     /(no such file|ENOENT|can't open).*serviceaccount\/|serviceaccount\/.*no such file/i,
-    'The pod has no token of its ServiceAccount.',
+    'The pod has no ServiceAccount token.',
     tokenAdvice,
   ],
   [/(listen|bind).*(permission denied|EACCES)/i, 'The user of the container may not listen on its port.', bindAdvice],
@@ -72,7 +72,7 @@ const rules: readonly Rule[] = [
   [/heap out of memory|OutOfMemoryError|cannot allocate memory/i, 'The program has run out of memory.', heapAdvice],
   [
     /lost\+found/,
-    'The program wants an empty folder, but the volume has lost+found.',
+    'The program needs an empty folder, but the volume has lost+found.',
     'Mount a subPath of the volume.',
   ],
   [
@@ -82,7 +82,7 @@ const rules: readonly Rule[] = [
   ],
   [
     /(unknown|unrecognized|invalid|illegal|bad) (flag|option|argument)|flag provided but not defined/i,
-    'The program does not know one of its arguments.',
+    'The program does not recognize one of its arguments.',
     argumentAdvice,
   ],
   [

@@ -19,7 +19,7 @@ export function portMistakes({ pod, container, path, lines, cluster }: Suspect):
   const hosts = listeners.filter((listener) => listener.port === port).map(({ host }) => host);
   const field = `${path}.${kind}Probe`;
   if (hosts.length === 0) {
-    const why = `The log says that the program listens on port ${listeners[0].port}, but the probe asks port ${port}.`;
+    const why = `The log says that the program listens on port ${listeners[0].port}, but the probe connects to port ${port}.`;
     return [{ why, advice: guess('Use the same port in both.'), field }];
   }
   if (!hosts.every((host) => host === '127.0.0.1' || host === 'localhost')) return [];

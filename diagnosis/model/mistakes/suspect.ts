@@ -10,7 +10,7 @@ export interface Source {
 
 /**
  * A failing container, with everything that may explain the failure.
- * It holds values of Secrets, so it never goes to the page.
+ * It holds values of Secrets, so it is never sent to the dashboard page.
  */
 export interface Suspect {
   readonly pod: Pod;
@@ -80,7 +80,7 @@ export interface Mount {
   readonly field: string;
   /** `the ConfigMap settings`, or `the volume data` */
   readonly title: string;
-  /** by their paths in the volume; undefined unless all of them are known */
+  /** the files, named by their paths in the volume; undefined unless all of them are known */
   readonly files: readonly Setting[] | undefined;
   readonly volume: Volume | undefined;
 }

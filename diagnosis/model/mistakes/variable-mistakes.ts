@@ -74,7 +74,7 @@ export function sizeMistakes(suspect: Suspect): Mistake[] {
     const bytes = new TextEncoder().encode(`${setting.name}=${setting.value ?? ''}`).length + 1;
     if (bytes <= variableBytesMax) return [];
     return {
-      why: `The variable ${setting.name}${originOf(setting)} has ${Math.ceil(bytes / 1024)} KiB, and Linux starts no program with one above 128 KiB.`,
+      why: `The variable ${setting.name}${originOf(setting)} has ${Math.ceil(bytes / 1024)} KiB, but Linux limits a variable to 128 KiB.`,
       advice: 'Mount the value as a file, and remove the variable.',
       field: setting.field,
     };
@@ -105,7 +105,7 @@ export function valueMistakes(suspect: Suspect): Mistake[] {
     if (/^[^\r\n]+[\r\n]+$/.test(value) && !/^[{[]/.test(value)) {
       const fix = isSecret
         ? 'Encode the value with `echo -n`, or use stringData'
-        : 'Remove it (in YAML, write |- for |)';
+        : 'Remove it (in YAML, write |- instead of |)';
       const end = value.includes('\r') ? 'a Windows line ending' : 'a newline';
       return {
         why: `${subject} ends with ${end}, which the program gets as part of the value.`,

@@ -21,8 +21,7 @@ const enforced = { 'kubernetes.io/enforce-mountable-secrets': 'true' };
 const mirror = { 'kubernetes.io/config.mirror': 'x' };
 
 /**
- * The default classes, service accounts, taints and finalizers that admission adds to objects, and the objects that it
- * refuses.
+ * Cases in which admission adds default classes, service accounts, taints and finalizers, or refuses an object.
  */
 export const classGroup: KindGroup = {
   name: 'classes',

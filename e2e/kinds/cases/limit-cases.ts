@@ -10,7 +10,7 @@ const claim = { spec: { accessModes: ['ReadWriteOnce'], resources: { requests: {
 const of = (resources: object): object => changed(pod, { 'spec.containers.0.resources': resources });
 const requests = (name: string, amount: string): object => of({ requests: { [name]: amount } });
 
-/** Defaults and refusals of LimitRanges. */
+/** Cases in which a LimitRange sets defaults or refuses an object. */
 export const limitGroup: KindGroup = {
   name: 'limits',
   cases: [

@@ -75,7 +75,7 @@ const template = (spec: object) => ({
 const titled = (prefix: string, rows: Readonly<Record<string, Changes>>): Record<string, Changes> =>
   Object.fromEntries(Object.entries(rows).map(([title, changes]) => [`${prefix}: ${title}`, changes]));
 
-/** The Pod Security Standards, by the labels of the namespace. */
+/** Cases for the Pod Security Standards, which the labels of a namespace select. */
 export const podSecurityGroup: KindGroup = {
   name: 'pod-security',
   cases: [

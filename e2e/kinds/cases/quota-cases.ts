@@ -47,7 +47,7 @@ const deployment = {
   spec: { selector: { matchLabels: { a: 'b' } }, template: { metadata: { labels: { a: 'b' } }, spec: pod.spec } },
 };
 
-/** Refusals of ResourceQuotas, and the count of their usage. */
+/** Cases in which a ResourceQuota counts usage or refuses an object. */
 export const quotaGroup: KindGroup = {
   name: 'quota',
   cases: [

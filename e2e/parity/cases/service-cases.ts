@@ -191,7 +191,7 @@ const downgrades = group('downgrade', [
   ],
 ]);
 
-/** etcd 3.4 lacks some of these. */
+/** These cases need at least etcd 3.6, because 3.4 lacks some of the services. */
 export const serviceCases = [...locks, ...elections, ...streams, ...health, ...downgrades].map((one): ParityCase => ({
   since: '3.6',
   ...one,
