@@ -20,7 +20,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   Measure: {
     bench: 'measure throughput and latency',
-    top: 'show what pods or nodes use',
+    top: 'show the resource usage of pods or nodes',
   },
   'Test an operator': {
     run: 'run a command with a temporary cluster',

@@ -94,7 +94,7 @@ export function execCredential(spec: ExecSpec, cluster: object, clock: Clock = s
         throw new Error('it printed neither a token nor a certificate');
       return status;
     } catch (error) {
-      throw new Error(`the kubeconfig's program for credentials failed: ${messageOf(error)}`, { cause: error });
+      throw new Error(`the kubeconfig's credential plugin failed: ${messageOf(error)}`, { cause: error });
     }
   };
   const hasExpired = ({ expirationTimestamp }: Credential): boolean =>

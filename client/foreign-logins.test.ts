@@ -51,7 +51,7 @@ function withProgram(test: Test, script: string) {
 }
 
 void t.test(
-  'a credential plugin gets the cluster’s exec extension, and the request timeout starts only after it',
+  'a credential plugin gets the cluster’s exec extension, and the request timeout starts after it has run',
   async (t) => {
     const { url } = await serve(t, echo);
     const { write, runs } = withProgram(t, `echo '{"status":{"token":"t"}}'`);

@@ -117,7 +117,7 @@ export class InformerFactory {
   }
 }
 
-/** Starts and failovers cause shorter failures, which need no warning. */
+/** Failures shorter than this are normal during a start or failover, and log no warning. */
 const quietFailureMsMax = 60_000;
 
 /** Keeps the objects of a ListWatch in a cache, and notifies handlers of each change. */

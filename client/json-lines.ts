@@ -36,4 +36,4 @@ export async function* parseJsonLines<T>(
 }
 
 const tooLong = (bytes: number, bytesMax: number): LineTooLongError =>
-  new LineTooLongError(`watch event of ${bytes} bytes or more exceeds the bound of ${bytesMax} bytes`);
+  new LineTooLongError(`watch event of ${bytes} bytes or more exceeds the limit of ${bytesMax} bytes`);

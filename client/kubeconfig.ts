@@ -134,7 +134,7 @@ export function connectionOf(
   const failUser = (what: string): never => fail(`user "${context.user ?? ''}": ${what}`);
   if (!allowsPrograms && (exec || provider || username))
     failUser('this command cannot log in by exec, auth-provider or password; use a client certificate or a token');
-  if (exec && provider) failUser('exec and auth-provider exclude each other');
+  if (exec && provider) failUser('exec and auth-provider are mutually exclusive');
   const pem = (data: string | undefined, file: string | undefined): string | undefined => {
     if (data !== undefined && data !== '') return Buffer.from(data, 'base64').toString('utf8');
     return file === undefined || file === '' ? undefined : readReferenced(file, path);

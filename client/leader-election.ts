@@ -17,7 +17,7 @@ export interface LeaderElectionOptions {
   /** the Lease, for example `kube-system` and `kube-scheduler` */
   readonly namespace: string;
   readonly name: string;
-  /** unique among all candidates, also after restarts */
+  /** unique among all candidates, even across restarts */
   readonly identity: string;
   /** how long others wait for a silent leader; default 15 s */
   readonly leaseDurationMs?: number;

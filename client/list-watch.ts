@@ -171,7 +171,7 @@ export class ListWatch<T extends KubeObject> {
         if (version) this.#resourceVersion = version;
       }
     } finally {
-      // a watch that lasted has worked, even if it ends with an error
+      // a watch that lasted over a second counts as a success, even if it ends with an error
       if (this.#clock.monotonicMs() - startedMs > 1_000) this.#failingSinceMs = undefined;
       this.#isWatching = false;
       cancelIdle();

@@ -3,7 +3,7 @@ import { messageOf } from '../base/message-of.ts';
 import type { CredentialSource } from './exec-credential.ts';
 import type { OidcSettings } from './oidc-refresh.ts';
 
-/** A token that expires within this time may not reach the server in time. */
+/** A token that expires within this margin is renewed, because it might expire before it reaches the server. */
 const marginMs = 10_000;
 
 /** The API server checks the signature, so this reads only the expiry. */

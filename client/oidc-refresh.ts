@@ -86,7 +86,7 @@ function withTokens(text: string, user: string, tokens: Tokens): string {
   const users = document.get('users');
   const entry = isSeq(users) ? users.items.find((item) => isMap(item) && item.get('name') === user) : undefined;
   const config = isMap(entry) ? entry.getIn(['user', 'auth-provider', 'config']) : undefined;
-  if (!isMap(config)) throw new Error(`it has no settings of the user "${user}"`);
+  if (!isMap(config)) throw new Error(`it has no oidc settings for the user "${user}"`);
   for (const [key, token] of Object.entries(tokens))
     config.set(key, Object.assign(new Scalar(token), { type: 'QUOTE_DOUBLE' }));
   const style = { lineWidth: 0, indentSeq: /^ +- /m.test(text), flowCollectionPadding: false };

@@ -281,7 +281,7 @@ async function readBody({ answer, server }: Sent): Promise<Buffer> {
   for await (const chunk of answer.body) {
     server.heard();
     bytes += chunk.length;
-    if (bytes > responseBytesMax) throw new Error(`answer exceeds the bound of ${responseBytesMax} bytes`);
+    if (bytes > responseBytesMax) throw new Error(`the response exceeds the limit of ${responseBytesMax} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks, bytes);

@@ -24,10 +24,14 @@ void t.test('--cert-dir contains the served certificate', async (t) => {
   const given = await selfSigned(join(folder, 'given'), ['example.com'], 1, { cert: 'a.crt', key: 'a.key' });
   writeFileSync(file, readFileSync(given.cert));
   writeFileSync(join(folder, 'new', 'apiserver.key'), readFileSync(given.key));
-  t.match(new X509Certificate(await served('new')).subjectAltName, 'DNS:example.com', 'the user’s is served');
+  t.match(
+    new X509Certificate(await served('new')).subjectAltName,
+    'DNS:example.com',
+    'the user’s certificate is served',
+  );
 
   unlinkSync(join(folder, 'new', 'apiserver.key'));
-  await t.rejects(served('new'), /has apiserver\.crt alone: certificate and key must be supplied as a pair/);
+  await t.rejects(served('new'), /has only apiserver\.crt: certificate and key must be supplied as a pair/);
 
   const earlier = await selfSigned(join(folder, 'old', 'apiserver'), ['example.org'], 1);
   t.equal(await served('old'), readFileSync(earlier.cert, 'utf8'), 'the older file layout still works');

@@ -31,7 +31,7 @@ async function pathsFrom(values: FlagValues): Promise<Pair> {
   const names = { cert: 'apiserver.crt', key: 'apiserver.key' };
   const present = Object.values(names).filter((name) => existsSync(join(dir, name)));
   if (present.length === 1) {
-    throw new UserError(`--cert-dir: ${dir} has ${present[0]} alone: certificate and key must be supplied as a pair`);
+    throw new UserError(`--cert-dir: ${dir} has only ${present[0]}: certificate and key must be supplied as a pair`);
   }
   if (present.length === 0 && existsSync(earlier.cert) && existsSync(earlier.key)) return earlier;
   const hosts = ['localhost', '127.0.0.1', hostname(), 'kubernetes', 'kubernetes.default', 'kubernetes.default.svc'];

@@ -10,7 +10,8 @@ export function targetOfKubeconfig(flag: string, path: string): WebhookTarget {
   try {
     const config = loadKubeconfig(path);
     const { servers, ca, cert, key, tlsServerName, insecureSkipTlsVerify, proxyUrl } = config;
-    if (proxyUrl !== undefined) throw new Error(`${path}: proxy-url is not supported for a server that Kuorum asks`);
+    if (proxyUrl !== undefined)
+      throw new Error(`${path}: proxy-url is not supported for a server that Kuorum itself calls`);
     return {
       url: requestUrl(servers[0] ?? ''),
       identity: identityHeaders(config, systemClock),

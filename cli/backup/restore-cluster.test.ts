@@ -91,7 +91,7 @@ void t.test(
       for (const replica of replicas) rmSync(replica, { recursive: true });
       await restoreCluster(backup, { dataDir, file, bumpRevision: 1000 });
       const { meta } = await storeOf(replicas[0]!);
-      t.strictSame(meta, { revision, compactRevision: revision }, 'each restore continues above all earlier ones');
+      t.strictSame(meta, { revision, compactRevision: revision }, 'each restore has a higher revision than the last');
     }
   },
 );

@@ -79,7 +79,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     refuseOnMachines(
       layout.config,
       '`kuorum restore`',
-      'Restore into a new cluster with --data-dir, and let the machines join that',
+      'Restore into a new cluster with --data-dir, and let the machines join that cluster',
     );
     refuseRunning(layout);
     await finishWork(layout, notice);
@@ -95,7 +95,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
       `restored ${backup} into ${counted(count, 'replica')}: revision ${revision}, ${records} records, ${leases} leases`,
     );
     if (fromLog > 0) print(fromLogText(fromLog));
-    print('`kuorum up` starts the cluster from there.');
+    print('`kuorum up` starts the cluster with the restored data.');
   };
   await withClusterFolder(place, restore, notice);
 }

@@ -14,7 +14,7 @@ function folderFor(text: string): string {
   return dataDirOf({ file });
 }
 
-void t.test('a mistake in another key than dataDir is a warning, except for up, reset and restore', (t) => {
+void t.test('a mistake in a key other than dataDir is a warning, except for up, reset and restore', (t) => {
   for (const mistake of ['replcas: 1', 'replicas: 2', 'nodes: {number: 1}', 'timeouts: {election: 50ms}']) {
     t.equal(folderFor(mistake), join(dir, '.kuorum'), mistake);
     t.equal(folderFor(`${mistake}\ndatadir: other`), join(dir, 'other'));
@@ -25,7 +25,7 @@ void t.test('a mistake in another key than dataDir is a warning, except for up, 
   t.end();
 });
 
-void t.test('broken YAML in another key than dataDir is a warning that names the folder', (t) => {
+void t.test('broken YAML in a key other than dataDir is a warning that names the folder', (t) => {
   const documented = readFileSync('cluster.yaml', 'utf8');
   const mistakes = ['tls: [a', 'name: "a', 'replicas 3', 'nodes:\n\tcount: 1', 'port: 1\nport: 2', 'cloud: a: b\r'];
   for (const mistake of mistakes) {

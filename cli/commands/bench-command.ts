@@ -19,8 +19,11 @@ export function registerBenchCommand(program: Command): void {
     .description('measure throughput and latency of a temporary cluster, or of any etcd or Kubernetes')
     .option('--replicas <sizes>', 'sizes of temporary clusters to compare, such as 1,3,5 (default: 3)')
     .addOption(new Option('--only <part>', 'measure only this part of a temporary cluster').choices(['store', 'api']))
-    .option('--against <etcd>', "also measure etcd in turn: `etcd`, or its program's path")
-    .option('--kill-leader', "kill the store's leader under load; show the dip, and check that no write is lost")
+    .option('--against <etcd>', 'also measure etcd, for comparison: `etcd`, or the path of its binary')
+    .option(
+      '--kill-leader',
+      "kill the store's leader under load; show the drop in throughput, and check that no write is lost",
+    )
     .option('--duration <time>', 'length of each phase of a measurement', '1s')
     .option('--once', 'measure each row once, not three times: quicker, but without spread or winners')
     .option('--endpoints <urls>', 'measure this etcd or Kuorum store, below a new prefix that is deleted afterwards')

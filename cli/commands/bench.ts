@@ -44,7 +44,7 @@ function checkCombination(flags: BenchFlags, isExternal: boolean): void {
   };
   const forTemporary = 'is for temporary clusters, not for --endpoints or --kubeconfig';
   refuse(isExternal, ['replicas', 'only', 'against', 'killLeader'], forTemporary);
-  refuse(flags.only === 'api', ['against', 'killLeader'], 'is for the store, which --only api leaves out');
+  refuse(flags.only === 'api', ['against', 'killLeader'], 'is for the store, which --only api does not measure');
   const ofStore = ['cacert', 'cert', 'key', 'insecureSkipTlsVerify', 'user', 'password'] as const;
   refuse(flags.endpoints === undefined, ofStore, 'needs --endpoints');
   refuse(flags.user === undefined, ['password'], 'needs --user');
@@ -64,7 +64,7 @@ function sizesOf({ replicas = '3', killLeader }: BenchFlags): number[] {
 function etcdProgram(name: string): string {
   const program = name.includes('/') ? resolve(name) : programPaths(name)[0];
   if (program === undefined)
-    throw new UserError(`--against: ${name} is not in PATH. Install etcd, or name its program's path`);
+    throw new UserError(`--against: ${name} is not in PATH. Install etcd, or give the path of its binary`);
   try {
     if (versionOf(program).startsWith('etcd Version')) return program;
   } catch (error) {

@@ -42,7 +42,7 @@ function registerService(program: Command): void {
   const command = (name: string, text: string): Command =>
     withCluster(service.command(name))
       .description(text)
-      .option('--system', "a unit of the system, which needs root (default: one of your user's systemd)")
+      .option('--system', 'use a system unit, which needs root (default: a user unit)')
       .option('--unit <name>', "the unit's name (default: kuorum, or kuorum-NAME for a cluster with another name)");
   const actions = () => import('../service/service-actions.ts');
   const install = command('install', 'write and enable a systemd unit that starts the cluster')

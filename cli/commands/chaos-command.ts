@@ -14,9 +14,11 @@ const scenarioLines = [...builtInScenarios]
 export function registerChaosCommand(program: Command): void {
   program
     .command('chaos [command...]')
-    .description('inject faults while your command runs, or else check under load that a new cluster loses no data')
+    .description(
+      'inject faults while your command runs; without one, check under load that a new cluster loses no data',
+    )
     .option('--scenario <name>', 'a scenario file, or a name from below (default: mixed, or failover with a command)')
-    .option('--print', "print the scenario's file, as a start for your own")
+    .option('--print', "print the scenario's file, as a template for your own")
     .option('--dry-run', 'check the scenario and print the plan of its faults, without starting anything')
     .option(
       '--duration <time>',
@@ -30,10 +32,10 @@ export function registerChaosCommand(program: Command): void {
     )
     .option('--clients <n>', 'number of etcd API clients; five more use the Kubernetes API (default: 5)')
     .option('--period <time>', 'average pause between two calls of a client (default: 25ms)')
-    .option('--auth', "turn the store's authentication on, and change a user's rights all the time")
+    .option('--auth', "turn the store's authentication on, and keep changing a user's permissions")
     .option(
       '--mix-with <version>',
-      'let replicas change between this version and another: the folder of its package, or a commit of this checkout',
+      'switch replicas between this version and another: the folder of its package, or a commit of this checkout',
     )
     .option('--report <dir>', 'write report.html, report.json and timeline.svg to this directory')
     .option('--junit <file>', 'write each check as a test case in JUnit XML')

@@ -46,7 +46,7 @@ export function refuseFlags(flags: ChaosFlags, names: readonly string[], where: 
 
 function replicasOf({ replicas }: ChaosFlags, scenario: Scenario): number {
   const count = replicas === undefined ? (scenario.replicas ?? 3) : wholeNumber('--replicas', replicas, 1, 5);
-  return count % 2 === 1 ? count : refuse('--replicas must be 1, 3 or 5: one more replica survives no more failures');
+  return count % 2 === 1 ? count : refuse('--replicas must be 1, 3 or 5: an even number adds no fault tolerance');
 }
 
 const numbered = (prefix: string, length: number): string[] => Array.from({ length }, (_, i) => `${prefix}-${i + 1}`);

@@ -65,7 +65,7 @@ function registerUp(program: Command): void {
     .option('--otlp-endpoint <url>', 'send logs to this OpenTelemetry Collector, by OTLP over HTTP')
     .option('--otlp-logs <kinds>', 'which logs: some of containers, components, events and audit (default: all)')
     .option('--detach', 'return as soon as the cluster is ready and leave it running')
-    .option('--dry-run', 'print the steps of the start, and change nothing')
+    .option('--dry-run', 'print the startup steps, and change nothing')
     .action(async (options: UpOptions) => (await import('./up.ts')).up(options));
   examples(
     up,
@@ -75,7 +75,7 @@ function registerUp(program: Command): void {
 
 function registerTop(program: Command): void {
   const top = withKubeAccess(withCluster(program.command('top [pods|nodes]')))
-    .description('show what pods or nodes use, and what they used in the last hour')
+    .description('show the CPU and memory usage of pods or nodes, now and over the last hour')
     .option('-n, --namespace <name>', "the pods' namespace (default: that of the context)")
     .option('-A, --all-namespaces', 'pods of all namespaces')
     .option('--day', 'the last day instead of the last hour')
@@ -107,7 +107,7 @@ function registerReading(program: Command): void {
     });
   examples(kubeconfig, 'kuorum kubeconfig --merge\nexport KUBECONFIG="$(kuorum kubeconfig --path)"');
   const url = withCluster(program.command('url <service>'))
-    .description('print the address at which a Service opens on this machine')
+    .description('print the URL at which this machine reaches a Service')
     .option('-n, --namespace <name>', "the Service's namespace", 'default')
     .action(async (service: string, options: ClusterPlace & { namespace: string }) => {
       await (await import('./url.ts')).url(dataDirOf(options), service, options.namespace);
@@ -119,9 +119,7 @@ function registerReading(program: Command): void {
 
 function registerDoctor(program: Command): void {
   const doctor = withCluster(program.command('doctor'))
-    .description(
-      'find out why a cluster does not start or work, and suggest a fix for each problem; changes no cluster',
-    )
+    .description('find out why a cluster does not start or work, and suggest a fix for each problem; changes nothing')
     .option('--replicas <n>', 'as for `kuorum up`', wholeNumber('--replicas'))
     .option('--nodes <n>', 'as for `kuorum up`', wholeNumber('--nodes'))
     .option('--runtime <runtime>', 'as for `kuorum up`')

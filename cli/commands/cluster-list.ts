@@ -69,7 +69,7 @@ export async function prune(yes: boolean): Promise<void> {
   const gone = knownClusters()
     .map(entryOf)
     .filter(({ isProjectGone }) => isProjectGone);
-  if (gone.length === 0) return print('Nothing to delete: every cluster has its project');
+  if (gone.length === 0) return print('Nothing to delete: the project folder of every cluster still exists');
   if (!yes) {
     print(`${tableOf(gone)}\n\nA project that you have moved counts as gone until you run \`kuorum up\` in it.`);
     if (!canAsk()) throw new UserError('nothing was deleted; add --yes to delete these clusters with all their data');

@@ -77,14 +77,14 @@ const components: readonly Component[] = [
   },
   {
     name: 'dns',
-    text: 'answer for the names of Services and pods, like CoreDNS',
+    text: 'resolve the names of Services and pods, like CoreDNS',
     flags: dnsFlags,
     example: 'kuorum dns --kubeconfig=dns.kubeconfig --bind=10.96.0.10',
     run: async (values) => (await import('../components/cluster-dns.ts')).runDns(values),
   },
   {
     name: 'cri',
-    text: 'run OCI containers by runc, and serve CRI v1 to a kubelet',
+    text: 'run OCI containers with runc, and serve CRI v1 to a kubelet',
     flags: criFlags,
     example: 'kuorum cri --listen=unix:///run/kuorum/cri.sock --root=/var/lib/kuorum-cri',
     run: async (values) => (await import('../components/cri.ts')).runCri(values),
@@ -192,7 +192,7 @@ export function registerComponentCommands(program: Command): void {
     .action(async () => (await import('../../chaos/shake/testbed/serve-testbed.ts')).serveTestbed());
   program
     .command('try-node <families...>', { hidden: true })
-    .description('report what works in the node around this process, which must be one for a trial')
+    .description('report which features work in the temporary test node in which this process runs')
     .action(async (families: IpFamily[]) => {
       const { runNodeTrial } = await import('../../cluster/processes/runtime/node-trial.ts');
       print(JSON.stringify(await runNodeTrial(families)));
@@ -201,7 +201,7 @@ export function registerComponentCommands(program: Command): void {
     .command('component <name>', { hidden: true })
     .description('run one component of a local cluster, as `kuorum up` does')
     .requiredOption('--data-dir <dir>', "the cluster's folder")
-    .option('--in-node', "a node whose containers are real, in the node's own namespaces")
+    .option('--in-node', 'run inside the namespaces of a node with real containers')
     .action(async (name: string, { dataDir, inNode }: { dataDir: string; inNode?: boolean }) => {
       const { runLocalComponent } = await import('../../cluster/components/local-component.ts');
       await runLocalComponent(resolve(dataDir), name, readFlags, inNode);

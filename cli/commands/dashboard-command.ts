@@ -8,7 +8,7 @@ import type { WhyFlags } from './why.ts';
 
 function registerWhy(program: Command): void {
   const command = withKubeAccess(withCluster(program.command('why [object...]')))
-    .description('say what is wrong in a cluster, or with one object, and what to do; exits with 1 if something is')
+    .description('say what is wrong in a cluster, or with one object, and what to do; exits with 1 on any problem')
     .option('-n, --namespace <name>', 'only this namespace (default: all; for an object, that of the context)')
     .addOption(new Option('-A, --all-namespaces', 'all namespaces, which is the default').conflicts('namespace'))
     .option('-o, --output <format>', 'json (default: text)')

@@ -11,13 +11,13 @@ export const dnsFlags: readonly Flag[] = [
     name: 'bind',
     type: 'list',
     fallback: '127.0.0.1:53',
-    text: 'addresses to answer at, by UDP and TCP; without a port 53',
+    text: 'addresses to listen on, for UDP and TCP; the default port is 53',
   },
   { name: 'cluster-domain', type: 'text', fallback: 'cluster.local', text: 'domain of Services and pods' },
   {
     name: 'upstream',
     type: 'list',
-    text: 'IP addresses of the nameservers for all other names (default those of /etc/resolv.conf at that moment)',
+    text: 'IP addresses of the nameservers for all other names (default those currently in /etc/resolv.conf)',
   },
   {
     name: 'status-bind-address',

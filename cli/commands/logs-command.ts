@@ -20,7 +20,7 @@ export function registerLogs(program: Command): void {
       'print the logs of pods, merged by time: deployment/web, pod/web-1, or all whose names match a pattern. ' +
         'Or the log of a component of this cluster: a replica, a node or front (the balancer that kubectl connects to)',
     )
-    .option('-f, --follow', 'keep printing new lines, also of new pods')
+    .option('-f, --follow', 'keep printing new lines, including those of new pods')
     .option('--tail <lines>', 'print only the last lines of each container', wholeNumber('--tail'))
     .option('--since <duration>', 'print only lines of the last 30s, 10m or 2h')
     .option('-i, --include <pattern>', 'print only lines that match; repeatable', all)
@@ -31,7 +31,7 @@ export function registerLogs(program: Command): void {
     .option('-l, --selector <labels>', 'pods with these labels')
     .option('-c, --container <pattern>', 'only containers whose names match')
     .option('-p, --previous', 'the run before the last restart of each container')
-    .option('--deleted', 'also pods that were deleted within the last hour, on nodes of Kuorum')
+    .option('--deleted', 'include pods that were deleted within the last hour (Kuorum nodes only)')
     .option('-t, --timestamps', 'print the time of each line')
     .option(
       '--max-log-requests <n>',

@@ -13,7 +13,7 @@ const withPlace = (command: Command): Command =>
     .option('--port <port>', "TCP port for other machines (default: the API's port + 2)", wholeNumber('--port'))
     .option(
       '--address <host>',
-      'a further name or address at which others reach this machine; can repeat',
+      'an additional name or address at which other machines reach this one; repeatable',
       (host: string, before?: string[]) => [...(before ?? []), host],
     );
 

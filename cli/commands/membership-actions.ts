@@ -70,7 +70,7 @@ export type MemberChange = 'add' | 'promote' | 'remove' | 'replace';
 
 /** Advice for changes that a cluster of several machines refuses, because its link processes choose the voters. */
 const adviceOnMachines: Partial<Record<MemberChange, string>> = {
-  promote: 'A learner votes as soon as the number of voters stays odd',
+  promote: 'Learners are promoted automatically when the resulting number of voters is odd',
   remove: 'Use `kuorum machine remove` or `kuorum leave`',
 };
 

@@ -6,7 +6,7 @@ export const proxyFlags: readonly Flag[] = [
   {
     name: 'config',
     type: 'text',
-    text: "KubeProxyConfiguration file, which replaces the flags below but the node's name",
+    text: 'KubeProxyConfiguration file, which overrides the flags below except --hostname-override',
   },
   { name: 'kubeconfig', type: 'text', text: 'file with the address and credentials of the API server' },
   { name: 'hostname-override', type: 'text', text: "the node's name (default the host name)" },
@@ -26,13 +26,13 @@ export const proxyFlags: readonly Flag[] = [
     name: 'masquerade-all',
     type: 'boolean',
     fallback: 'false',
-    text: 'have all responses of Services return through this node, also those to pods',
+    text: 'masquerade all traffic to Services, even from pods, so that responses return through this node',
   },
   {
     name: 'healthz-bind-address',
     type: 'text',
     fallback: '0.0.0.0:10256',
-    text: 'IP address and port of /healthz, which load balancers ask; "" for none',
+    text: 'IP address and port of /healthz, which load balancers probe; "" for none',
   },
   {
     name: 'metrics-bind-address',

@@ -59,7 +59,7 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
   const own = config.machines && ownMachine(config.machines);
   if (own && !isHalted && otherMachines(config.machines).length > 0) {
     print(
-      `The other machines still count on this one. To keep using them, run \`kuorum machine remove ${own.name}\` there`,
+      `The other machines still treat this one as a member. To keep using them, run \`kuorum machine remove ${own.name}\` there`,
     );
   }
 }
@@ -93,7 +93,7 @@ export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
   // scripts need no confirmation
   if (!yes && canAsk()) {
     if (otherMachines(config.machines).length > 0 && haltOf(dataDir) === undefined) {
-      print('Other machines count on this one. `kuorum leave` takes it out of their cluster first');
+      print('Other machines treat this one as a member. `kuorum leave` takes it out of their cluster first');
     }
     const answer = await ask(`Delete the cluster ${config.name} with all its data in ${dataDir}? [y/N] `);
     if (!/^y(es)?$/i.test(answer)) throw new UserError('cancelled: nothing was deleted');

@@ -15,18 +15,24 @@ export function registerShakeCommand(program: Command): void {
     .option('--time <time>', 'end within this time, such as 5m; the most promising plans run first')
     .option(
       '--plan <id>',
-      'run only this plan, or all that begin with it, such as crash or crash:2; may be repeated',
+      'run only this plan, or all plans with this prefix, such as crash or crash:2; may be repeated',
       (id, ids?: readonly string[]) => [...(ids ?? []), id],
     )
-    .option('--jobs <n>', 'number of plans that run side by side (default: one more than the processors, at most 8)')
+    .option('--jobs <n>', 'number of plans that run in parallel (default: the number of CPUs plus one, at most 8)')
     .option('--ignore <file>', 'fields that are not compared, in lines such as "Database status.attempts"')
     .option(
       '--service-account <name>',
-      "the operator's, as NAMESPACE/NAME, or none for all rights (default: the one in the steps)",
+      "the operator's service account as NAMESPACE/NAME, or none for full access (default: the one in the steps)",
     )
-    .option('--controllers <list>', "the cluster's own controllers, such as '*,-job' if the operator replaces that one")
+    .option(
+      '--controllers <list>',
+      "built-in controllers to run, such as '*,-job' if the operator replaces the Job controller",
+    )
     .option('--settle <time>', 'quiet time that ends a step', '4s')
-    .option('--patience <time>', 'how long a wrong state must last (default: 20s, or 65s after a failed write)')
+    .option(
+      '--patience <time>',
+      'how long a wrong state must last to count as a finding (default: 20s, or 65s after a failed write)',
+    )
     .option('--recordings <dir>', 'where to keep the recordings of findings (default: a temporary folder)')
     .option('--junit <file>', "write the results in JUnit's XML")
     .option('--json <file>', 'write the results as JSON')

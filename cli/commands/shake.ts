@@ -122,7 +122,7 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
   mkdirSync(folder, { recursive: true });
   const recordingOf = (plan: string): string => join(folder, `${plan.replace(/[^\w.]+/g, '-').slice(0, 200)}.tgz`);
   const { steps, account } = settings.scenario;
-  const rights = account === undefined ? 'all rights' : `the rights of the ServiceAccount ${account}`;
+  const rights = account === undefined ? 'full access' : `the permissions of the ServiceAccount ${account}`;
   settings.note(`${counted(steps.length, 'step')}; the operator has ${rights}. First it runs without faults`);
   try {
     const result = await shake({ ...settings, signal, recordingOf });

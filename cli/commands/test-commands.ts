@@ -23,7 +23,7 @@ function registerRecordings(program: Command): void {
 
   const replay = program
     .command('replay <file> [command...]')
-    .description('open a recording as a cluster on this machine, until Ctrl-C or for a command')
+    .description('open a recording as a cluster on this machine, until Ctrl-C or until a given command exits')
     .option(
       '--at <moment>',
       'open the cluster as it was at this time in UTC or revision: 14:05:09, 2026-01-02T14:05:09Z or 318',

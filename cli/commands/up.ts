@@ -74,7 +74,9 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boo
     const known = crashed;
     crashed = componentsOf(layout).filter((name) => hasCrashed(layout, name));
     for (const name of crashed.filter((each) => !known.includes(each))) {
-      const next = restartsComponents(layout.config, isService) ? 'It starts again' : `Run \`kuorum start ${name}\``;
+      const next = restartsComponents(layout.config, isService)
+        ? 'It will be restarted'
+        : `Run \`kuorum start ${name}\``;
       say(`${name} ${stopReasonOf(layout, name)}. ${next}`);
     }
     const line = statusLine(await new Cluster(layout).status(), terminal ? process.stdout.columns : undefined);

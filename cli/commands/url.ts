@@ -48,7 +48,10 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
     if (ingress === undefined) throw new UserError(await missingText(client, name, namespace));
     const paths = (ingress.spec?.rules ?? []).flatMap(({ http }) => http?.paths ?? []).map(({ path = '/' }) => path);
     const hasRoot = ingress.spec?.defaultBackend !== undefined || paths.includes('/') || paths.length === 0;
-    if (!hasRoot) process.stderr.write(`kuorum: its rules answer only below ${[...new Set(paths)].join(', ')}\n`);
+    if (!hasRoot)
+      process.stderr.write(
+        `kuorum: the rules of the Ingress only match paths under ${[...new Set(paths)].join(', ')}\n`,
+      );
     // if a Service has the same name, it gets the plain host name, and the Ingress needs the prefix `ingress.`
     return { urls: [`http://${service === undefined ? '' : 'ingress.'}${name}.${namespace}.localhost:${namesPort}`] };
   }
@@ -58,7 +61,9 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
   if (silence !== undefined && silence.kind !== 'waiting') throw new UserError(silence.text);
   const urls = serviceUrls(service, namesPort);
   if (urls.length === 0) {
-    throw new UserError(`Service ${namespace}/${name} has no TCP port, and only TCP ports open on this machine`);
+    throw new UserError(
+      `Service ${namespace}/${name} has no TCP port, and only TCP ports are reachable from this machine`,
+    );
   }
   return { urls, note: silence?.text };
 }
@@ -80,7 +85,7 @@ export async function url(dataDir: string, service: string, namespace: string): 
     if (note !== undefined) process.stderr.write(`kuorum: nothing answers there yet: ${note}\n`);
   } catch (error) {
     if (error instanceof UserError) throw error;
-    throw new UserError(`cannot ask for the Service: ${messageOf(error)}`, 1, { cause: error });
+    throw new UserError(`cannot look up the Service: ${messageOf(error)}`, 1, { cause: error });
   } finally {
     await client.close();
   }

@@ -7,30 +7,30 @@ const concurrency = `concurrent-${prefix}-syncs`;
 
 /** Flags of `horizontal-pod-autoscaler-controller`. */
 export const autoscalingFlags: readonly Flag[] = [
-  { name: `${prefix}-sync-period`, type: 'duration', fallback: '15s', text: 'time between looks at each autoscaler' },
+  { name: `${prefix}-sync-period`, type: 'duration', fallback: '15s', text: 'time between syncs of each autoscaler' },
   {
     name: `${prefix}-downscale-stabilization`,
     type: 'duration',
     fallback: '5m0s',
-    text: 'scale down only to the highest number of replicas that was right during this time',
+    text: 'do not scale below the highest replica count that was recommended within this window',
   },
   {
     name: `${prefix}-tolerance`,
     type: 'float',
     fallback: '0.1',
-    text: 'keep the replicas while the ratio of use and target is this close to 1',
+    text: 'do not scale while the ratio of usage to target is this close to 1',
   },
   {
     name: `${prefix}-cpu-initialization-period`,
     type: 'duration',
     fallback: '5m0s',
-    text: 'ignore the CPU time of pods that are not ready during this time after their start',
+    text: 'for this long after a pod starts, ignore its CPU usage while it is not ready',
   },
   {
     name: `${prefix}-initial-readiness-delay`,
     type: 'duration',
     fallback: '30s',
-    text: 'a pod that became unready during this time after its start has never been ready',
+    text: 'a pod that became unready this soon after its start counts as never having been ready',
   },
   { name: concurrency, type: 'number', fallback: '5', text: 'number of autoscalers to handle at a time' },
 ];

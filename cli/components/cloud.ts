@@ -46,7 +46,7 @@ async function checkProvider(make: ProviderFactory, values: FlagValues): Promise
     );
   }
   await provider.stop?.();
-  if (failures > 0) throw new UserError(`${provider.name} does not conform`);
+  if (failures > 0) throw new UserError(`${provider.name} failed the conformance checks`);
   process.exit(0); // even if the provider still waits for something
 }
 

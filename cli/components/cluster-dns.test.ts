@@ -6,7 +6,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { kuorum, startKuorum } from '../../testing/local-cluster.ts';
 import { freePorts } from '../../testing/ports.ts';
 
-void t.test('kuorum dns answers a cluster’s names, and has metrics', async (t) => {
+void t.test('kuorum dns resolves a cluster’s names, and serves metrics', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const [port = 0, statusPort = 0] = await freePorts(2);

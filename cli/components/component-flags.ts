@@ -61,9 +61,9 @@ const nodeRangeFlags: readonly Flag[] = [
     name: 'cidr-allocator-type',
     type: 'text',
     fallback: 'RangeAllocator',
-    text: 'RangeAllocator divides --cluster-cidr; CloudAllocator takes what the cloud provider gives a node',
+    text: 'RangeAllocator divides --cluster-cidr; CloudAllocator uses the ranges that the cloud provider assigns',
   },
-  { name: 'service-cluster-ip-range', type: 'list', text: 'IP ranges of Services, which no node gets' },
+  { name: 'service-cluster-ip-range', type: 'list', text: 'IP ranges of Services, which are never assigned to nodes' },
   { name: 'node-cidr-mask-size', type: 'number', text: "prefix length of a node's range (default 24, or 64 for IPv6)" },
   { name: 'node-cidr-mask-size-ipv4', type: 'number', text: 'the same for IPv4, in clusters with two ranges' },
   { name: 'node-cidr-mask-size-ipv6', type: 'number', text: 'the same for IPv6' },
@@ -135,13 +135,13 @@ export const cloudControllerManagerFlags: readonly Flag[] = [
     name: 'node-status-update-frequency',
     type: 'duration',
     fallback: '5m0s',
-    text: 'time between questions for the addresses of nodes',
+    text: 'how often to ask the provider for the addresses of nodes',
   },
   {
     name: 'node-monitor-period',
     type: 'duration',
     fallback: '5s',
-    text: 'time between questions for the machine of a node that is not ready',
+    text: 'how often to ask the provider about the machine of a node that is not ready',
   },
   { name: 'route-reconciliation-period', type: 'duration', fallback: '10s', text: 'time between checks of routes' },
   {
@@ -177,7 +177,7 @@ export const kubeletFlags: readonly Flag[] = [
   {
     name: 'bootstrap-kubeconfig',
     type: 'text',
-    text: 'credentials to request a client certificate with; used if the file of --kubeconfig does not exist, and writes it',
+    text: 'credentials to request a client certificate with; used to create the --kubeconfig file if it does not exist',
   },
   { name: 'cert-dir', type: 'text', text: 'directory for requested certificates (default pki in --root-dir)' },
   {
@@ -190,7 +190,7 @@ export const kubeletFlags: readonly Flag[] = [
     type: 'boolean',
     text: "request the server's certificate from the cluster, and renew it; somebody has to approve the requests",
   },
-  { name: 'pod-manifest-path', type: 'text', text: 'directory of static pods, or the file of one' },
+  { name: 'pod-manifest-path', type: 'text', text: 'directory of static pod manifests, or a single manifest' },
   { name: 'hostname-override', type: 'text', text: "name of the node (default the host's name)" },
   {
     name: 'node-ip',
@@ -228,7 +228,7 @@ export const kubeletFlags: readonly Flag[] = [
     name: 'container-runtime-endpoint',
     type: 'text',
     fallback: 'embedded',
-    text: 'socket of a CRI runtime (unix:///…), oci to run containers by runc or crun, or embedded to simulate them',
+    text: 'socket of a CRI runtime (unix:///…), oci to run containers with runc or crun, or embedded to simulate them',
   },
   {
     name: 'cluster-dns',
@@ -274,7 +274,7 @@ export const criFlags: readonly Flag[] = [
     name: 'network',
     type: 'text',
     fallback: 'own',
-    text: 'network namespace that gets the bridge of the pods: own makes one, current uses that of this process',
+    text: 'network namespace for the pod bridge: own creates a new one, current uses that of this process',
   },
   {
     name: 'pod-cidr',

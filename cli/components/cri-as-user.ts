@@ -44,9 +44,7 @@ async function namespacesIn(folder: string): Promise<InitProcess> {
       refusals.push(`${launcher.name}: ${messageOf(error)}`);
     }
   }
-  throw new UserError(
-    `this user cannot have namespaces of its own (${refusals.join('; ')}). Run it as root: sudo kuorum cri`,
-  );
+  throw new UserError(`this user cannot create namespaces (${refusals.join('; ')}). Run it as root: sudo kuorum cri`);
 }
 
 async function relay(path: string): Promise<Server> {
@@ -106,6 +104,6 @@ exec ${args.map(shellQuote).join(' ')} >output 2>&1`,
     const pods = join(folder, 'sandboxes');
     if (existsSync(pods) && readdirSync(pods).length === 0) await init.kill();
   };
-  const failed = ended.then(() => new Error('it has ended'));
+  const failed = ended.then(() => new Error('its process has exited'));
   await runUntilSignal([{ name: 'runtime', stop, failed }], log);
 }

@@ -1,23 +1,28 @@
 import { foreignLogFlags, withoutEffect, type ForeignFlag } from '../flags/foreign-flag.ts';
 
-const noIpvs = 'there is no mode ipvs';
+const noIpvs = 'there is no ipvs mode';
 const noSysctls = "the proxy leaves the kernel's settings as they are";
 const noThrottle = 'requests to the API server are not throttled';
-const noResync = 'the proxy follows each change at once';
+const noResync = 'the proxy applies each change immediately';
 
 /** Flags of kube-proxy that `kuorum proxy` accepts without effect, so that manifests for kube-proxy work. */
 export const foreignProxyFlags: readonly ForeignFlag[] = [
-  ...withoutEffect('the proxy listens on no address of Services', 'text', 'bind-address'),
-  ...withoutEffect('the health port has to be free', 'boolean', 'bind-address-hard-fail'),
+  ...withoutEffect('the proxy does not listen on Service addresses', 'text', 'bind-address'),
+  ...withoutEffect('a failure to bind the health port is always fatal', 'boolean', 'bind-address-hard-fail'),
   ...withoutEffect(noResync, 'duration', 'config-sync-period', 'iptables-min-sync-period', 'iptables-sync-period'),
   ...withoutEffect(noSysctls, 'number', 'conntrack-max-per-core', 'conntrack-min', 'oom-score-adj'),
   ...withoutEffect(noSysctls, 'boolean', 'conntrack-tcp-be-liberal'),
   ...withoutEffect(noSysctls, 'duration', 'conntrack-tcp-timeout-close-wait', 'conntrack-tcp-timeout-established'),
   ...withoutEffect(noSysctls, 'duration', 'conntrack-udp-timeout', 'conntrack-udp-timeout-stream'),
-  ...withoutEffect('--cluster-cidr tells which clients are pods', 'text', 'detect-local-mode', 'pod-bridge-interface'),
-  ...withoutEffect('--cluster-cidr tells which clients are pods', 'text', 'pod-interface-name-prefix'),
   ...withoutEffect(
-    'gates of Kubernetes switch nothing here',
+    '--cluster-cidr determines which clients are pods',
+    'text',
+    'detect-local-mode',
+    'pod-bridge-interface',
+  ),
+  ...withoutEffect('--cluster-cidr determines which clients are pods', 'text', 'pod-interface-name-prefix'),
+  ...withoutEffect(
+    'this component has no feature gates or hidden metrics',
     'text',
     'feature-gates',
     'show-hidden-metrics-for-version',

@@ -100,7 +100,9 @@ function leftCgroups(): Finding {
   const { length } = removeLeftoverCgroups();
   return ok(
     'control groups',
-    length === 0 ? 'no former cluster has left any' : `removed those of ${counted(length, 'former cluster')}`,
+    length === 0
+      ? 'none left over from deleted clusters'
+      : `removed the leftovers of ${counted(length, 'deleted cluster')}`,
   );
 }
 

@@ -41,7 +41,7 @@ const filesRecommended = 8192;
 
 export function checkOpenFiles(files = openFilesLimit()): Finding {
   if (files === Infinity) return ok('open files', 'this system reports no limit');
-  if (files >= filesRecommended) return ok('open files', `a process may open ${files}`);
+  if (files >= filesRecommended) return ok('open files', `a process may open ${files} files`);
   const text = `a process may open only ${files} files, and each connection counts as one`;
   return (files < filesMin ? fault : warning)('open files', text, `ulimit -n ${filesRecommended}`);
 }
@@ -91,7 +91,7 @@ export function checkKubectlVersion(output: string): Finding {
   if (behind <= 1) return ok('kubectl', text);
   return warning(
     'kubectl',
-    `${text} is ${behind} minor versions older than the API (${serverVersion.major}.${serverVersion.minor}); Kubernetes supports one`,
+    `${text} is ${behind} minor versions older than the API (${serverVersion.major}.${serverVersion.minor}); Kubernetes supports a skew of only one`,
     `Install a current one: ${toolsPage}`,
   );
 }

@@ -96,7 +96,7 @@ void t.test('list, remove and prune print names, and keep images in use', async 
   );
 });
 
-void t.test('load and remove skip a damaged cluster of several machines, and name it', async (t) => {
+void t.test('load and remove skip a damaged multi-machine cluster, with a warning', async (t) => {
   const root = setup(t);
   const dataDir = join(root, 'kuorum/clusters/damaged');
   await mkdir(dirname(tableFileOf(dataDir)), { recursive: true });

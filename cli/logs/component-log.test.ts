@@ -11,7 +11,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 t.setTimeout(700_000); // only to catch a hang; busy machines are slow
 
 void t.test(
-  'logs prints JSON to a pipe or text on request, and ends quietly when the reader closes the pipe',
+  'logs prints JSON to a pipe, or text with -o text, and ends quietly when the reader closes the pipe',
   async (t) => {
     const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-logs-'));
     t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));

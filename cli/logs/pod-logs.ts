@@ -44,8 +44,9 @@ async function scopeOf(
   const labelSelector = flags.selector;
   const [kind = '', name] = what?.split('/') ?? [];
   if (name !== undefined) {
-    if (flags.allNamespaces) throw new UserError(`-A does not go with ${what}, which is in one namespace: use -n`);
-    if (labelSelector !== undefined) throw new UserError(`-l does not go with ${what}, which chooses its pods itself`);
+    if (flags.allNamespaces) throw new UserError(`-A cannot be used with ${what}, which is in one namespace: use -n`);
+    if (labelSelector !== undefined)
+      throw new UserError(`-l cannot be used with ${what}, which already selects its pods`);
     return scopeOfObject(client, kind, name, namespace);
   }
   const wanted = what === undefined ? undefined : pattern(what, 'the pattern');
@@ -131,7 +132,7 @@ export async function printPodLogs(what: string | undefined, flags: PodLogsFlags
     await show(client, scope, flags, abort.signal, shown);
     if (shown.logs === 0 && !abort.signal.aborted) {
       const place = scope.namespace === undefined ? 'any namespace' : `namespace ${scope.namespace}`;
-      throw new UserError(`no container that has run matches in ${place}${hint}`);
+      throw new UserError(`no matching container has run in ${place}${hint}`);
     }
   } catch (error) {
     if (abort.signal.aborted) return;

@@ -64,7 +64,7 @@ void t.test('a history of all objects leaves out timestamp updates in annotation
   ]);
 });
 
-void t.test('a time of day selects the last change up to it, also in a recording across midnight', async (t) => {
+void t.test('a time of day selects the last change up to that time, even across midnight', async (t) => {
   const times = ['01T23:58:00', '01T23:58:50', '01T23:59:30', '02T00:00:10', '02T00:02:00'];
   const changes = times.map((time, revision) => ({ revision, time: `2026-01-${time}Z` }));
   const at = (moment: string, count = changes.length) =>

@@ -138,9 +138,9 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
 }
 
 /**
- * Yields the history of one object, or of all objects without field values. `marks` has two kinds of lines:
- * `318 fault: crash` adds a message after the change at that revision, and `320 by the operator` names the author of a
- * deletion.
+ * Yields the history of one object with field values, or that of all objects without them. `marks` has two kinds of
+ * lines: `318 fault: crash` adds a message after the change at that revision, and `320 by the operator` names the
+ * author of a deletion.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {
   const waiting = [...marks.matchAll(/^(\d+) (?!by )(.+)$/gm)];

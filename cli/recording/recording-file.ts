@@ -135,7 +135,7 @@ export async function unpackRecording(file: string, folder: string): Promise<voi
     if (!unpacker.found.has('about.json') || !unpacker.found.has('store.db')) throw new Error('parts are missing');
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') throw new UserError(`${file}: no such file`);
-    throw new UserError(`${file} is not a recording of Kuorum, or a damaged one: ${messageOf(error)}`, 1, {
+    throw new UserError(`${file} is not a recording of Kuorum, or is damaged: ${messageOf(error)}`, 1, {
       cause: error,
     });
   } finally {

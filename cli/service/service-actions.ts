@@ -56,8 +56,7 @@ function systemctl(isSystem: boolean, ...args: string[]): string | undefined {
 
 function checkMayChange(isSystem: boolean): void {
   if (process.platform !== 'linux') throw new UserError('`kuorum service` needs Linux with systemd');
-  if (isSystem && process.getuid?.() !== 0)
-    throw new UserError('--system needs root. Leave it out for a unit of your own user');
+  if (isSystem && process.getuid?.() !== 0) throw new UserError('--system needs root. Leave it out for a user unit');
 }
 
 /** Writes and enables a unit that runs the cluster. A system unit runs as the user who owns `dataDir`. */
@@ -96,7 +95,7 @@ export function install(dataDir: string, { system = false, unit, dryRun }: Servi
   print(
     `The cluster starts when ${system ? 'the machine starts' : 'you log in'}. To start it now: ${commandText(system, 'start', chosen)}`,
   );
-  if (!system) print('To start it with the machine, and keep it after you log out: loginctl enable-linger');
+  if (!system) print('To start it at boot, and keep it running after you log out: loginctl enable-linger');
 }
 
 /** Stops, disables and deletes the cluster's unit. `dataDir` is not needed with `--unit`. */

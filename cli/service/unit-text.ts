@@ -48,7 +48,7 @@ export function unitText({ clusterName, dataDir, program: [node, kuorum], enviro
     '',
     '[Service]',
     'Type=notify',
-    '# without an optional package, `kuorum up` sends its message by systemd-notify',
+    '# `kuorum up` may report readiness through a child process, systemd-notify',
     'NotifyAccess=all',
     ...(isSystem ? [`User=${uid}`] : []),
     ...Object.entries(environment).map(([name, value]) => `Environment=${quoted(`${name}=${value}`)}`),

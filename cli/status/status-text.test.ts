@@ -23,7 +23,7 @@ void t.test('damageLines announces automatic healing only for replicas that need
   ]);
   t.strictSame(linesFor('kuorum replace replica-1', undefined, undefined), [
     'replica-1 is damaged: a bad log',
-    'To give it the data of the others, run `kuorum replace replica-1`',
+    'To rebuild it from the other replicas, run `kuorum replace replica-1`',
   ]);
   t.strictSame(linesFor('kuorum recover', 'kuorum recover', undefined), [
     'replica-1 is damaged: a bad log',

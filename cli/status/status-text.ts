@@ -56,7 +56,7 @@ export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
   const commands = [...new Set(toRepair.map(({ damage }) => `\`${damage?.repair}\``))].join(' and ');
   const advice = commands.includes('kuorum recover')
     ? 'The other replicas do not form a majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`'
-    : `To give ${toRepair.length === 1 ? 'it' : 'them'} the data of the others, run ${commands}`;
+    : `To rebuild ${toRepair.length === 1 ? 'it' : 'them'} from the other replicas, run ${commands}`;
   const lines = toRepair.map(({ name, damage }) => `${name} is damaged: ${damage?.cause}`);
   return [
     ...replicas.filter((replica) => !toRepair.includes(replica)).flatMap(healingLines),

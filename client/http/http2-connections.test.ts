@@ -102,7 +102,7 @@ void t.test('the error shows whether the server may have processed the request',
   const broken: unknown = await connections.send(asking('/broken', post)).catch((error: unknown) => error);
   test.ok(broken instanceof Error && !(broken instanceof NotSentError), 'it may have been carried out', { broken });
   await test.rejects(textOf(await connections.send(asking('/cut'))), 'a truncated response is an error');
-  test.equal((await connections.send(asking('/again')))?.statusCode, 204, 'the next one gets a new connection');
+  test.equal((await connections.send(asking('/again')))?.statusCode, 204, 'a new connection is opened');
   test.equal(sessions.length, 2);
 });
 
@@ -154,7 +154,7 @@ void t.test('bodies and header values arrive intact', async (test) => {
   test.strictSame(new Set(users), new Set([user['impersonate-user']]));
 });
 
-void t.test('a closed port means that nothing was sent', async (test) => {
+void t.test('a request to a closed port fails with NotSentError', async (test) => {
   const connections = new Http2Connections(
     'https://127.0.0.1:1',
     { servers: [] },

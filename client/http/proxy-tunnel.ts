@@ -7,7 +7,7 @@ import { Client } from 'undici';
  */
 export async function proxyTunnel(proxyUrl: string, target: URL, signal: AbortSignal): Promise<Duplex> {
   const { origin, protocol, username, password } = new URL(proxyUrl);
-  if (protocol === 'socks5:') throw new Error('this needs an HTTP or HTTPS proxy, not SOCKS');
+  if (protocol === 'socks5:') throw new Error('this connection needs an HTTP or HTTPS proxy, not SOCKS');
   const path = `${target.hostname}:${target.port || (target.protocol === 'https:' ? 443 : 80)}`;
   const login = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
   const headers = { host: path, ...(username !== '' && { 'proxy-authorization': `Basic ${login}` }) };

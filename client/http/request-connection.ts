@@ -65,7 +65,7 @@ function answerHead(streamId: number, fields: HeaderFields): AnswerHead {
   }
   const statusCode = Number(headers[':status']);
   if (!Number.isInteger(statusCode))
-    throw new StreamError(streamId, errorCode.protocolError, 'the answer has no status');
+    throw new StreamError(streamId, errorCode.protocolError, 'the response has no status');
   return { statusCode, headers };
 }
 
@@ -212,11 +212,11 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
 
   drop(exchange: Exchange, code: number): void {
     this.#forget(exchange);
-    const error = new Error(`the answer broke off: the server closed the stream with error code ${code}`);
+    const error = new Error(`the response is incomplete: the server closed the stream with error code ${code}`);
     exchange.fail(code === errorCode.refusedStream && exchange.waiting ? new NotSentError(error) : error);
   }
 
-  cancelAll(why = 'the connection ended before the whole answer came'): void {
+  cancelAll(why = 'the connection closed before the response was complete'): void {
     this.#isClosing = true;
     for (const exchange of this.#exchanges.values()) {
       this.#forget(exchange);

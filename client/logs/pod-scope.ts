@@ -94,7 +94,7 @@ async function scaleSelector(client: KubeClient, ref: ResourceRef, name: string,
   const path = `/apis/${group}/${version}/namespaces/${namespace}/${resource}/${encodeURIComponent(name)}/scale`;
   const scale = await ifFound(client.request<{ status?: { selector?: string } }>('GET', path));
   if (scale?.status?.selector) return scale.status.selector;
-  throw new PodScopeError(`${resource}/${name} does not say which pods belong to it`);
+  throw new PodScopeError(`${resource}/${name} has no selector for pods`);
 }
 
 /**

@@ -150,7 +150,7 @@ void t.test(
   },
 );
 
-void t.test('the balancer forwards large responses completely, also through its unix socket', async (t) => {
+void t.test('the balancer forwards large responses completely, and serves its unix socket', async (t) => {
   const { servers, ask, connection, socket } = await start(t);
   t.equal((await ask('/large', connection())).bytes, 100_000_000);
   const createConnection = () => connectTls({ socket: connectUnix(socket), ca: ca.cert, host: '127.0.0.1' });

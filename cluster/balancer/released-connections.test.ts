@@ -10,7 +10,7 @@ const cases = [
   { name: 'one missed ping', silences: 1, isPaused: true, moved: ['new'], cut: [] },
   { name: 'a process that is busy for a very long time', silences: 1000, isPaused: false, moved: ['new'], cut: [] },
   { name: 'a paused process', silences: 3, isPaused: true, moved: ['new'], cut: ['request'] },
-  { name: 'a process paused for long', silences: 75, isPaused: true, moved: ['new'], cut: ['request', 'watch'] },
+  { name: 'a long pause', silences: 75, isPaused: true, moved: ['new'], cut: ['request', 'watch'] },
 ];
 
 void t.test('releasedConnections cuts only clients of a paused process', (t) => {

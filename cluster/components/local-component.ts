@@ -83,7 +83,7 @@ async function routerSockets(layout: Layout, log: Log): Promise<Part[]> {
       const server = await serve(layout);
       parts.push({ name: `${name} socket`, stop: () => server.stop() });
     } catch (error) {
-      log.warn({ error: messageOf(error) }, `nodes with a network of their own have no ${name} socket`);
+      log.warn({ error: messageOf(error) }, `cannot open the ${name} socket for nodes with their own network`);
     }
   }
   if (hasNodeNetwork(layout)) {
@@ -108,7 +108,7 @@ async function namesPort(layout: Layout, log: Log): Promise<Part[]> {
     const server = await serveNamesPort(layout, log, load);
     return [{ name: 'names of Services', stop: () => server.stop() }];
   } catch (error) {
-    log.warn({ error: messageOf(error) }, 'Services do not open by their names');
+    log.warn({ error: messageOf(error) }, 'Services cannot be reached by their .localhost names');
     return [];
   }
 }

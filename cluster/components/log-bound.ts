@@ -16,5 +16,5 @@ export function startLogRotation(layout: Layout, component: string, log: Log): P
       log.warn({ error: messageOf(error) }, 'could not rotate the log file'),
     );
   const cancel = systemClock.every(logCheckMs, () => void (checked = checked.then(check)));
-  return { name: 'length of the log', stop: () => Promise.resolve(cancel()) };
+  return { name: 'log rotation', stop: () => Promise.resolve(cancel()) };
 }

@@ -4,7 +4,7 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const checkMs = 5000;
 
-/** If nft is missing, calls `act` when the user has installed it. */
+/** If nft is missing, calls `act` once the user has installed it. */
 export function onceNftIsInstalled(act: () => void): Part {
   if (hasNft()) return { name: 'wait for nft', stop: () => Promise.resolve() };
   const cancel = systemClock.every(checkMs, () => {

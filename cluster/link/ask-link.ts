@@ -12,7 +12,7 @@ import { readAnswer, sendMessage } from './messages.ts';
 export async function openThroughLink({ runDir }: Layout, to: Machine, request: Request): Promise<Socket> {
   const socket = connectUnix(socketIn(runDir, linkName), { allowHalfOpen: true });
   await once(socket, 'connect').catch(() => {
-    throw new UserError('the link to the other machines does not run. Start it with `kuorum up`');
+    throw new UserError('the link to the other machines is not running. Start it with `kuorum up`');
   });
   socket.on('error', () => socket.destroy());
   sendMessage(socket, { to: to.key, request });

@@ -124,7 +124,7 @@ void t.test('a removed machine loses its streams, learns of its removal, and get
   t.equal(await text(socket), '');
 });
 
-void t.test('a copy of a connected machine is refused and reported, and a restarted machine is not', async (t) => {
+void t.test('a copy of a connected machine is refused and reported, but a restarted machine is accepted', async (t) => {
   const { a, b, c, machines, folder, start } = await threeLinks(t);
   await start(1, 'copy');
   await eventually('the copy has halted', () => haltOf(join(folder, 'copy')) !== undefined, waitMs);
@@ -177,7 +177,7 @@ void t.test('a worker cannot change other machines’ copies of the machine tabl
   t.equal(a.table.version, 1);
 });
 
-void t.test('dialing fails if the machine that answers has another key', async (t) => {
+void t.test('dialing fails if the machine that answers has the wrong key', async (t) => {
   const { a, identities, machines } = await threeLinks(t);
   await t.rejects(dialMachine(identities[3]!, machines[1]!.key, a.addresses[0]!, waitMs), /another machine answers/);
 });

@@ -276,7 +276,7 @@ export class Link {
     if (decides) {
       const heard = checked(isTable, table);
       if (isRecoveredFrom(this.#table, heard) && isOutvoted(this.#table, sender, works)) {
-        throw new Error('it continues after a `kuorum recover`, but a majority still works without it');
+        throw new Error('it split off with `kuorum recover`, but a majority still works without it');
       }
       this.adopt(heard);
     }

@@ -30,7 +30,7 @@ void t.test('a token still parses after mail or chat has added line breaks and q
     text.repeat(100),
     tokenText({ ...token, key: '' }),
   ];
-  for (const each of wrong) t.throws(() => parseToken(each), /not a whole token/);
+  for (const each of wrong) t.throws(() => parseToken(each), /incomplete or invalid/);
   t.end();
 });
 

@@ -287,7 +287,7 @@ export class RemoteMachine {
 
   #callBack(channel: Channel): Promise<TLSSocket> {
     return new Promise((resolve, reject) => {
-      if (this.#callBacks.size >= callBacksMax) throw new Error('too many streams wait for it');
+      if (this.#callBacks.size >= callBacksMax) throw new Error('too many streams are waiting for it to call back');
       const id = newSecret();
       const settle = (socket: TLSSocket | undefined): void => {
         cancel();

@@ -42,7 +42,7 @@ export function parseToken(text: string): Token {
     // the message below covers all errors
   }
   throw new UserError(
-    `this is not a whole token. Copy the line that \`kuorum invite\` prints; its token begins with ${prefix}`,
+    `this token is incomplete or invalid. Copy the line that \`kuorum invite\` prints; its token begins with ${prefix}`,
   );
 }
 

@@ -82,7 +82,7 @@ void t.test(
   { skip: process.platform !== 'linux' && 'needs Linux' },
   (t) => {
     t.strictSame([machineName({}, 'Ada_s Laptop.local'), machineName({ name: 'Rack-2' })], ['ada-s-laptop', 'rack-2']);
-    t.throws(() => machineName({ name: 'a b' }), /not a name for a machine/);
+    t.throws(() => machineName({ name: 'a b' }), /not a valid machine name/);
     t.strictSame(listeningOf({ address: ['[fd00::1]', 'a.example'] }, 6443), {
       port: 6445,
       named: ['fd00::1', 'a.example'],

@@ -41,7 +41,7 @@ export async function answerRecovery({ layout, link }: Host, sender: Machine, re
   const mayServe = news.servedAgoMs < recoveredAgoMs || link.ageMs > recoveredAgoMs;
   const answer = answerToRecovery({ ...news, isServing: mayServe && (await isServing(layout())) });
   if (answer === 'overrule') return link.overrule(sender);
-  if (answer === 'wait') throw new Error(`${sender.name} follows a recovery, but the majority has served since`);
+  if (answer === 'wait') throw new Error(`${sender.name} reports a recovery, but the majority has served since then`);
   const at = rfc3339(systemClock.nowMs() - recoveredAgoMs);
   link.halt(
     `this machine was removed from the cluster by \`kuorum recover\` on ${sender.name} at ${at}, and has stopped. ` +
@@ -54,8 +54,8 @@ export function yieldToMajority({ layout, link }: Host, name: string): void {
   // keep running if the recovered cluster has gained new voters, because it has its own majority then
   if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;
   link.halt(
-    `this machine has stopped, because it follows a \`kuorum recover\` while ${name} still serves with the majority. ` +
-      'The majority lacks the writes that this side took since. To return to it, run `kuorum machine remove` for this ' +
+    `this machine has stopped, because a \`kuorum recover\` split it off, and ${name} still serves with the majority. ` +
+      'The majority lacks the writes made on this side since then. To rejoin, run `kuorum machine remove` for this ' +
       `machine on ${name}, run \`kuorum reset\` here, and join again. ${toKeep(layout(), 'the majority')}`,
   );
 }

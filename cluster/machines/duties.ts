@@ -1,6 +1,6 @@
 /**
- * A duty is a background task of a machine's link. Each duty first checks locally whether it has work, so it costs an
- * idle cluster little. Each is safe to repeat.
+ * A duty is a background task of a machine's link process. Each duty first checks locally whether it has work, so it
+ * costs an idle cluster little. Each is safe to repeat.
  */
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -87,7 +87,7 @@ const closeIfAlone: Duty = ({ layout, link }, own, log) => {
   if (!own.isFirst || own.replicas.length !== layout().config.replicas || !isAlone()) return undefined;
   return withLock(layout(), log, (now) => {
     if (!isAlone()) return Promise.resolve();
-    log.info({}, 'no other machine is left or invited, so the port closes');
+    log.info({}, 'no other machine is left or invited; closing the port');
     link.stop();
     revertToSingleMachine(now);
     return Promise.resolve(endLink(now));
@@ -142,15 +142,15 @@ const stopRemoved = (layout: Layout, why: string, log: Log): Promise<void> =>
 export function startPeriodicTasks(host: Host, log: Log, more: Readonly<Record<string, Duty>>): Part {
   const duties: Record<string, Duty> = {
     'choose the voters': chooseVoters,
-    'tidy the invitations': tidyInvitations,
+    'delete expired invitations': tidyInvitations,
     'close the port': closeIfAlone,
     'renew the certificates': throttled(certificateCheckMs, renewCertificates),
     // a link may have died after changing the table in the store, but before telling the other machines
-    'read the table': throttled(
+    'read the machine table': throttled(
       tableCheckMs,
       onVotersOnly(async () => void (await changeTable(host.layout(), host.link))),
     ),
-    'remove what no machine has': throttled(Infinity, onVotersOnly(removeLeftovers)),
+    'remove leftover members and nodes': throttled(Infinity, onVotersOnly(removeLeftovers)),
     ...more,
   };
   const running = new Set<string>();

@@ -47,11 +47,13 @@ export function machineName({ name }: MachineChoices, host = hostname()): string
       .slice(0, 40)
       .replace(/^-|-$/g, '');
   if (isMachineName(chosen)) return chosen;
-  throw new UserError(`"${name ?? host}" is not a name for a machine. Give --name up to 40 letters, digits and -`);
+  throw new UserError(
+    `"${name ?? host}" is not a valid machine name. Set --name to at most 40 letters, digits and hyphens`,
+  );
 }
 
 export function listeningOf({ port, address }: MachineChoices, apiPort: number, before?: Listening): Listening {
-  if (process.platform !== 'linux') throw new UserError('a cluster of several machines needs Linux on each');
+  if (process.platform !== 'linux') throw new UserError('a cluster of several machines needs Linux on every machine');
   const named = address?.map((host) => host.replace(/^\[(.*)\]$/, '$1')) ?? before?.named ?? [];
   const wrong = named.find((host): boolean => !isHost(host) || /^[^:]*:\d+$/.test(host));
   if (wrong !== undefined)

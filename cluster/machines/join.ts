@@ -179,7 +179,7 @@ async function enter(identity: Identity, options: JoinOptions, say: ReportProgre
   return saveState(layout.config, [], founders);
 }
 
-/** Makes this folder a machine of the token's cluster, and starts nothing. A refusal leaves no file. */
+/** Joins the token's cluster with this data folder, but starts nothing. A refusal leaves no file. */
 export async function joinCluster(options: JoinOptions, say: ReportProgress): Promise<Layout> {
   const layout = layoutOf(options.own.config);
   const { dataDir } = layout;

@@ -194,7 +194,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
         /unknown component "replica-9"\. Choose one of leader, replica-1, balancer/,
       ],
       ['an unknown replica number', ['pause', '7'], /unknown component "7"/],
-      ['an unknown log', ['logs', 'nobody'], /no container that has run matches .*"nobody" is not a component/],
+      ['an unknown log', ['logs', 'nobody'], /no matching container has run .*"nobody" is not a component/],
       ['a component with an option for pods', ['logs', 'replica-1', '-p'], /of the component replica-1, leave out/],
       ['starting a running replica', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
       ['an unknown output format', ['status', '-o', 'xml'], /-o xml is not supported/],

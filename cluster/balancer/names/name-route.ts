@@ -3,7 +3,7 @@
  *
  *     hello.default.localhost           →  Service hello, or the rules of Ingress hello
  *     9090.hello.default.localhost      →  port 9090 of the Service; a port's name works, too
- *     ingress.hello.default.localhost   →  the rules of Ingress hello, also if a Service has the name
+ *     ingress.hello.default.localhost   →  the rules of Ingress hello, even if a Service has that name
  *     shop.localhost                    →  the Ingress with that host
  *     shop.example.com.localhost        →  the Ingress with the host shop.example.com
  *     shop.example.com                  →  the same
@@ -86,13 +86,16 @@ function controllerOf({ spec, status }: Ingress, { services, ingresses }: NamedO
 
 function backendRoute(ingress: Ingress, { service: named }: IngressBackend, services: readonly Service[]): NameRoute {
   const nowhere = (why: string): NameRoute => ({ kind: 'nowhere', why: `Ingress ${keyOf(ingress)} ${why}` });
-  if (named === undefined) return nowhere('routes to an object that is not a Service, which only its controller knows');
+  if (named === undefined)
+    return nowhere('routes to an object that is not a Service, which only an ingress controller can serve');
   const key = `${ingress.metadata?.namespace}/${named.name}`;
   const service = services.find((each) => keyOf(each) === key);
   if (service === undefined) return nowhere(`routes to Service ${key}, which does not exist`);
   const id = String(named.port?.name ?? named.port?.number ?? '');
   const port = portNamed(service, id);
-  return port ? { kind: 'service', service, port } : nowhere(`routes to port ${id} of Service ${key}, which it lacks`);
+  return port
+    ? { kind: 'service', service, port }
+    : nowhere(`routes to port ${id} of Service ${key}, which has no such port`);
 }
 
 function ingressRoute(ingresses: readonly Ingress[], host: string, path: string, objects: NamedObjects): NameRoute {
@@ -105,7 +108,7 @@ function ingressRoute(ingresses: readonly Ingress[], host: string, path: string,
   const found = ingressBackend(ingresses, host, path);
   if (found !== undefined) return backendRoute(found.ingress, found.backend, objects.services);
   const names = ingresses.map(keyOf).join(', ');
-  return { kind: 'nowhere', why: `no rule of Ingress ${names} is for the path ${path}` };
+  return { kind: 'nowhere', why: `no rule of Ingress ${names} matches the path ${path}` };
 }
 
 /** Returns the first host in an Ingress' rules. A request by the Ingress' name uses this host. */

@@ -53,7 +53,8 @@ async function listen(layout: Layout, server: Server, log: Log): Promise<number>
   const before = readPorts(layout);
   const wanted = before?.kept ?? layout.config.port + 1;
   const current = await listenAt(server, wanted).catch((error: NodeJS.ErrnoException) => {
-    if (before !== undefined) log.warn({ port: wanted, error: error.code }, 'the port for names of Services is in use');
+    if (before !== undefined)
+      log.warn({ port: wanted, error: error.code }, 'the port that serves Services by name is in use');
     return listenAt(server, 0);
   });
   const kept = before?.kept ?? current;

@@ -158,7 +158,7 @@ void t.test('Services are reachable by their names under .localhost, but not fro
     status,
   });
   const secure = await ask(port, 'secure.example.localhost');
-  t.equal(secure.text, 'secure.example secure.example', 'a controller gets requests for hosts with TLS by HTTPS');
+  t.equal(secure.text, 'secure.example secure.example', 'requests for a TLS host reach the controller by HTTPS');
 
   for (const foreign of ['evil.example', 'web.shop.localhost.evil.example'])
     t.equal((await ask(port, foreign)).status, 403, foreign);

@@ -53,6 +53,6 @@ export function unavailableReasonOf(
   const missing =
     selector === undefined
       ? 'it has no selector and no endpoints'
-      : `none with the labels ${selectorText(selector)} runs`;
+      : `no running pod has the labels ${selectorText(selector)}`;
   return { kind: 'waiting', text: `${name} has no pods yet: ${missing}` };
 }

@@ -51,5 +51,5 @@ export function routeTo(address: string, nodes: readonly ClusterNode[], ranges: 
     return { refusal: `the pods of ${host.name} are simulated: no process runs at ${address}` };
   const isOfCluster = addressesIn(ranges.podCidr, ranges.serviceCidr, ranges.nodeCidr)(address);
   const isUnassigned = isOfCluster && !nodes.some(({ kind }) => kind === 'external');
-  return isUnassigned ? { refusal: `${address} is an address of the cluster, and no node has it` } : 'machine';
+  return isUnassigned ? { refusal: `${address} is in the cluster's IP ranges, but no node has it` } : 'machine';
 }

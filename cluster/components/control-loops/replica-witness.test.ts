@@ -5,7 +5,7 @@ const cases = [
   { name: 'an earlier process of this replica', holder: 'replica-1_a', gone: true },
   { name: 'a replica that sent a message recently', holder: 'replica-2_a', isUp: true, silentMs: 300, gone: false },
   { name: 'a connected replica, as seen by a follower of the store', holder: 'replica-2_a', isUp: true, gone: false },
-  { name: 'a replica that has been silent for long', holder: 'replica-2_a', isUp: true, silentMs: 3500, gone: true },
+  { name: 'a replica that has been silent too long', holder: 'replica-2_a', isUp: true, silentMs: 3500, gone: true },
   { name: 'a replica whose process has ended', holder: 'replica-2_a', hasEnded: true, gone: true },
   { name: 'a replica that is disconnected but still running', holder: 'replica-2_a', silentMs: 900, gone: false },
   { name: 'a holder that is not a replica', holder: 'my-laptop_a', hasEnded: true, gone: false },

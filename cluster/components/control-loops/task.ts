@@ -22,7 +22,7 @@ export interface ControlLoopTask {
   readonly cloud?: CloudTask;
 }
 
-/** The cloud, whose controllers run in the same thread. */
+/** The settings of the cloud provider, whose controllers run in the same thread. */
 export interface CloudTask {
   readonly clusterName: string;
   readonly clusterCidr: string;

@@ -25,7 +25,10 @@ async function cloudOf(task: ControlLoopTask, client: KubeClient, log: Log): Pro
   try {
     return await startTaskCloud(task.cloud, client, log);
   } catch (error) {
-    log.error({ error: messageOf(error) }, 'the cloud provider does not work: load balancers and cloud nodes wait');
+    log.error(
+      { error: messageOf(error) },
+      'the cloud provider failed to start, so load balancers and cloud nodes stay pending',
+    );
     return undefined;
   }
 }

@@ -17,7 +17,7 @@ const proto = loadProto(otlpLogsProto);
 const request = proto.codec('opentelemetry.ExportLogsServiceRequest');
 const answer = proto.codec<Answer>('opentelemetry.ExportLogsServiceResponse');
 
-/** The numbers of https://opentelemetry.io/docs/specs/otel/logs/data-model/#field-severitynumber */
+/** The severity numbers from https://opentelemetry.io/docs/specs/otel/logs/data-model/#field-severitynumber */
 const severities: Readonly<Record<string, number>> = {
   TRACE: 1,
   DEBUG: 5,

@@ -77,10 +77,11 @@ export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Envir
   const protocol = setting('PROTOCOL') ?? 'http/protobuf';
   const encoding = encodings[protocol];
   if (encoding === undefined) {
-    throw new Error(`OTEL_EXPORTER_OTLP_PROTOCOL is ${protocol}; logs go by http/protobuf or http/json`);
+    throw new Error(`OTEL_EXPORTER_OTLP_PROTOCOL is ${protocol}, but must be http/protobuf or http/json`);
   }
   const timeoutMs = Number(setting('TIMEOUT') ?? timeoutMsDefault);
-  if (!(timeoutMs > 0)) throw new Error(`OTEL_EXPORTER_OTLP_TIMEOUT is ${setting('TIMEOUT')}, not milliseconds`);
+  if (!(timeoutMs > 0))
+    throw new Error(`OTEL_EXPORTER_OTLP_TIMEOUT is ${setting('TIMEOUT')}, but must be in milliseconds`);
   return {
     url,
     kinds: otlp.logs as readonly LogKind[],

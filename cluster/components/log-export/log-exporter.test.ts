@@ -177,7 +177,7 @@ void t.test('the logs of a node that is added later are found', (t) => {
   t.end();
 });
 
-void t.test('status 200 accepts the logs with any body', (t) => {
+void t.test('status 200 counts as accepted, regardless of the response body', (t) => {
   for (const text of ['', 'ok', '[]', 'null']) {
     const answer = { code: 200, retryAfter: undefined, contentType: 'application/json', body: Buffer.from(text) };
     t.strictSame(outcomeOf(answer, 0), { type: 'taken', rejected: 0, why: '' });

@@ -114,8 +114,8 @@ export class LogExporter {
     try {
       this.#options.save({ logs: Object.fromEntries(this.#positions), events: this.#events });
     } catch (error) {
-      // continue from the positions in memory, because a restart would send the same batch again. A warning would be
-      // exported, and so cause the next one
+      // Continue from the positions in memory, because throwing would restart the export and resend this batch. Log at
+      // debug level: a warning would itself be exported, which would trigger another failed save.
       this.#options.log.debug({ error: messageOf(error) }, 'could not save the progress of the log export');
     }
   }
@@ -186,10 +186,10 @@ export class LogExporter {
     let isDelayed = false;
     try {
       const outcome = await collector.deliver(complete, signal, (why) => {
-        if (!isDelayed) log.warn({ error: why }, 'the collector does not take logs; they wait in their files');
+        if (!isDelayed) log.warn({ error: why }, 'cannot deliver logs to the collector; retrying');
         isDelayed = true;
       });
-      if (isDelayed) log.info({}, 'the collector takes logs again');
+      if (isDelayed) log.info({}, 'the collector accepts logs again');
       const sent = groups.reduce((sum, { records }) => sum + records.length, 0);
       const refused = outcome.type === 'refused' ? sent : outcome.rejected;
       this.#lost.records += refused;

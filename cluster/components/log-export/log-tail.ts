@@ -86,7 +86,7 @@ export function readNextChunk(log: GrowingLog, position: Position | undefined, n
   return undefined;
 }
 
-/** True if a chunk has the maximum size. Callers export such a chunk whole, even if its last line is unfinished. */
+/** True if a chunk has the maximum size, so more data may follow it. */
 export const isFull = ({ bytes }: Chunk): boolean => bytes.length === chunkBytesMax;
 
 /** Reads the complete records of a chunk. It splits a record only if that record alone fills the chunk. */
@@ -94,6 +94,6 @@ export function recordsIn(chunk: Chunk, read: RecordReader): Read {
   const { bytes, isEnd } = chunk;
   const complete = read(bytes, isEnd);
   if (complete.bytes > 0 || !isFull(chunk)) return complete;
-  // a container's long record has many lines, and each of them must stay whole
+  // a long container record spans many lines of the file, so split it at a line boundary
   return read(bytes.subarray(0, bytes.lastIndexOf('\n') + 1 || bytes.length), true);
 }
