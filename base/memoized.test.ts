@@ -1,7 +1,7 @@
 import t from 'tap';
 import { memoized } from './memoized.ts';
 
-void t.test('memoized computes each result once, also undefined, and forgets all when it is full', async (t) => {
+void t.test('memoized computes each result once, even undefined, and clears a full cache', async (t) => {
   const asked: number[] = [];
   const half = memoized(2, (number: number) => {
     asked.push(number);

@@ -1,5 +1,5 @@
 /**
- * Returns `compute` with a cache of at most `sizeMax` results. A full cache starts again empty, which is cheaper than
+ * Returns `compute` with a cache of at most `sizeMax` results. A full cache is cleared, which is cheaper than
  * tracking the use of each result. Errors are not cached.
  */
 export function memoized<Key, Value>(sizeMax: number, compute: (key: Key) => Value): (key: Key) => Value {

@@ -1,4 +1,4 @@
-/** Runs work with the same key one after the other, in the order of arrival. Work with other keys does not wait. */
+/** Runs tasks with the same key one at a time, in order of arrival. Tasks with different keys run concurrently. */
 export class OnePerKey {
   readonly #last = new Map<string, Promise<unknown>>();
 

@@ -1,5 +1,5 @@
 'use strict';
-/** Loads a file of the user. The bundle cannot do that: its build turns each import() into require(). */
+/** Imports a user's module. The bundle cannot do that: its build turns each import() into require(). */
 const { createRequire } = require('node:module');
 const { pathToFileURL } = require('node:url');
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
-// Rebuilds if a source has changed, then runs the bundled command. In an installed package dist/ is there already. This is no ES module,
-// because their loader would cost each command 10 ms.
+// Rebuilds if a source has changed, then runs the bundled command. An installed package already contains dist/. This
+// file is CommonJS, because the ES module loader would add 10 ms to each command.
 const { accessSync, constants, existsSync } = require('node:fs');
 const { dirname, join } = require('node:path');
 const { pathToFileURL } = require('node:url');
@@ -37,7 +37,7 @@ function canWrite(folder) {
   }
 }
 
-/** In a copy of a checkout sources may look newer than the build: one that its user may not change is taken as it is. */
+/** Rebuilds a checkout, unless the build is read-only: in a copied checkout, sources may only look newer than it. */
 async function buildCheckout() {
   const isBuilt = existsSync(wholeProgram);
   if (!canWrite(isBuilt ? dirname(wholeProgram) : root)) {
@@ -49,7 +49,7 @@ async function buildCheckout() {
     if (!mayWantHelp(process.argv) || !isHelpCurrent()) await build();
   } catch (error) {
     if (error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    refuse(`what builds it is not installed. Run \`npm ci\` in ${root}`);
+    refuse(`the build tools are not installed. Run \`npm ci\` in ${root}`);
   }
 }
 
@@ -60,7 +60,7 @@ const whyNotBuilt = () =>
       '`prepack`. Run `npm ci && npm pack` in a clone of Kuorum, and install the file that this writes';
 
 async function main() {
-  // callers that start many commands from one build set this: the check for changes takes as long as the command
+  // the check for changes takes as long as a command, so callers that run many commands set KUORUM_NO_BUILD
   if (process.env.KUORUM_NO_BUILD === undefined && existsSync(builder)) await buildCheckout();
   if (!existsSync(wholeProgram)) refuse(`${wholeProgram} is missing. ${whyNotBuilt()}`);
   await run();

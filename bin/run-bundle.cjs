@@ -1,5 +1,5 @@
-// Runs the bundles of dist/ with their compiled code from the last build: a process starts 0.1 s sooner, a component 0.2 s, and a
-// cluster is many.
+// Runs the bundles of dist/ with V8's code cache from the last build. That saves 0.1 s at the start of a command, and
+// 0.2 s for each of a cluster's many components.
 const {
   closeSync,
   existsSync,
@@ -20,15 +20,15 @@ const dist = join(__dirname, '..', 'dist');
 const wholeProgram = join(dist, 'kuorum.cjs');
 /** Prints help texts and versions. It is a small part of the whole program. */
 const helpProgram = join(dist, 'help.cjs');
-/** These run single commands with a part of the text in memory: envtest starts the first two for each suite. */
+/** Smaller bundles for single commands, which save memory. envtest starts the first two for each suite. */
 const etcdProgram = join(dist, 'etcd.cjs');
 const apiserverProgram = join(dist, 'apiserver.cjs');
 const controllersProgram = join(dist, 'controllers.cjs');
-/** `kuorum dashboard` is open for hours. */
+/** `kuorum dashboard` has its own small bundle, because it runs for hours. */
 const dashboardProgram = join(dist, 'dashboard.cjs');
-/** The processes of a cluster that run no replica need less than half of the text. */
+/** For a cluster's processes other than the replicas. They need less than half of the whole program. */
 const nodeProgram = join(dist, 'node.cjs');
-/** The threads of the controllers and the scheduler. */
+/** For the threads of the controllers and the scheduler. */
 const loopsProgram = join(dist, 'control-loops.cjs');
 const ownPrograms = {
   etcd: etcdProgram,
@@ -48,10 +48,15 @@ const roleOf = ([, , command, name = '']) =>
 const programFor = (argv) => (!process.env.GOFAIL_HTTP && ownPrograms[roleOf(argv)]) || wholeProgram;
 
 const helpWords = ['--help', '-h', 'help', '--version', '-V', 'envtest'];
-/** True if the command may only want a text. If not, the small program says so before anything has happened. */
+/**
+ * True if the command may only ask for help or the version. If it does not, `printHelp` returns false and does nothing.
+ */
 const mayWantHelp = ([, , ...args]) => args.length === 0 || args.some((arg) => helpWords.includes(arg));
 
-/** Components load most of the whole program; other commands, and the balancer, would only pay for reading code they never run. */
+/**
+ * These commands use the large code cache, because they load most of the program. Other commands and the balancer would
+ * waste time reading cached code that they never run.
+ */
 const componentCommands = [
   'host-cluster',
   'etcd',
@@ -65,8 +70,9 @@ const componentCommands = [
 const codeFor = (argv) => (componentCommands.includes(argv[2]) && argv[3] !== 'front' ? 'components' : 'commands');
 
 /**
- * The build only loads modules, so its code lacks their functions. tools/rehearse.mjs starts a cluster with this variable, and each of these
- * roles keeps the code that it has run.
+ * The build only loads modules, so its code cache lacks their functions, which V8 compiles at the first call.
+ * tools/rehearse.mjs starts a cluster with this variable, and each role in `rehearsedRoles` then caches the code that
+ * it has run.
  */
 const isRehearsal = process.env.KUORUM_REHEARSAL !== undefined;
 const rehearsedRoles = [
@@ -82,8 +88,9 @@ const rehearsedRoles = [
 const firstLineMax = 200;
 
 /**
- * The compiled code of exactly this source, by the build id in its first line. `code`: 'components', 'commands' or a role. A package may
- * be installed on another kind of machine than it was built on, which V8 does not check, and run by several versions of Node.js.
+ * Returns the path of a bundle's code cache. `code` is 'components', 'commands' or a role. The name contains the build
+ * id from the source's first line. It also contains the CPU architecture, which V8 does not check, and the V8 version,
+ * because several versions of Node.js may run one package.
  */
 const cacheFile = (bundle, source, code) => {
   const build = /\/\* build (\w+) /.exec(source.slice(0, firstLineMax))?.[1] ?? 'none';
@@ -100,8 +107,9 @@ function cachedCode(bundle, source, code) {
 }
 
 /**
- * Returns the bundle as a function, as `require` runs a file. The words around it are written beside the file's bytes, because V8 would
- * keep a second copy of joined texts. The bundle is pure ASCII (esbuild escapes the rest), so a byte is a character.
+ * Returns the bundle's source wrapped in a function, as `require` does. The wrapper and the file share one buffer,
+ * because V8 would keep a second copy of concatenated strings. The bundle is pure ASCII (esbuild escapes the rest), so
+ * a byte is a character.
  */
 function readAsFunction(bundle) {
   const [before, after] = Module.wrap('|').split('|');
@@ -118,7 +126,7 @@ function readAsFunction(bundle) {
   }
 }
 
-/** V8 takes compiled code only under the flags with which it was kept. These undo all that our processes change. */
+/** V8 accepts a code cache only with the flags that created it. These reset every flag that our processes change. */
 const flagsOfCaches = [
   '--flush-bytecode',
   '--memory-reducer',
@@ -126,12 +134,14 @@ const flagsOfCaches = [
   '--max-semi-space-size=0',
   '--heap-growing-percent=0',
 ];
-/** Components of a cluster start with such flags (cluster/processes). V8 reads them again when it makes the heap of a thread. */
+/**
+ * The heap flags of a cluster's components (cluster/processes). V8 reads them again when it creates a thread's heap.
+ */
 const heapFlags = process.execArgv.filter((flag) =>
   /^--(no-memory-reducer|optimize-for-size|max-semi-space-size=)/.test(flag),
 );
 
-/** Flags belong to the process, so a thread leaves them alone. Its code is kept under those of a replica. */
+/** Flags apply to the whole process, so a worker thread does not set them. Its code cache uses a replica's flags. */
 const setFlags = (flags) => isMainThread && flags.forEach((flag) => setFlagsFromString(flag));
 
 function compile(bundle, ...codes) {
@@ -154,7 +164,7 @@ function keep(bundle, { script, source }, code) {
   renameSync(`${file}.${process.pid}`, file);
 }
 
-/** The program stays without compiled code if its user may not write there. */
+/** Writes the code cache at exit, unless the user may not write to dist/. */
 function keepAtExit(bundle, compiled, code) {
   process.on('exit', () => {
     try {
@@ -165,7 +175,7 @@ function keepAtExit(bundle, compiled, code) {
   });
 }
 
-/** Returns what the bundle exports. */
+/** Runs the bundle, and returns its exports. */
 function evaluate(script, bundle) {
   const main = script.runInThisContext();
   const module = { exports: {} };
@@ -179,7 +189,7 @@ function load(bundle, code, role) {
   const compiled = rehearses ? compile(bundle) : compile(bundle, own, code);
   if (rehearses) keepAtExit(bundle, compiled, own);
   else if (!compiled.isCached && isMainThread) {
-    // this version of Node.js has not built the package
+    // there is no code cache for this version of Node.js yet
     setFlagsFromString('--no-flush-bytecode'); // V8 drops the code of functions that have not run for a while
     keepAtExit(bundle, compiled, code);
   }

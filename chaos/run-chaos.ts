@@ -101,7 +101,7 @@ class ChaosRun {
   async #prepare(): Promise<void> {
     const { scenario, clients, seed } = this.#options;
     const { cluster } = this.run;
-    if (!(await this.run.untilServing())) throw new Error('the cluster does not work even without a fault');
+    if (!(await this.run.untilServing())) throw new Error('the cluster is unhealthy even before the first fault');
     // node faults need pods to hit, so deploy our own if the scenario has no set-up
     const needsPods = clients !== undefined && hasFaultOf(scenario, 'node') && scenario.setUp.length === 0;
     if (needsPods && cluster.nodeNames.length > 1 && cluster.layout.config.nodes.runtime === 'oci')

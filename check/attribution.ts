@@ -192,17 +192,15 @@ function unexplained(
   const lease = index.earlyEnd(timeline, revision);
   if (culprit === undefined) {
     const text =
-      lease === undefined
-        ? 'was made by no operation of the history'
-        : `ended lease ${lease} before it can have run out`;
+      lease === undefined ? 'was made by no operation of the history' : `ended lease ${lease} before its TTL was over`;
     return { text: `${what} ${text}`, operations: [] };
   }
   const { outcome } = culprit;
   const how =
     outcome.status === 'ok'
-      ? `is a doubled write: it was acknowledged with revision ${outcome.response.revision}`
+      ? `is a duplicate write: it was acknowledged with revision ${outcome.response.revision}`
       : outcome.status === 'unknown'
-        ? 'can only be of an operation that was applied twice, or was seen before it was called'
-        : 'is of an operation that was reported as not applied';
+        ? 'comes from an operation that was applied twice, or was seen before it was called'
+        : 'comes from an operation that was reported as not applied';
   return { text: `${what} ${how}\n  ${describeOperation(culprit)}`, operations: [culprit.id] };
 }

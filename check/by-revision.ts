@@ -95,7 +95,7 @@ export class ByRevision {
     const { revision } = response;
     if (revision < this.#timeline.first || revision > this.#timeline.last) {
       const what = writes ? 'acknowledged write is lost: revision' : 'answer from revision';
-      const text = `${what} ${revision}, which never was (the last is ${this.#timeline.last})`;
+      const text = `${what} ${revision}, which never existed (the last is ${this.#timeline.last})`;
       this.#violation(writes ? 'Durable' : 'Linearizable', text, operation);
       return one;
     }
@@ -138,7 +138,7 @@ export class ByRevision {
     const { revision } = response;
     const truth = this.#timeline.record(revision);
     if (revision === this.#timeline.first || truth === undefined) {
-      this.#violation('Linearizable', `acknowledged with revision ${revision}, which was there before`, operation);
+      this.#violation('Linearizable', `acknowledged with revision ${revision}, which already existed`, operation);
       return;
     }
     const effect = evaluate(this.#timeline.view(revision - 1), operation.request);

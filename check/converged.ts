@@ -18,7 +18,7 @@ export function checkConverged(members: readonly MemberState[], findings: Findin
   const name = ({ member, revision, hash }: MemberState): string => `${member}: revision ${revision}, hash ${hash}`;
   const behind = others.filter(({ revision }) => revision !== first.revision);
   if (behind.length > 0) {
-    findings.add('Converged', `members did not come to the same revision: ${[first, ...behind].map(name).join('; ')}`);
+    findings.add('Converged', `members did not reach the same revision: ${[first, ...behind].map(name).join('; ')}`);
   }
   for (const [i, a] of members.entries()) {
     for (const b of members.slice(i + 1)) {
@@ -41,7 +41,7 @@ export function checkLiveness(history: History, limits: LivenessLimits, findings
   const isAnswered = ({ outcome }: Operation): boolean => outcome.status === 'ok' || outcome.status === 'error';
   const done = tried.some((operation) => isAnswered(operation) && (operation.return ?? Infinity) <= due);
   if (tried.length > 0 && !done) {
-    const text = `no write was answered between the end of the faults (${faultsEndedAt}) and ${due}; the first tried:`;
+    const text = `no write was answered between the end of the faults (${faultsEndedAt}) and ${due}; the first attempt:`;
     findings.add('Live', `${text}\n  ${describeOperation(tried[0]!)}`, [tried[0]!.id]);
   }
   if (limits.answerMax === undefined) return;

@@ -89,6 +89,6 @@ void t.test('checkHistory checks 10,000 operations of 10 clients quickly', (t) =
   t.strictSame(violations, []);
   t.equal(stats.operations, 10_000);
   t.comment(`${ms.toFixed(0)} ms: ${JSON.stringify(stats)}`);
-  t.ok(ms < 10_000, 'far from a hang, even on a busy machine');
+  t.ok(ms < 10_000, 'the check takes less than 10 s, even on a busy machine');
   t.end();
 });

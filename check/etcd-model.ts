@@ -168,7 +168,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
     return state.revision;
   }
 
-  /** Explains to a reader why an operation is impossible in a state. Undefined if it is possible. */
+  /** Explains why an operation is impossible in a state. Undefined if it is possible. */
   explain(state: EtcdState, operation: ModelOperation): string | undefined {
     const next = this.#outcome(state, operation);
     return typeof next === 'string' ? next : undefined;
@@ -179,7 +179,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
     if (request.kind === 'lease-keep-alive') return this.#keepAlive(state, operation);
     const response = outcome.status === 'ok' ? outcome.response : undefined;
     if (response !== undefined && response.revision !== state.revision && response.revision !== state.revision + 1) {
-      return `says revision ${response.revision} where the store is at ${state.revision}`;
+      return `reports revision ${response.revision}, but the store is at ${state.revision}`;
     }
     const effect = evaluate(state, request);
     if (outcome.status === 'error') {
@@ -203,7 +203,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
     const truth = this.#revisions.get(next.revision);
     if (truth === undefined) return `there is no revision ${next.revision}`;
     const text = eventsDifference(truth, events);
-    return text === undefined ? next : `revision ${next.revision} has other events: ${text}`;
+    return text === undefined ? next : `revision ${next.revision} has different events: ${text}`;
   }
 
   /** A member may report an expired lease as gone, even before the expiry is in the log. */
@@ -217,7 +217,7 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
     if (outcome.status === 'unknown') return 'changes nothing';
     if (!gone) return alive ? state : `lease ${lease} does not exist`;
     const mayBeOver = this.#leases.mayHaveEnded(lease, operation.return ?? Infinity);
-    return alive && !mayBeOver ? `lease ${lease} exists and has not run out` : state;
+    return alive && !mayBeOver ? `lease ${lease} exists and has not expired` : state;
   }
 }
 

@@ -120,10 +120,10 @@ function runSearch(
   const state = stateAfter(model, verdict.linearized);
   const before = verdict.linearized.slice(-shownMax).map((op) => `  ${describeModelOperation(op)}`);
   const stuck = verdict.stuck.map(
-    (op) => `  ${describeModelOperation(op)}: ${model.explain(state, op) ?? 'no way on'}`,
+    (op) => `  ${describeModelOperation(op)}: ${model.explain(state, op) ?? 'no valid order follows it'}`,
   );
   const text = [
-    `no order of the operations explains the answers; the longest has ${verdict.linearized.length}, the last of them:`,
+    `no order of the operations explains the answers; the longest valid order has ${verdict.linearized.length} operations, and ends with:`,
     ...before,
     `then the store is at revision ${state.revision}, and one of these has to follow:`,
     ...stuck,

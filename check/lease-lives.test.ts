@@ -38,13 +38,13 @@ const cases: Readonly<Record<string, Case>> = {
   'a lease that ends less than one TTL after its last renewal': {
     operations: [keepAlive(1000)],
     end: endAt(2999),
-    says: /lease 7 ended in revision 3, before the time that it was kept alive for/,
+    says: /lease 7 ended in revision 3, less than one TTL after a keep-alive/,
   },
   'a lease that ends early by revocation': { operations: [keepAlive(1000), revoke(1500, 3)], end: endAt(1501) },
   'a renewal that succeeds while the lease ends': {
     operations: [keepAlive(2009)],
     end: endAt(2010),
-    says: /lease 7 ended in revision 3, before the time that it was kept alive for/,
+    says: /lease 7 ended in revision 3, less than one TTL after a keep-alive/,
   },
   'a renewal after the lease has ended': {
     operations: [keepAlive(2020)],

@@ -87,7 +87,7 @@ function keptAlive(
   if (call > end.time) return `lease ${lease} had ended in revision ${end.revision} when it was kept alive`;
   if (unitsPerSecond === undefined || revokedFrom < end.time) return undefined;
   if (end.time >= call + ttlSeconds * unitsPerSecond) return undefined;
-  return `lease ${lease} ended in revision ${end.revision}, before the time that it was kept alive for was over`;
+  return `lease ${lease} ended in revision ${end.revision}, less than one TTL after a keep-alive`;
 }
 
 /** Describes one key that is attached to `lease` at `revision`; undefined if there is none. */

@@ -13,7 +13,7 @@ export function checkLocks(locks: readonly LockTaken[], timeline: Timeline, find
     const own = created ?? waiters.find((kv) => kv.key === key)?.createRevision;
     const older = waiters.find((kv) => own !== undefined && kv.createRevision < own);
     if (own !== undefined && older === undefined) continue;
-    const why = older === undefined ? 'its key does not exist' : `${describeKv(older)} was there before`;
-    findings.add('Exclusive', `${member} gave lock ${name} to ${key} at revision ${revision}, and ${why}`);
+    const why = older === undefined ? 'its key does not exist' : `${describeKv(older)} is older`;
+    findings.add('Exclusive', `${member} gave lock ${name} to ${key} at revision ${revision}, but ${why}`);
   }
 }

@@ -84,7 +84,7 @@ export class Refusals {
       case 'lease-not-found': {
         const leases = leasesUsed(request);
         return leases.length > 0 && leases.every((lease) => this.#certainlyAlive(lease, operation))
-          ? `refused because of a missing lease (${leases.join()}), which existed all the time`
+          ? `refused because of a missing lease (${leases.join()}), which existed during the whole call`
           : undefined;
       }
       case 'lease-exists': {
@@ -114,7 +114,7 @@ export class Refusals {
       const done = this.#compacts.filter((c) => isOver(c, operation)).map(compactTo);
       const compacted = Math.max(this.#compactedBefore, ...done);
       if (revision < compacted && request.serializable !== true) {
-        return `read at revision ${revision}, compacted away before (to ${compacted})`;
+        return `read at revision ${revision} after a compaction to ${compacted}`;
       }
     }
     return undefined;
@@ -126,7 +126,7 @@ export class Refusals {
       outcome.status === 'ok' && outcome.response.kind === 'lease-keep-alive' && outcome.response.ttlSeconds <= 0;
     if (request.kind === 'lease-keep-alive' && isGone) {
       return this.#certainlyAlive(request.lease, operation)
-        ? `lease ${request.lease} is said to be gone, but existed all the time`
+        ? `lease ${request.lease} is reported as gone, but existed during the whole call`
         : undefined;
     }
     for (const lease of request.kind === 'txn' ? [] : leasesUsed(request)) {

@@ -35,7 +35,8 @@ function problemOf(timeline: Timeline, operation: Operation, claims: Claims): st
   const { outcome, request } = operation;
   if (outcome.status !== 'ok') return undefined;
   const { revision } = outcome.response;
-  if (revision < timeline.first || revision > timeline.last) return `read from revision ${revision}, which never was`;
+  if (revision < timeline.first || revision > timeline.last)
+    return `read from revision ${revision}, which never existed`;
   const effect = evaluate(timeline.view(revision), request);
   if ('error' in effect) return `should be refused as ${effect.error}`;
   const text = resultDifference(effect.result, outcome.response);

@@ -118,7 +118,7 @@ export class Timeline {
       if (!sameKv({ ...kv, ...should }, kv)) return `is ${describeKv(kv)} after ${describeKv(before)}`;
     }
     if (prevKv === undefined || sameKv(prevKv, before)) return undefined;
-    return `says that there was ${describeKv(prevKv)} before, where there was ${describeKv(before)}`;
+    return `has the previous value ${describeKv(prevKv)} instead of ${describeKv(before)}`;
   }
 
   #indexOf(key: Key): number {

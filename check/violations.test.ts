@@ -56,7 +56,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'lost acknowledged write at the end': {
     checker: 'Durable',
-    says: /acknowledged write is lost: revision 12, which never was/,
+    says: /acknowledged write is lost: revision 12, which never existed/,
     more: [put('e', '9')],
     corrupt: (story) => story.revisions.pop(),
   },
@@ -65,9 +65,9 @@ const operationCases: Readonly<Record<string, Case>> = {
     says: /acknowledged write is lost: its revision 3 .*b=2.*b=other/s,
     corrupt: (story) => (events(story, 3)[0]!.kv.value = 'other'),
   },
-  'doubled write': {
+  'duplicate write': {
     checker: 'Linearizable',
-    says: /revision 12 .* doubled write: it was acknowledged with revision 10/,
+    says: /revision 12 .* duplicate write: it was acknowledged with revision 10/,
     more: [put('c', '7')],
     corrupt: (story) => story.operations.pop(),
   },
@@ -178,7 +178,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'read of a compacted revision': {
     checker: 'Linearizable',
-    says: /read at revision 3, compacted away before \(to 5\)/,
+    says: /read at revision 3 after a compaction to 5/,
     corrupt: (story) => {
       const response = { kind: 'range' as const, kvs: [], count: 0, revision: 11 };
       operation(story, 18).outcome = { status: 'ok', response };
@@ -213,7 +213,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'lease ends before its TTL is over': {
     checker: 'Linearizable',
-    says: /ended lease 7 before it can have run out/,
+    says: /ended lease 7 before its TTL was over/,
     corrupt: (story) => (operation(story, 9).outcome = { status: 'failed' }),
     ends: { unitsPerSecond: 10 },
   },
@@ -235,7 +235,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'keep-alive says that a live lease is gone': {
     checker: 'Lease',
-    says: /lease 8 is said to be gone, but existed all the time/,
+    says: /lease 8 is reported as gone, but existed during the whole call/,
     more: [
       { kind: 'lease-grant', lease: '8', ttlSeconds: 100 },
       { kind: 'lease-keep-alive', lease: '8' },
@@ -245,7 +245,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'a live lease is not found': {
     checker: 'Lease',
-    says: /missing lease \(8\), which existed all the time/,
+    says: /missing lease \(8\), which existed during the whole call/,
     more: [
       { kind: 'lease-grant', lease: '8', ttlSeconds: 100 },
       { kind: 'put', key: 'm', value: '1', lease: '8' },
@@ -289,7 +289,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'a lock is granted to two clients': {
     checker: 'Exclusive',
-    says: /m2 gave lock l to l\/2 at revision 13, and l\/1=.* was there before/,
+    says: /m2 gave lock l to l\/2 at revision 13, but l\/1=.* is older/,
     more: [put('l/1', ''), put('l/2', '')],
     corrupt: () => {},
     ends: {
@@ -301,7 +301,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'an election has two winners': {
     checker: 'Exclusive',
-    says: /m2 gave lock l to l\/2 at revision 13, and l\/1=.* was there before/,
+    says: /m2 gave lock l to l\/2 at revision 13, but l\/1=.* is older/,
     more: [put('l/1', ''), put('l/3', '')],
     corrupt: () => {},
     ends: {
@@ -313,7 +313,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'a lock is granted although its key does not exist': {
     checker: 'Exclusive',
-    says: /m1 gave lock l to l\/1 at revision 3, and its key does not exist/,
+    says: /m1 gave lock l to l\/1 at revision 3, but its key does not exist/,
     corrupt: () => {},
     ends: { locks: [{ name: 'l', key: 'l/1', revision: 3, member: 'm1' }] },
   },
@@ -325,7 +325,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'a member never catches up': {
     checker: 'Converged',
-    says: /did not come to the same revision: m1.* m3: revision 9/,
+    says: /did not reach the same revision: m1.* m3: revision 9/,
     corrupt: () => {},
     ends: { members: [member('m1', 11, 'aa'), member('m3', 9, 'cc')] },
   },
@@ -358,12 +358,12 @@ const operationCases: Readonly<Record<string, Case>> = {
 const watchCases: Readonly<Record<string, Case>> = {
   'a key outside of the range': {
     checker: 'Filter',
-    says: /outside of what was asked for: put a=1/,
+    says: /that the watch did not request: put a=1/,
     corrupt: (story) => Object.assign(story.watches[0]!.request, { key: 'b' }),
   },
   'a put event on a watch that filters out puts': {
     checker: 'Filter',
-    says: /outside of what was asked for: put c=5/,
+    says: /that the watch did not request: put c=5/,
     corrupt: (story) => eventResponses(story, 2)[1]!.events.push(events(story, 8)[0]!),
   },
   'reordered events': {
@@ -419,22 +419,22 @@ const watchCases: Readonly<Record<string, Case>> = {
   },
   'old events on a watch from the future (etcd 20221)': {
     checker: 'Resumable',
-    says: /put a at 2 came on a watch from revision 100 on/,
+    says: /put a at 2 came on a watch that starts at revision 100/,
     corrupt: (story) => Object.assign(story.watches[0]!.request, { startRevision: 100 }),
   },
   'first event left out': {
     checker: 'Resumable',
-    says: /from revision 2 on began with put b at 3 and left out put a at 2/,
+    says: /from revision 2 began with put b at 3 and left out put a at 2/,
     corrupt: (story) => story.watches[0]!.responses.splice(1, 1),
   },
   'delete at the compaction revision left out (etcd 19179)': {
     checker: 'Resumable',
-    says: /from revision 5 on began with delete l at 7 and left out delete b at 5/,
+    says: /from revision 5 began with delete l at 7 and left out delete b at 5/,
     corrupt: (story) => story.watches[1]!.responses.splice(1, 1),
   },
   'events lost between a watch and its resumption': {
     checker: 'Resumable',
-    says: /goes on from revision 7 after watch 4 came to 5: put l=4 at 6 is lost/,
+    says: /resumes from revision 7, but watch 4 reached only 5: put l=4 at 6 is lost/,
     corrupt: (story) => {
       Object.assign(story.watches[2]!.request, { startRevision: 7 });
       story.watches[2]!.responses.splice(1, 1);
@@ -463,7 +463,7 @@ const watchCases: Readonly<Record<string, Case>> = {
   },
   'previous value wrong': {
     checker: 'PrevKV',
-    says: /put a=3 at 4 came with the previous value a=old .*which was a=1/,
+    says: /put a=3 at 4 came with the previous value a=old .*instead of a=1/,
     corrupt: (story) => (eventResponses(story, 1)[2]!.events[0]!.prevKv!.value = 'old'),
   },
   'previous value missing': {
@@ -473,7 +473,7 @@ const watchCases: Readonly<Record<string, Case>> = {
   },
   'previous value for a key that did not exist': {
     checker: 'PrevKV',
-    says: /put b=2 at 3 came with the previous value b=2 .*which was nothing/,
+    says: /put b=2 at 3 came with the previous value b=2 .*instead of nothing/,
     corrupt: (story) =>
       (eventResponses(story, 1)[1]!.events[0]!.prevKv = { ...eventResponses(story, 1)[1]!.events[0]!.kv }),
   },
@@ -489,7 +489,7 @@ const watchCases: Readonly<Record<string, Case>> = {
   },
   'event of a revision that never existed': {
     checker: 'Genuine',
-    says: /event of revision 12, which never was: put e=9/,
+    says: /event of revision 12, which never existed: put e=9/,
     more: [put('e', '9')],
     corrupt: (story) => {
       story.revisions.pop();
@@ -498,7 +498,7 @@ const watchCases: Readonly<Record<string, Case>> = {
   },
   'event before its write was requested': {
     checker: 'Genuine',
-    says: /put b=2 at 3 came at 12, before its write \(#2\) was asked for at 20/,
+    says: /put b=2 at 3 came at 12, before its write \(#2\) was requested at 20/,
     corrupt: (story) => (eventResponses(story, 1)[1]!.time = 12),
   },
   'watch cancelled for a compaction that removed none of its events': {

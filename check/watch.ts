@@ -16,10 +16,10 @@ type Check = (watched: Watched) => Generator<string>;
 const nameOf = ({ type, kv }: Event): string => `${type} ${kv.key} at ${kv.modRevision}`;
 const idOf = ({ kv }: Event): string => `${kv.modRevision}/${kv.key}`;
 
-/** A watch must not deliver events outside of its request. */
+/** A watch must deliver only events that match its request. */
 function* filter({ watch, delivered }: Watched): Generator<string> {
   for (const { event } of delivered) {
-    if (!matches(watch, event)) yield `event outside of what was asked for: ${describeEvent(event)}`;
+    if (!matches(watch, event)) yield `event that the watch did not request: ${describeEvent(event)}`;
   }
 }
 
@@ -84,13 +84,13 @@ function* resumable(watched: Watched): Generator<string> {
   const { start, delivered } = watched;
   if (start === undefined) return;
   for (const { event } of delivered) {
-    if (event.kv.modRevision < start) yield `${nameOf(event)} came on a watch from revision ${start} on`;
+    if (event.kv.modRevision < start) yield `${nameOf(event)} came on a watch that starts at revision ${start}`;
   }
   const first = delivered.find(({ event }) => event.kv.modRevision >= start);
   if (first === undefined) return;
   const skipped = [...watched.expected(start, first.event.kv.modRevision - 1)];
   if (skipped.length > 0) {
-    yield `a watch from revision ${start} on began with ${nameOf(first.event)} and left out ${nameOf(skipped[0]!)}`;
+    yield `a watch from revision ${start} began with ${nameOf(first.event)} and left out ${nameOf(skipped[0]!)}`;
   }
 }
 
@@ -138,7 +138,7 @@ function* prevKv({ watch, delivered, truth }: Watched): Generator<string> {
     } else if (watch.request.prevKv !== true) {
       yield `${describeEvent(event)} came with a previous value that was not asked for`;
     } else if (!sameKv(event.prevKv, before)) {
-      yield `${describeEvent(event)} came with the previous value ${describeKv(event.prevKv)}, which was ${describeKv(before)}`;
+      yield `${describeEvent(event)} came with the previous value ${describeKv(event.prevKv)} instead of ${describeKv(before)}`;
     }
   }
 }
@@ -149,7 +149,7 @@ function* genuine({ delivered, truth: { timeline, claims } }: Watched): Generato
     const revision = event.kv.modRevision;
     if (revision <= timeline.first) continue; // older than the history
     if (revision > timeline.last) {
-      yield `event of revision ${revision}, which never was: ${describeEvent(event)}`;
+      yield `event of revision ${revision}, which never existed: ${describeEvent(event)}`;
       continue;
     }
     const events = timeline.events(revision);
@@ -159,7 +159,7 @@ function* genuine({ delivered, truth: { timeline, claims } }: Watched): Generato
     }
     const maker = claims.get(revision);
     if (maker !== undefined && maker !== 'lease-end' && time < maker.call) {
-      yield `${describeEvent(event)} came at ${time}, before its write (#${maker.id}) was asked for at ${maker.call}`;
+      yield `${describeEvent(event)} came at ${time}, before its write (#${maker.id}) was requested at ${maker.call}`;
     }
   }
 }
@@ -227,7 +227,7 @@ export function checkWatches(
 function* resumeGap(before: Watched, after: Watched): Generator<string> {
   if (before.start === undefined || after.start === undefined) return;
   for (const event of before.expected(before.bookmark + 1, after.start - 1)) {
-    yield `goes on from revision ${after.start} after watch ${before.watch.id} came to ${before.bookmark}: ${describeEvent(event)} is lost between`;
+    yield `resumes from revision ${after.start}, but watch ${before.watch.id} reached only ${before.bookmark}: ${describeEvent(event)} is lost`;
   }
 }
 

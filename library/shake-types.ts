@@ -31,7 +31,7 @@ export interface ShakeOptions {
 }
 
 export interface ShakeFinding {
-  /** Such as `After a crash that follows the creation of Secret shop, ConfigMap shop is never made.` */
+  /** Such as `After a crash that follows the creation of Secret shop, ConfigMap shop is never created.` */
   readonly text: string;
   /** The step after which the state is wrong. */
   readonly step: string;

@@ -79,7 +79,10 @@ export function removeOrEmpty(path: string): void {
   }
 }
 
-/** Deletes a folder, so that a crash leaves no part of it under its name. A mount point is only emptied. */
+/**
+ * Deletes a folder. It is renamed first, so a crash cannot leave it half deleted under its own name. A mount point is
+ * only emptied.
+ */
 export function deleteFolder(dir: string): void {
   const deleted = `${dir}.deleted`;
   remove(deleted);
@@ -89,7 +92,9 @@ export function deleteFolder(dir: string): void {
   syncToDisk(dir);
 }
 
-/** Moves a folder to a sibling path without content. After a crash, at least one of the two has all the data. */
+/**
+ * Moves a folder to a sibling path that is missing or empty. After a crash, at least one of the two has all the data.
+ */
 export function moveFolder(from: string, to: string): void {
   const isLink = lstatSync(to, { throwIfNoEntry: false })?.isSymbolicLink() === true;
   if (!isLink && maybeRename(from, to)) return;

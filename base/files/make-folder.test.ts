@@ -10,7 +10,7 @@ for (const [name, make] of Object.entries({
   makeFolder,
   makeFolderSync: async (folder: string, mode?: number) => makeFolderSync(folder, mode),
 })) {
-  void t.test(`${name} creates missing folders and leaves the others unchanged`, async (t) => {
+  void t.test(`${name} creates missing folders and leaves existing ones unchanged`, async (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'kuorum-folder-'));
     t.teardown(() => rmSync(dir, { recursive: true, force: true }));
     await make(join(dir, 'a/b/c'), 0o700);
@@ -21,7 +21,7 @@ for (const [name, make] of Object.entries({
     await t.rejects(make(join(dir, 'file/below')), { code: 'ENOTDIR' });
   });
 
-  void t.test(`${name} fails where the file system allows no new folder`, { skip }, async (t) => {
+  void t.test(`${name} fails if the file system allows no new folder`, { skip }, async (t) => {
     await t.rejects(make('/proc/kuorum/data'), { code: 'ENOENT' });
   });
 }

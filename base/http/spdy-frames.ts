@@ -69,7 +69,7 @@ export class SpdyFrameReader {
     const frames: SpdyFrame[] = [];
     for (;;) {
       const length = bytes.length < headBytes ? 0 : bytes.readUIntBE(5, 3);
-      if (length > frameBytesMax) throw new Error(`a SPDY frame of ${length} bytes`);
+      if (length > frameBytesMax) throw new Error(`a SPDY frame of ${length} bytes is too large`);
       const end = headBytes + length;
       this.#wantedBytes = end;
       if (bytes.length < end) break;

@@ -87,8 +87,9 @@ export function upgradeHead({ rawHeaders }: IncomingMessage): string {
 }
 
 /**
- * Closes `to` because `from` has closed. After a normal end, a client must close first. Otherwise its next ping would
- * reset the connection, and the kernel would drop the bytes that the client has not read yet.
+ * Closes `to` because `from` has closed. If the server has ended normally, it waits for the client to close. Otherwise
+ * the client's next ping would reset the connection, and the kernel would drop the bytes that the client has not read
+ * yet.
  */
 function closeAfter(from: Duplex, to: Duplex, isClient: boolean): void {
   const close = (): void => void to.destroy();

@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
 import { lastBytesMs } from './http-limits.ts';
 
-/** the limit of a client's message */
+/** the maximum size of a client's message */
 const messageBytesMax = 4 * 1024 * 1024;
 /** The limit of unread pongs, for clients that send pings but do not read. */
 const unreadPongBytesMax = 64 * 1024;

@@ -24,14 +24,14 @@ export function processMetrics(clock: Clock): string {
   return [
     one('process_cpu_seconds_total', 'counter', 'CPU time spent.', (user + system) / 1e6),
     one('process_resident_memory_bytes', 'gauge', 'Memory in use.', rss),
-    one('process_start_time_seconds', 'gauge', 'When the process began, in seconds since 1970.', startS),
+    one('process_start_time_seconds', 'gauge', 'Start time of the process, in seconds since 1970.', startS),
     one('nodejs_heap_size_used_bytes', 'gauge', "Memory in use on Node.js's heap.", heapUsed),
-    one('nodejs_external_memory_bytes', 'gauge', 'Memory in use beside the heap: buffers.', external),
+    one('nodejs_external_memory_bytes', 'gauge', 'Memory in use outside the heap, such as buffers.', external),
     ...(files === undefined
       ? []
       : [
-          one('process_open_fds', 'gauge', 'Files and sockets open.', files.open),
-          one('process_max_fds', 'gauge', 'How many may be open.', files.max),
+          one('process_open_fds', 'gauge', 'Open files and sockets.', files.open),
+          one('process_max_fds', 'gauge', 'Maximum number of open files and sockets.', files.max),
         ]),
   ].join('');
 }

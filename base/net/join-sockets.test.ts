@@ -44,7 +44,7 @@ void t.test('joinSockets delivers all bytes to a slow client that keeps sending 
   }
 });
 
-void t.test('joinSockets delivers all bytes of a side that fails after its end', async (t) => {
+void t.test('joinSockets delivers all bytes of a socket that fails after its end event', async (t) => {
   const random = seededRandom(2);
   for (let round = 0; round < 6; round++) {
     const { client, upstream, server } = await joined(t);

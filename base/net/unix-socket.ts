@@ -37,8 +37,8 @@ export function connectUnix(path: string, options: Omit<IpcNetConnectOpts, 'path
 }
 
 /**
- * Lets `server` listen at `path`, only for this user. It atomically replaces the socket of a killed process, so clients
- * find either the old or the new one. Resolves with a function that removes the socket.
+ * Makes `server` listen at `path`, which only this user can access. It atomically replaces the socket of a killed
+ * process, so clients find either the old or the new one. Resolves with a function that removes the socket.
  */
 export async function listenUnix(server: Server, path: string): Promise<() => void> {
   const fresh = `${path}.${process.pid}`;
@@ -63,7 +63,7 @@ export async function listenUnix(server: Server, path: string): Promise<() => vo
   };
 }
 
-/** The path of the socket `name` in a cluster's folder `run`. */
+/** The path of the socket `name` in a cluster's `run` folder. */
 export const socketIn = (runDir: string, name: string): string => join(runDir, `${name}.sock`);
 
 /** Like `listenUnix`, but the returned `stop` also closes the server and all connections. */

@@ -6,7 +6,7 @@ import { endSignals } from './end-signals.ts';
 const cleanUpMs = 15_000;
 
 /**
- * A script that waits until its stdin closes, which happens however the command ends.
+ * A script that waits until its stdin closes, which happens no matter how the command ends.
  * It then sends SIGTERM to each process with the environment variable `$1`, and SIGKILL 3 s later.
  * If it reads a line, it exits without killing anything.
  */
@@ -31,9 +31,9 @@ export interface Guard {
 }
 
 /**
- * Kills the children that this process starts from now on, and their descendants, when it ends, even by SIGKILL. If
- * this process still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals, and
- * should exit sooner.
+ * When this process ends, even by SIGKILL, kills the children that it started after this call, and their descendants.
+ * If this process still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals,
+ * and should exit sooner.
  */
 export function killDescendantsOnExit(exitCode: number): Guard {
   const variable = `KUORUM_RUN_${randomBytes(8).toString('hex')}`;

@@ -26,7 +26,7 @@ function ps(pid: number, column: string): string | undefined {
 /** without /proc, the functions below spawn `ps`, and `childrenOf` finds nothing */
 export const hasProc = existsSync('/proc/self/stat');
 
-/** Returns the pids of a process' running children. */
+/** Returns the pids of a process's running children. */
 export function childrenOf(pid: number): number[] {
   if (!hasProc) return [];
   try {

@@ -17,7 +17,7 @@ const collectionsAfterWork = 8;
 
 let collect: (() => void) | undefined;
 
-/** Collects the whole heap of this thread, which pauses meanwhile. */
+/** Runs a full garbage collection, which blocks this thread. */
 export function collectGarbage(): void {
   if (collect === undefined) {
     setFlagsFromString('--expose-gc');

@@ -1,4 +1,4 @@
-/** Checks of how much work an algorithm does. */
+/** Measures how much work an algorithm does. */
 
 /** Returns how often `work` calls a method of `object`. */
 export function countCalls<K extends string>(
@@ -22,7 +22,7 @@ export function countCalls<K extends string>(
 
 /**
  * Measures the CPU time of `work`, if its steps cannot be counted, as in a regular expression. CPU time varies between
- * machines, so choose an input that stays far below the test's limit in linear time.
+ * machines, so choose an input for which a linear algorithm stays far below the test's limit.
  */
 export function cpuMs(work: () => void): number {
   const before = process.cpuUsage();

@@ -9,7 +9,7 @@ export function stringEnd(text: string, start: number): number {
   }
 }
 
-/** Reads a string that is a valid JSON value (see json-splitter.ts), so it needs no checks. */
+/** Reads the tokens of a JSON value. It checks nothing, so the value must be valid (see json-splitter.ts). */
 export class JsonCursor {
   readonly text: string;
   pos = 0;

@@ -47,7 +47,7 @@ class Scan {
   readonly stack: (typeof inKey | typeof inObject | typeof inArray)[] = [];
   /** the top-level value is complete */
   done = false;
-  /** the value was already complete before the last character, because a number ends with the next character */
+  /** true if the value ended before the last character read: only the character after a number shows its end */
   pastEnd = false;
 
   open(what: typeof inKey | typeof inArray): void {

@@ -2,7 +2,7 @@ import t from 'tap';
 import { Beat } from './beat.ts';
 import { sleep, systemClock, wallOrigin } from '../clock.ts';
 
-void t.test('tasks with different periods share the process’ wake-ups', async (t) => {
+void t.test('tasks with different periods share the process’s wake-ups', async (t) => {
   const beat = new Beat(() => systemClock.monotonicMs());
   const runs: { of: string; atMs: number; turn: object }[] = [];
   const startMs = systemClock.monotonicMs();
@@ -27,7 +27,7 @@ void t.test('tasks with different periods share the process’ wake-ups', async 
   t.equal(runs.length, count, 'stopped tasks no longer run');
 });
 
-void t.test('the runs of a periodic task are aligned to shared instants, whenever it was added', (t) => {
+void t.test('the runs of a periodic task are aligned to shared instants, no matter when it was added', (t) => {
   let nowMs = 0;
   const cases = [
     { askedAtMs: 0, periodMs: 1000, firstAtMs: 1000 },
@@ -40,7 +40,7 @@ void t.test('the runs of a periodic task are aligned to shared instants, wheneve
     const beat = new Beat(() => nowMs);
     nowMs = askedAtMs;
     beat.every(periodMs, () => {}, false);
-    t.equal(beat.nextMs, firstAtMs, `each ${periodMs} ms, asked for at ${askedAtMs} ms`);
+    t.equal(beat.nextMs, firstAtMs, `every ${periodMs} ms, added at ${askedAtMs} ms`);
   }
   t.end();
 });

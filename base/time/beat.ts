@@ -2,7 +2,7 @@
 const beatMs = 100;
 /** Alignments, in beats. A task uses the largest one that divides its period, so that tasks run together. */
 const steps = [100, 50, 10, 5, 1];
-/** Node.js counts a timer from the start of the current turn, so it may fire this much too early. */
+/** Node.js counts a timer from the start of the current event loop iteration, so it may fire this much too early. */
 const earlyMs = 15;
 
 /**

@@ -76,7 +76,7 @@ void t.test('timeoutSignal aborts with a TimeoutError', async (t) => {
   t.equal(signal.reason.name, 'TimeoutError');
 });
 
-void t.test('a timer waits for its whole delay, also beyond the limit of setTimeout', (t) => {
+void t.test('a timer waits for its whole delay, even beyond the limit of setTimeout', (t) => {
   const random = seededRandom(1);
   const real = globalThis.setTimeout;
   for (const delayMs of [

@@ -40,7 +40,7 @@ export interface Generated {
   readonly busyShare: number;
 }
 
-/** At a fixed rate, further calls wait in the generator. That time counts as their latency. */
+/** At a fixed rate, calls above this limit wait in the generator. That time counts as their latency. */
 const inFlightMax = 4096;
 const silenceSecondsMax = 60;
 const tickMsMin = 0.25;

@@ -85,7 +85,9 @@ const latencyOf = ({ latencies, calls }: Generated): Pick<Measured, 'p50Ms' | 'p
   p99Ms: rounded(latencies.percentile(0.99)),
 });
 
-/** Returns `wanted` if it is at most `loadShareMax` of the `highest` measured rate; otherwise about half of that. */
+/**
+ * Returns `wanted` if it is at most `loadShareMax` of the `highest` measured rate; otherwise about half of `highest`.
+ */
 export const rateFor = (wanted: number, highest: number): number =>
   wanted <= highest * loadShareMax ? wanted : Math.max(1, Number((highest / 2).toPrecision(1)));
 
@@ -131,8 +133,8 @@ interface Contender<Subject> {
 
 /**
  * Warms the subjects up, measures their highest rates with the CPU time, and then their latencies at one fixed rate
- * that all of them sustain. They take turns in each round, so that a change of the machine's load affects all equally.
- * A subject gets no call after its first error.
+ * that all of them sustain. The subjects take turns in each round, so that a change of the machine's load affects all
+ * equally. A subject gets no call after its first error.
  */
 export async function measure<Subject extends Measurable>(
   workload: Workload<Subject>,

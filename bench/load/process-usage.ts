@@ -41,14 +41,14 @@ export function residentBytes(pid: number): number {
 
 /**
  * Returns a process's proportional set size (PSS).
- * A page that n processes share counts as one nth, so the sum is their total memory.
+ * A page that n processes share counts as 1/n of a page for each, so their sum is the total memory.
  */
 export function shareBytes(pid: number): number {
   const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
   return Number(/^Pss:\s+(\d+) kB/m.exec(rollup)?.[1] ?? 0) * 1024;
 }
 
-/** Returns how often the process' threads woke up since their start. */
+/** Returns how often the process's threads woke up since their start. */
 export function wakeUps(pid: number): number {
   let sum = 0;
   for (const thread of readdirSync(`/proc/${pid}/task`)) {

@@ -29,9 +29,9 @@ const svg = (label: string, height: number, parts: readonly string[]): string =>
 const colorOf = ({ target }: { readonly target: string }): string => (target === 'etcd' ? 'etcd' : 'kuorum');
 
 const charts: readonly (readonly [title: string, figure: Figure])[] = [
-  ['Calls a second: more is better', 'perSecond'],
-  ['p99 in milliseconds: less is better', 'p99Ms'],
-  ['CPU time of a call in microseconds: less is better', 'cpuUs'],
+  ['Calls per second: higher is better', 'perSecond'],
+  ['p99 in milliseconds: lower is better', 'p99Ms'],
+  ['CPU time per call in microseconds: lower is better', 'cpuUs'],
 ];
 
 /**

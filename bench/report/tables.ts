@@ -102,7 +102,7 @@ export function warningsOf({ measurements, failovers, warnings }: BenchResult): 
   return [
     ...failovers.flatMap((one) =>
       one.lost > 0 || one.outageMs === undefined
-        ? `Failed: the leader's kill (${sideName(one)}): ${failoverText(one)}`
+        ? `Failed: failover after killing the leader (${sideName(one)}): ${failoverText(one)}`
         : [],
     ),
     ...measurements.flatMap((one) =>
@@ -119,7 +119,7 @@ export function warningsOf({ measurements, failovers, warnings }: BenchResult): 
 /** Returns the sentences below the tables. */
 export const notesOf = ({ measurements, notes, warnings }: BenchResult): string[] => [
   'Figures are medians of the rounds; ± is half the range from the lowest to the highest. A difference within the two ranges is a tie.',
-  'CPU: of all servers for one call. p50, p99: from the intended start of each call, at the rate in the last column (max: the highest).',
+  'CPU is the time of all servers per call. p50 and p99 count from the scheduled start of each call, at the rate in the last column (max: full speed).',
   ...(measurements.some(({ isCold }) => isCold)
     ? ["cold: the first calls after a start, when Node.js has not yet compiled Kuorum's hot code."]
     : []),

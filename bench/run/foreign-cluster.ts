@@ -104,7 +104,7 @@ export async function prepareForeignCluster(
   const side = { api: 'kubernetes', target: config.servers[0]! } as const;
   const missing = await withClient(config, (client) => missingPermissions(client, namespace, signal)).catch(
     (error: unknown) => {
-      throw new UserError(`cannot ask ${side.target} for your rights: ${messageOf(error)}`, 1, { cause: error });
+      throw new UserError(`cannot check your permissions at ${side.target}: ${messageOf(error)}`, 1, { cause: error });
     },
   );
   if (missing.length > 0)

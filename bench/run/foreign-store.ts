@@ -46,7 +46,7 @@ async function spaceOf(target: StoreTarget, url: string): Promise<Space> {
   const usedBytes = status?.dbSize ?? metric('etcd_mvcc_db_total_size_in_bytes');
   const quotaBytes = metric('etcd_server_quota_backend_bytes');
   if (Number.isNaN(usedBytes + quotaBytes))
-    throw new Error('neither its status nor its /metrics tell its size and quota. Name a member, not a proxy');
+    throw new Error('neither its status nor its /metrics report its size and quota. Name a member, not a proxy');
   return { usedBytes, quotaBytes: quotaBytes > 0 ? quotaBytes : Infinity };
 }
 
@@ -72,7 +72,7 @@ async function deleteKeys(target: StoreTarget): Promise<void> {
     const { deleted } = await call<{ deleted: number }>(target, 'KV/DeleteRange', keysBelow(target.prefix));
     if (deleted === 0) return;
   }
-  throw new Error('keys keep arriving');
+  throw new Error('new keys appear after each deletion');
 }
 
 /**
@@ -123,7 +123,7 @@ export async function prepareForeignStore(
       const puts = run.measurements.find((one) => one.target === side.target);
       if (((puts?.perSecond ?? 0) * durationMs) / 1000 > writes)
         run.warn(
-          `To spare the store's quota, a phase ended after ${numberText(writes)} writes, sooner than --duration.`,
+          `To stay within the store's quota, a phase ended after ${numberText(writes)} writes, sooner than --duration.`,
         );
     } finally {
       await deleteKeys(target).then(

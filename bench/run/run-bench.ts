@@ -51,7 +51,7 @@ function warningsOf({ storeSizes, clusterSizes, durationMs, rounds }: BenchOptio
   const isInMemory = storeSizes.length + clusterSizes.length > 0 && statfsSync(tmpdir()).type === tmpfsMagic;
   const [load = 0] = loadavg();
   return [
-    isInMemory && `${tmpdir()} is in memory, so writes wait for no disk. Set TMPDIR to a folder on a disk.`,
+    isInMemory && `${tmpdir()} is in memory, so writes never wait for a disk. Set TMPDIR to a folder on a disk.`,
     load > availableParallelism() / 2 &&
       `The machine is busy at the start (load ${load.toFixed(1)}), which lowers the figures and lengthens the run.`,
     rounds === 1 && 'Each row was measured once. Its spread is unknown, so every comparison counts as a tie.',

@@ -62,7 +62,10 @@ export class ApiCaller {
     setMaxListeners(0, this.#closing.signal);
   }
 
-  /** Sends a GET, or a write with a body, and reads the whole response. Rejects with the message of a refusal. */
+  /**
+   * Sends a GET, or a write with a body, and reads the whole response. If the server refuses it, rejects with the
+   * server's message.
+   */
   async send(path: string, body?: string, write = creating): Promise<void> {
     const throttle = this.#throttle;
     for (let pauses = 0; ; pauses++) {

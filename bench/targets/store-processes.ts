@@ -160,7 +160,7 @@ export class StoreProcesses {
       const ended = this.members.find((member) => !isRunning(member));
       if (ended !== undefined) {
         const lines = readFileSync(ended.logFile, 'utf8').trimEnd().split('\n').slice(-linesShown);
-        throw new UserError(`${ended.name} of ${this.peer} has ended. Its last lines:\n${lines.join('\n')}`);
+        throw new UserError(`${ended.name} of ${this.peer} has exited. Its last log lines:\n${lines.join('\n')}`);
       }
       const leader = await this.leader();
       if (leader === undefined) continue;

@@ -76,7 +76,7 @@ const podOf = (name: string, image: string): Pod => ({
 function obstacleOf({ status }: Pod): string | undefined {
   const waiting = status?.containerStatuses?.[0]?.state?.waiting;
   if (/^Err|Error$|BackOff$|^Invalid/.test(waiting?.reason ?? '')) {
-    return `${waiting?.reason}: ${waiting?.message ?? ''} (--image names another image)`;
+    return `${waiting?.reason}: ${waiting?.message ?? ''} (use --image to choose another image)`;
   }
   if (status?.phase === 'Failed') return status.message ?? 'it has failed';
   return status?.conditions?.find(({ reason }) => reason === 'Unschedulable')?.message;
@@ -101,7 +101,7 @@ async function podStarts({ config, namespace, image }: ApiTarget): Promise<Sessi
   const following = follow().catch((error: unknown) => waiting.forEach((end) => end(error)));
   const start = (name: string): Promise<void> =>
     new Promise((resolve, reject) => {
-      const late = `a pod does not run after ${podTimeoutMs / 1000} s`;
+      const late = `a pod is not running after ${podTimeoutMs / 1000} s`;
       const cancel = systemClock.after(podTimeoutMs, () => end(new Error(late)));
       const end = (error?: unknown): void => {
         cancel();

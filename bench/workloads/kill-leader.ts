@@ -59,8 +59,8 @@ async function storedAt(client: StoreClient, prefix: string): Promise<Set<string
 }
 
 /**
- * Puts new keys at a fixed rate through the followers, lets the leader fail, and then looks for each acknowledged key
- * in each member. `longestGapMs` is the longest time between two acknowledgements.
+ * Puts new keys at a fixed rate through the followers, injects the fault into the leader, and then checks that each
+ * member has each acknowledged key. `longestGapMs` is the longest time between two acknowledgements.
  */
 export async function failLeader(
   group: StoreProcesses,

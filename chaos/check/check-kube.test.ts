@@ -93,44 +93,44 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
     /shows write 2, but write 3 had been acknowledged/,
   ],
   'a read from the future': [{ reads: [read(11, 4, 130)] }, /shows write 4, which had not begun/],
-  'a read that shows a refused write': [{ reads: [read(80, 6, 150)] }, /shows write 6, which was never done/],
+  'a read that shows a refused write': [{ reads: [read(80, 6, 150)] }, /shows write 6, which never happened/],
   'lists that go back in time': [
     { reads: [read(46, 4, 130, true), read(60, 4, 129, true)] },
-    /a list is of version 129, but an earlier one was of version 130/,
+    /a list has version 129, but an earlier list had version 130/,
   ],
   'a write that does not increase the resourceVersion': [
     { writes: [write(1, 'create', 10, 100), write(2, 'update', 20, 100)], watches: [], reads: [] },
-    /a: write 2 has version 100, write 1 before it 100/,
+    /a: write 2 has version 100, but the earlier write 1 has 100/,
   ],
   'a lost increment': [{ counters: { c: 1 } }, /c is 1, but 2 increments were acknowledged and 1 are unknown/],
   'an increment done twice': [{ counters: { c: 4 } }, /c is 4, but 2 increments/],
   'the same increment acknowledged to two clients': [
     { increments: [...good.increments, { counter: 'c', to: 3, outcome: 'ok' }] },
-    /two clients were told that they made it 3/,
+    /two increments to 3 were acknowledged/,
   ],
   'a watch that left a write out': [
     watched(events.filter(({ number, type }) => number !== 2 || type === 'DELETED')),
-    /never told of write 2 of a, version 110/,
+    /got no event for write 2 of a, version 110/,
   ],
   'a watch that delivered an event twice': [
     watched([...events, event('MODIFIED', 5, 141)]),
-    /told 2 times of write 5 of a/,
+    /got 2 events for write 5 of a/,
   ],
   'a watch whose versions go back': [
     watched([events[1]!, events[0]!, ...events.slice(2)]),
-    /ADDED a of version 100 came after version 110/,
+    /got ADDED a with version 100 after version 110/,
   ],
   'a watch that left a deletion out': [
     watched(events.filter(({ type }) => type !== 'DELETED')),
-    /told 0 times that write 3 deleted a/,
+    /got 0 DELETED events for write 3 of a/,
   ],
   'a watch that delivered a refused write': [
     watched([...events, event('MODIFIED', 6, 145)]),
-    /told of write 6 of a, which was never done/,
+    /got an event for write 6 of a, which never happened/,
   ],
   'a watch event whose version differs from the write’s response': [
     watched([{ ...events[0]!, resourceVersion: 99 }, ...events.slice(1)]),
-    /write 1 of a has version 99, its answer said 100/,
+    /write 1 of a with version 99, but its response had 100/,
   ],
 };
 for (const [name, [change, told]] of Object.entries(seeded)) {

@@ -32,7 +32,7 @@ function* readProblems(read: KubeRead, writes: Numbered): Generator<string> {
   if (read.number !== undefined) {
     const shown = writes.get(read.number);
     if (shown === undefined || shown.outcome === 'refused' || shown.kind === 'delete') {
-      yield `${how} of ${read.object} shows write ${read.number}, which was never done`;
+      yield `${how} of ${read.object} shows write ${read.number}, which never happened`;
     } else if (shown.startMs > read.endMs) {
       yield `${how} of ${read.object} shows write ${read.number}, which had not begun`;
     } else if (read.number < done) {
@@ -62,7 +62,7 @@ export function checkReads({ reads, writes }: Pick<KubeHistory, 'reads' | 'write
     for (; at < lists.length && lists[at]!.endMs < read.startMs; at++)
       latest = Math.max(latest, lists[at]!.resourceVersion);
     if (read.resourceVersion >= latest) continue;
-    const text = `a list is of version ${read.resourceVersion}, but an earlier one was of version ${latest}`;
+    const text = `a list has version ${read.resourceVersion}, but an earlier list had version ${latest}`;
     found.push(violation('KubeVersion', text));
   }
   return found;
@@ -76,7 +76,7 @@ export function checkVersions(writes: readonly KubeWrite[]): Violation[] {
     for (const { number, resourceVersion: version } of [...numbered.values()].sort((a, b) => a.number - b.number)) {
       if (version === undefined) continue;
       if (version <= last.version) {
-        const text = `${object}: write ${number} has version ${version}, write ${last.number} before it ${last.version}`;
+        const text = `${object}: write ${number} has version ${version}, but the earlier write ${last.number} has ${last.version}`;
         found.push(violation('KubeVersion', text));
       }
       last = { number, version };
@@ -98,10 +98,10 @@ export function checkCounters({ increments, counters }: Pick<KubeHistory, 'incre
     }
     const seen = new Set<number>();
     for (const { to } of done) {
-      if (seen.has(to))
-        found.push(violation('KubeCounter', `${counter}: two clients were told that they made it ${to}`));
+      if (seen.has(to)) found.push(violation('KubeCounter', `${counter}: two increments to ${to} were acknowledged`));
       seen.add(to);
-      if (to > value) found.push(violation('KubeCounter', `${counter} was made ${to}, and is ${value} in the end`));
+      if (to > value)
+        found.push(violation('KubeCounter', `${counter} was incremented to ${to}, but its final value is ${value}`));
     }
   }
   return found;
@@ -112,7 +112,7 @@ function* watchProblems(log: KubeWatchLog, objects: ReadonlyMap<string, Numbered
   const byObject = new Map<string, KubeEvent[]>();
   for (const event of log.events) {
     const { resourceVersion: version, object } = event;
-    if (version <= last) yield `${event.type} ${object} of version ${version} came after version ${last}`;
+    if (version <= last) yield `got ${event.type} ${object} with version ${version} after version ${last}`;
     last = Math.max(last, version);
     addToGroup(byObject, object, event);
   }
@@ -128,17 +128,17 @@ function* objectProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes
   for (const { object, number, kind, outcome, resourceVersion = 0 } of writes.values()) {
     const told = events.filter((event) => event.type !== 'DELETED' && event.number === number);
     if (kind === 'delete' || outcome === 'refused') {
-      if (told.length > 0) yield `told of write ${number} of ${object}, which was never done`;
+      if (told.length > 0) yield `got an event for write ${number} of ${object}, which never happened`;
       continue;
     }
-    if (told.length > 1) yield `told ${told.length} times of write ${number} of ${object}`;
+    if (told.length > 1) yield `got ${told.length} events for write ${number} of ${object}`;
     const watched =
       resourceVersion > log.startVersion && resourceVersion <= log.syncedVersion && !inGap(resourceVersion);
     if (outcome !== 'ok' || !watched) continue;
     if (told.length === 0) {
-      yield `never told of write ${number} of ${object}, version ${resourceVersion}`;
+      yield `got no event for write ${number} of ${object}, version ${resourceVersion}`;
     } else if (told[0]!.resourceVersion !== resourceVersion) {
-      yield `told that write ${number} of ${object} has version ${told[0]!.resourceVersion}, its answer said ${resourceVersion}`;
+      yield `got write ${number} of ${object} with version ${told[0]!.resourceVersion}, but its response had ${resourceVersion}`;
     }
   }
   yield* deletionProblems(log, events, writes);
@@ -156,14 +156,14 @@ function* deletionProblems(log: KubeWatchLog, events: readonly KubeEvent[], writ
     const before = events.findLastIndex((event) => event.type !== 'DELETED' && event.number < number);
     if (after < 0 || before < 0) continue;
     const deleted = events.slice(before + 1, after).filter((event) => event.type === 'DELETED').length;
-    if (deleted !== 1) yield `told ${deleted} times that write ${number} deleted ${object}`;
+    if (deleted !== 1) yield `got ${deleted} DELETED events for write ${number} of ${object}`;
   }
 }
 
 export function checkKubeWatches({ watches, writes }: Pick<KubeHistory, 'watches' | 'writes'>): Violation[] {
   const objects = writesByObject(writes);
   return watches.flatMap((log) =>
-    [...watchProblems(log, objects)].map((text) => violation('KubeWatch', `${log.name} was ${text}`)),
+    [...watchProblems(log, objects)].map((text) => violation('KubeWatch', `${log.name} ${text}`)),
   );
 }
 

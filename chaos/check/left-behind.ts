@@ -26,7 +26,7 @@ export function findLeakedResources(layout: Layout): string[] {
   const { cgroup } = namespacesOf(layout);
   const roots = ['/sys/fs/cgroup', ...readdirSync('/sys/fs/cgroup').map((name) => join('/sys/fs/cgroup', name))];
   return [
-    ...processes.map((pid) => `process ${pid} is left`),
+    ...processes.map((pid) => `process ${pid} is still running`),
     ...mounts.map((line) => `a mount is left at ${line.split(' ')[4]}`),
     ...roots.filter((root) => existsSync(join(root, cgroup))).map((root) => `cgroups are left in ${root}`),
   ];

@@ -34,7 +34,7 @@ export async function memberStates(cluster: LoadedCluster): Promise<{ states: Me
     }
     const settled = await Promise.allSettled(clients.map((client) => stateOf(client)));
     const states = settled.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []));
-    return { states, problems: [`members did not come together within ${convergeMs / 1000} s: ${problem}`] };
+    return { states, problems: [`members did not reach the same revision within ${convergeMs / 1000} s: ${problem}`] };
   } finally {
     for (const client of clients) client.close();
   }
@@ -70,7 +70,8 @@ function historyOf(client: StoreClient, from: number, until: number): Promise<Ev
         open.cancel();
         resolve(found);
       },
-      (reason) => reject(new Error(`it ended at revision ${found.at(-1)?.kv.modRevision ?? 0} of ${until}: ${reason}`)),
+      (reason) =>
+        reject(new Error(`the watch ended at revision ${found.at(-1)?.kv.modRevision ?? 0} of ${until}: ${reason}`)),
     );
   });
 }
@@ -103,10 +104,10 @@ export async function checkMemberHistories(
       }
       for (const revision of revisions.keys()) {
         if (revision <= last && !known.has(revision))
-          add(`${replica.name} has revision ${revision}, which no watch was told of`);
+          add(`${replica.name} has revision ${revision}, which no watch delivered`);
       }
     } catch (error) {
-      add(`${replica.name} does not give its history: ${error instanceof Error ? error.message : String(error)}`);
+      add(`cannot read the history of ${replica.name}: ${error instanceof Error ? error.message : String(error)}`);
     } finally {
       client.close();
     }

@@ -27,7 +27,7 @@ export interface ChaosClusterOptions {
   readonly movesPodsSoon: boolean;
   /** true if each replica gets a disk whose power can be cut */
   readonly hasLoopDisks: boolean;
-  /** another version of Kuorum, see `otherVersion`. Every second replica runs that version at first */
+  /** another version of Kuorum, see `otherVersion`. Every other replica runs that version at first */
   readonly mixWith?: string | undefined;
   readonly dataDir: string;
   readonly signal: AbortSignal;

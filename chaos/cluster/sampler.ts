@@ -19,7 +19,7 @@ const askTimeoutMs = 600;
 /** Continuously asks every replica for its role and term. */
 export class Sampler {
   readonly spans = new Map<string, Span[]>();
-  /** called if a process exits although no injected fault has ended it */
+  /** called if a process exits for a reason other than an injected fault */
   onEnd?: (replica: string) => void;
   readonly #cluster: ChaosCluster;
   readonly #nowMs: () => number;

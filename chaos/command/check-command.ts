@@ -42,7 +42,7 @@ function obstacleOf(program: string): string | undefined {
   return existsSync(interpreter) ? undefined : `names ${interpreter} in its first line, which does not exist`;
 }
 
-/** Throws a UserError if the user's program cannot be started, so that no cluster starts in vain. */
+/** Throws a UserError if the user's program cannot be started, so that the command fails before it starts a cluster. */
 export function checkCommand([program]: readonly string[]): void {
   const obstacle = program === undefined ? undefined : obstacleOf(program);
   if (obstacle !== undefined) throw new UserError(`${program} ${obstacle}`);

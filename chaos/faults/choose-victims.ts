@@ -28,7 +28,7 @@ function chooseReplicas(planned: PlannedFault, facts: Facts, free: readonly stri
   const { hits, soft } = faultKindOf(planned.fault);
   const { target } = planned.entry;
   const ofReplicas = lasting.filter(({ victims }) => victims.some((name) => replicas.includes(name)));
-  if (hits === 'all') return ofReplicas.length === 0 ? replicas : 'another fault of a replica still lasts';
+  if (hits === 'all') return ofReplicas.length === 0 ? replicas : 'another replica fault is still active';
   const minority = Math.max(1, Math.floor((replicas.length - 1) / 2));
   const wanted = hits === 'minority' ? minority : 1;
   const out = ofReplicas.filter((each) => !faultKindOf(each.planned.fault).soft).flatMap(({ victims }) => victims);

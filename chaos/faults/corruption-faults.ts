@@ -146,7 +146,7 @@ async function healDamaged(
   cluster.start(victim);
   return namesFileAndOffset(logTail, file)
     ? undefined
-    : `${victim} ended without naming file and offset of ${file}, though ${what}: ${logTail}`;
+    : `${victim} exited without logging the name and the damaged offset of ${file}, though ${what}: ${logTail}`;
 }
 
 const flipped = 'a bit of it is flipped';
@@ -173,7 +173,7 @@ export const flippedLog: Inject = (strike) =>
 /** Damages the write-ahead log and does not restore it, so the replica must join as a new member. */
 export const lastingDamage: Inject = async (strike) => {
   const { cluster } = strike;
-  if (cluster.runsOtherVersion(victimOf(strike))) throw new NotNowError('the other version may not heal');
+  if (cluster.runsOtherVersion(victimOf(strike))) throw new NotNowError('the other version may not support healing');
   return damageStopped(strike, 'wal', (victim, file) => ({
     detail: flipInLog(strike, file).detail,
     heal: async () => {
@@ -183,7 +183,8 @@ export const lastingDamage: Inject = async (strike) => {
       const deadline = systemClock.monotonicMs() + healingMs;
       for (;;) {
         const obstacle = await cluster.heal(victim).catch(messageOf);
-        if (obstacle === undefined) return cluster.isRunning(victim) ? undefined : `${victim} noted no damage`;
+        if (obstacle === undefined)
+          return cluster.isRunning(victim) ? undefined : `${victim} recorded no damage, so it was not healed`;
         if (systemClock.monotonicMs() > deadline) return `${victim} did not heal: ${obstacle}`;
         await sleep(500);
       }
@@ -234,7 +235,7 @@ export const tornLog: Inject = (strike) =>
     truncateSync(file, recordsEnd(file, bytes));
     appendFileSync(file, bytes.subarray(segmentHeaderBytes, segmentHeaderBytes + torn));
     return {
-      detail: `${torn} bytes of a record of ${record}`,
+      detail: `${torn} of a record's ${record} bytes`,
       heal: async () => {
         strike.cluster.start(victim);
         return undefined;

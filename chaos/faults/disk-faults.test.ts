@@ -26,11 +26,11 @@ function clusterOf(hits: number, ends: boolean) {
 const cases: Readonly<Record<string, [hits: number, ends: boolean, problem: RegExp | undefined, done: string[]]>> = {
   'exits and gives the reason': [1, true, undefined, ['started']],
   'wrote nothing meanwhile': [0, false, undefined, ['forgiven']],
-  'keeps running after the error': [2, false, /replica-1 went on after ENOSPC at /, ['killed', 'started']],
+  'keeps running after the error': [2, false, /replica-1 kept running after ENOSPC at /, ['killed', 'started']],
 };
 
 for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {
-  void t.test(`full-disk: a member that ${name} is ${problem ? 'a violation' : 'no violation'}`, async (t) => {
+  void t.test(`full-disk: a member that ${name} is ${problem ? 'a violation' : 'not a violation'}`, async (t) => {
     const { cluster, done } = clusterOf(hits, ends);
     const planned = { strength: 0.2 } as PlannedFault;
     const injected = await fullDisk({ cluster, victims: ['replica-1'], planned } as unknown as InjectionContext);
@@ -41,7 +41,7 @@ for (const [name, [hits, ends, problem, expected]] of Object.entries(cases)) {
   });
 }
 
-void t.test('a partition lasts while another fault of the same link begins and ends', async (t) => {
+void t.test('a partition stays in effect while another fault on the same link begins and ends', async (t) => {
   for (const other of [partition, slowLink, resetLinks]) {
     const modes = new Map<string, string>();
     const cluster = {

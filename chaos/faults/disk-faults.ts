@@ -55,7 +55,7 @@ const refusing =
         if (!ended && isHit) {
           await cluster.kill(victim);
           cluster.start(victim);
-          return `${victim} went on after ${code} at ${point}, as if the write had been done`;
+          return `${victim} kept running after ${code} at ${point}, as if the write had succeeded`;
         }
         if (!ended) {
           // the member wrote nothing, for example because it is cut off
@@ -65,7 +65,7 @@ const refusing =
           return undefined;
         }
         cluster.start(victim);
-        return expected.test(logTail) ? undefined : `${victim} ended without saying that its disk failed: ${logTail}`;
+        return expected.test(logTail) ? undefined : `${victim} exited without logging that its disk failed: ${logTail}`;
       },
     };
   };

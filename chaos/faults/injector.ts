@@ -35,14 +35,17 @@ export class NotNowError extends Error {
   override name = 'NotNowError';
 }
 
-/** Handles a failed request at the start of a fault. Another fault may have the API down, so this is no finding. */
+/**
+ * Handles a failed request at the start of a fault. Another fault may have taken the API down, so this postpones the
+ * fault and is not a violation.
+ */
 export function postpone(error: unknown): never {
   throw new NotNowError(`a request to the API failed: ${messageOf(error)}`, { cause: error });
 }
 
 export const victimOf = ({ victims }: InjectionContext): string => {
   const [victim] = victims;
-  if (victim === undefined) throw new NotNowError('nobody to hit');
+  if (victim === undefined) throw new NotNowError('it has no target');
   return victim;
 };
 

@@ -7,7 +7,7 @@ import type { Inject, Injected, InjectionContext } from './injector.ts';
 import { allPods } from './pod-faults.ts';
 import { movesOf, tolerationSecondsMax } from './pod-moves.ts';
 
-/** The time for the controllers to notice, and for new pods to become ready. */
+/** The time for the controllers to notice a lost node, and for new pods to become ready. */
 const replacementMs = 20_000;
 const pollMs = 400;
 
@@ -120,7 +120,7 @@ async function changedContainers(web: WebLoad, node: string, before: ReadonlyMap
   };
   if (!(await until(list, replacementMs))) return 'the API does not list the pods';
   const changed = [...before].filter(([uid, ids]) => now.has(uid) && now.get(uid) !== ids);
-  return changed.length === 0 ? undefined : `${changed.length} containers did not outlive their kubelet`;
+  return changed.length === 0 ? undefined : `${changed.length} containers did not survive the restart of their kubelet`;
 }
 
 export const killKubelet: Inject = async (strike) => {

@@ -71,7 +71,7 @@ const times = (length: number, start: () => Promise<unknown>): Promise<unknown> 
 /** Floods both APIs. Afterwards every replica must soon answer quickly again. */
 export const overload: Inject = async ({ cluster, victims, planned }) => {
   const beforeMs = Math.max(...(await Promise.all(victims.map((name) => probeMs(cluster, name)))));
-  if (beforeMs === Infinity) throw new NotNowError('writes fail even without it');
+  if (beforeMs === Infinity) throw new NotNowError('writes already fail before the overload');
   const endMs = systemClock.monotonicMs() + planned.durationMs;
   const counts = { answered: 0, failed: 0 };
   const repeat = async (call: () => Promise<unknown>): Promise<void> => {
@@ -101,7 +101,7 @@ export const overload: Inject = async ({ cluster, victims, planned }) => {
     }),
   ]);
   return {
-    detail: `writes at ${place.name}; ${counts.answered} calls answered, ${counts.failed} refused or given up`,
+    detail: `writes at ${place.name}; ${counts.answered} calls answered, ${counts.failed} refused or timed out`,
     heal: async () => {
       const problems = await Promise.all(victims.map((name) => recoveryProblem(cluster, name, beforeMs)));
       return problems.find((problem) => problem !== undefined);

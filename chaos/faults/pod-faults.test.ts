@@ -23,7 +23,7 @@ for (const fault of ['pod-kill', 'pod-pause', 'pod-cut', 'kubelet-kill'] as cons
   });
 }
 
-void t.test('pod-kill has happened once it has deleted a pod, so that no retry deletes further ones', async (t) => {
+void t.test('pod-kill succeeds once it has deleted one pod, so that no retry deletes more pods', async (t) => {
   const context = contextOf(async (name) => (name === 'b' ? {} : Promise.reject(errors[0]!)));
   await t.resolves(faultKindOf('pod-kill').inject(context));
 });
@@ -41,5 +41,5 @@ void t.test('kubelet-kill compares the containers even if a list fails after the
     victims: ['a'],
   } as unknown as InjectionContext;
   const injected = await faultKindOf('kubelet-kill').inject(context);
-  t.equal(await injected.heal(), '1 containers did not outlive their kubelet');
+  t.equal(await injected.heal(), '1 containers did not survive the restart of their kubelet');
 });

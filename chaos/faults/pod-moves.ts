@@ -25,14 +25,14 @@ function tolerationSecondsOf({ spec }: Pod): number {
 function obstacleOf(pod: Pod): string | undefined {
   const kind = controllerOf(pod)?.kind;
   const seconds = tolerationSecondsOf(pod);
-  if (kind === undefined) return 'no controller replaces a single pod';
-  if (kind === 'StatefulSet') return 'a StatefulSet does not replace the pods of a silent node';
+  if (kind === undefined) return 'no controller replaces a standalone pod';
+  if (kind === 'StatefulSet') return 'a StatefulSet does not replace the pods of an unreachable node';
   if (seconds <= tolerationSecondsMax) return undefined;
-  return `the toleration of a silent node lasts ${seconds === Infinity ? 'for ever' : `${seconds} s`} (tolerationSeconds)`;
+  return `the toleration of an unreachable node lasts ${seconds === Infinity ? 'forever' : `${seconds} s`} (tolerationSeconds)`;
 }
 
 export interface Moves {
-  /** true if more time may move more pods */
+  /** true if more pods may move if we wait longer */
   readonly isPending: boolean;
   /** for the report */
   readonly text: string;

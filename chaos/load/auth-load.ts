@@ -74,7 +74,11 @@ export class AuthLoadClient {
     const members = (await Promise.all(answers)).flat();
     const differs = ({ auth }: (typeof members)[number]): boolean =>
       !auth.enabled || members.some((other) => other.auth.revision === auth.revision && other.auth.hash !== auth.hash);
-    return members.filter(differs).map(({ name, auth }) => `${name} has other users or roles: ${JSON.stringify(auth)}`);
+    return members
+      .filter(differs)
+      .map(
+        ({ name, auth }) => `${name} has different users or roles, or authentication is off: ${JSON.stringify(auth)}`,
+      );
   }
 
   #any(): StoreClient {

@@ -33,7 +33,7 @@ function keepAlive(client: StoreClient, message: object): Promise<object> {
     const stream = client.stream<object>('Lease/LeaseKeepAlive');
     const timer = setTimeout(() => {
       stream.cancel();
-      reject(new Error('keep-alive: no answer in time'));
+      reject(new Error('keep-alive: timed out'));
     }, callTimeoutMs);
     const end = (): void => {
       clearTimeout(timer);

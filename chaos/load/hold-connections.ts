@@ -2,9 +2,9 @@ import type * as Http from 'node:http';
 import type * as Net from 'node:net';
 
 /**
- * The program of the clients in pods: it keeps connections to a Service open and sends a request on each twice a
- * second. Port 8080 answers with the milliseconds that the slowest connection has waited.
- * A container runs only the source of this function, so the function may only use its parameters.
+ * The program of the clients in pods: it keeps connections to a Service open and sends two requests per second on each.
+ * Port 8080 answers with the milliseconds that the slowest connection has waited. A container runs only the source of
+ * this function, so the function may only use its parameters.
  */
 export function holdConnections(load: (name: string) => unknown, host: string): void {
   const net = load('node:net') as typeof Net;

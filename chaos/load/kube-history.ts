@@ -54,7 +54,9 @@ export interface KubeWatchLog {
   /** the watcher must get all events after this version, except in the gaps */
   readonly startVersion: number;
   readonly events: readonly KubeEvent[];
-  /** version ranges (from, to] that the watcher skipped by listing again, because the server had lost that history */
+  /**
+   * version ranges (from, to] that the watcher skipped by listing again, because the server no longer had that history
+   */
   readonly gaps: readonly (readonly [from: number, to: number])[];
   /** the version up to which the watcher certainly has all events */
   readonly syncedVersion: number;

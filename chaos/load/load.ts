@@ -179,7 +179,7 @@ export class Load {
     const silent = await Promise.all(this.#etcdWatchers.map((watcher) => watcher.comeTo(revision, isOver)));
     const problems = silent.filter((problem) => problem !== undefined);
     if (this.truth.lastRevision >= revision) return problems;
-    return [...problems, `the watch on all keys came to revision ${this.truth.lastRevision} only, of ${revision}`];
+    return [...problems, `the watch on all keys reached only revision ${this.truth.lastRevision} of ${revision}`];
   }
 
   async #finishKube(): Promise<string[]> {
@@ -210,7 +210,7 @@ export class Load {
     while (this.#watchers.some((watcher) => watcher.version < marked) && !isOver()) await sleep(20);
     for (const watcher of this.#watchers) {
       if (watcher.version >= marked) continue;
-      problems.push(`a watch of the Kubernetes API came to version ${watcher.version} only, of ${marked}`);
+      problems.push(`a watch of the Kubernetes API reached only version ${watcher.version} of ${marked}`);
     }
     return problems;
   }

@@ -80,7 +80,7 @@ export class TruthWatch {
     const revision = event.kv.modRevision;
     const last = this.records.at(-1);
     if (revision < this.#next) {
-      this.problems.push(`${member} sent revision ${revision} to a watch from revision ${this.#next} on`);
+      this.problems.push(`${member} sent revision ${revision} to a watch that expects revision ${this.#next} or later`);
     } else if (last?.revision === revision) {
       (last.events as Event[]).push(event);
     } else if (last !== undefined && revision < last.revision) {

@@ -80,7 +80,7 @@ export class WatchLoadClient {
     }
     if (came() >= revision) return undefined;
     const { id, member } = this.#open?.watch ?? { id: 'none', member: 'no replica' };
-    return `watch ${id} at ${member} is silent: it came to revision ${came()} only, of ${revision}`;
+    return `watch ${id} at ${member} is silent: it reached only revision ${came()} of ${revision}`;
   }
 
   /** Keeps a watch open for `forMs`. Resolves with the watch if it breaks earlier, otherwise with undefined. */

@@ -150,7 +150,7 @@ export class WebLoad {
       const { items } = await this.#client.resource(pods).list({ namespace, labelSelector: 'app=chaos-web' });
       return items.every(({ metadata: its }) => its?.deletionTimestamp === undefined);
     };
-    return this.#until(isClean, 'pods that were deleted are still there');
+    return this.#until(isClean, 'deleted pods still exist');
   }
 
   /** Waits until each connection that the clients keep open gets answers, or has ended and been replaced. */
@@ -163,7 +163,7 @@ export class WebLoad {
       });
       return items.length > 0 && (await Promise.all(waits)).every((waitMs) => waitMs < waitMsMax);
     };
-    return this.#until(isServed, 'connections that were open hang');
+    return this.#until(isServed, 'open connections to the Service still hang');
   }
 
   async #until(holds: () => Promise<boolean>, problem: string): Promise<string | undefined> {

@@ -41,7 +41,7 @@ export class ClientLoad implements Part {
     this.#periodMs = periodMs;
     sampler.onEnd = (name) => {
       if (signal.aborted || cluster.isExpectedDown(name)) return;
-      this.#add('Process', [`${name} ended by itself at ${secondsText(run.nowMs())}: ${cluster.logTail(name)}`]);
+      this.#add('Process', [`${name} exited unexpectedly at ${secondsText(run.nowMs())}: ${cluster.logTail(name)}`]);
       cluster.start(name);
     };
   }

@@ -83,7 +83,7 @@ export async function untilReady(run: Run, expected: Parameters<typeof podsOf>[1
   if (!(await areReady())) run.progress(`waiting for ${counted(wanted, 'ready pod')} of ${ready}`);
   if (await until(areReady, startMs)) return { labelSelector, wanted };
   const warnings = await warningsAbout(run, namespace, all);
-  const states = [...notReadyIn(all), ...warnings].join('; ') || `there are no others in the namespace ${namespace}`;
+  const states = [...notReadyIn(all), ...warnings].join('; ') || `no other pods match in the namespace ${namespace}`;
   const few = `${ready} has only ${all.filter(counts).length} of ${wanted} pods ready`;
   throw new Error(`${few} after ${secondsText(startMs)}, without any fault: ${states}`);
 }

@@ -28,7 +28,7 @@ export function judgeSpans(
     .map((span) => {
       const { what, fromMs, toMs, isOpen, detail } = span;
       const cause = causeOf(span, faults) ?? faults.findLast((fault) => fault.fromMs <= fromMs);
-      const length = `${secondsText(toMs - fromMs)}, from ${(fromMs / 1000).toFixed(1)} s on${isOpen ? ', and still when we stopped waiting' : ''}`;
+      const length = `${secondsText(toMs - fromMs)}, from ${(fromMs / 1000).toFixed(1)} s on${isOpen ? ', until we stopped waiting' : ''}`;
       return `${cause ? `after ${faultText(cause)}, ` : ''}${what} for ${length}${detail ? `\n  ${detail}` : ''}`;
     });
   return { problems, longestMs: counted.reduce((most, { fromMs, toMs }) => Math.max(most, toMs - fromMs), 0) };

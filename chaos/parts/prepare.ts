@@ -24,7 +24,7 @@ const at = <T>({ place }: SetUpStep | Expectation, work: Promise<T>): Promise<T>
 
 const firstLineOf = (script: string): string => script.replace(/\n[^]*/, ' …');
 
-/** Throws a UserError if a manifest of the set-up cannot be read, so that no cluster starts in vain. */
+/** Throws a UserError if a manifest of the set-up cannot be read, so that the run fails before it starts a cluster. */
 export async function checkManifests({ setUp }: Scenario): Promise<void> {
   for (const step of setUp) {
     if ('apply' in step) await at(step, readManifests([step.apply], String));

@@ -22,13 +22,13 @@ ${figure(percent(kubernetes.available), `of the time writes got through, Kuberne
 </div>
 <div class="picture">${timelineSvg(result)}</div>
 ${violations.length === 0 ? '' : `<h2>Violations</h2>${violations.map(({ checker, text }) => `<h3>${escapeText(checker)}</h3><pre>${escapeText(text)}</pre>`).join('')}`}
-<h2>What each fault cost</h2>
+<h2>Outages by fault</h2>
 ${table(
   ['fault', 'times', 'at the leader', 'median outage, ms', 'longest, ms'],
   result.faultSummary.map((one) => [one.fault, one.count, one.leaderHits, one.medianMs, one.longestMs]),
 )}
 <h2>Summary</h2><pre>${escapeText(textReport(result))}</pre>
-<h2>What clients were told when a call was not answered</h2>
+<h2>Errors of failed calls</h2>
 ${table(['text', 'times'], result.errors)}`;
 }
 
@@ -48,11 +48,11 @@ export function htmlReport(result: ChaosResult): string {
 ${hasFigures(result) ? clientSections(result) : ''}
 <h2>Faults</h2>
 ${table(
-  ['no.', 'fault', 'at', 'detail', 'from, s', 'to, s', 'wrong'],
+  ['no.', 'fault', 'at', 'detail', 'from, s', 'to, s', 'problem'],
   faults.map((f) => [
     f.number,
     f.fault,
-    `${f.victims.join(', ')}${f.leaderHit ? ' (leads)' : ''}`,
+    `${f.victims.join(', ')}${f.leaderHit ? ' (leader)' : ''}`,
     f.detail,
     Math.round(f.fromMs / 100) / 10,
     Math.round(f.toMs / 100) / 10,

@@ -57,7 +57,7 @@ void t.test('outagesByFault returns the longest outage during or shortly after e
   t.end();
 });
 
-void t.test('outagesByFault counts an outage once, although a second fault begins in it', (t) => {
+void t.test('outagesByFault counts an outage once, even if a second fault begins during it', (t) => {
   const kill = sampleFaults[0]!;
   const second = { ...kill, fault: 'pause', fromMs: kill.fromMs + 1000 } as const;
   const lengths = outagesByFault([kill, second], sampleCalls, 10_000).map(({ fault, longestMs }) => [fault, longestMs]);

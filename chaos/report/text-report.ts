@@ -6,7 +6,7 @@ const percent = (share: number): string => `${(share * 100).toFixed(share > 0.99
 
 const apiNames = { etcd: 'etcd API', kubernetes: 'Kubernetes API' } as const;
 const withoutViolations: Partial<Record<RunResult['verdict'], string>> = {
-  incomplete: 'Faults are missing, so this says little.',
+  incomplete: 'Some faults did not happen, so this run proves little.',
   failed: 'These clients got no wrong answer, but a check below has failed.',
 };
 
@@ -42,7 +42,9 @@ export function textReport(result: RunResult): string {
       `${checked.revisions} revisions, ${checked.watches} watches with ${checked.watchEvents} events;`,
     `  ${checked.kubeWrites} writes, ${checked.kubeReads} reads, ${checked.kubeIncrements} increments and ` +
       `${checked.kubeEvents} watch events of the Kubernetes API (${checked.kubeGaps} watches had to list again)`,
-    ...(checked.authAnswers === undefined ? [] : [`  ${checked.authAnswers} answers to a user whose rights change`]),
+    ...(checked.authAnswers === undefined
+      ? []
+      : [`  ${checked.authAnswers} answers to a user whose permissions keep changing`]),
     '',
     violations.length === 0 ? `  ${none}` : `  ${violations.length} VIOLATIONS:`,
     ...violations.map(({ checker, text }) => `  - ${checker}: ${text.replaceAll('\n', '\n    ')}`),

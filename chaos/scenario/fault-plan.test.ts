@@ -59,7 +59,7 @@ void t.test('planLines refuses a run that is too short for one of the faults', a
   t.equal(planLines({ scenario, replicas: 3, seed: 1, durationMs: 12_000 }).length, 1, 'a command has no warm-up');
 });
 
-void t.test('faults of a received snapshot need a replica that sends it', async (t) => {
+void t.test('snapshot faults need at least three replicas, because another replica sends the snapshot', async (t) => {
   const single = { replicas: ['replica-1'], nodes: [], lacks: {} };
   for (const fault of ['torn-snapshot', 'flipped-snapshot'])
     t.throws(() => fitScenario(parseScenario(`faults: [${fault}]`, 's', '.'), single, () => {}), /at least 3 replicas/);

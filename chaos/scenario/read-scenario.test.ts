@@ -49,7 +49,7 @@ const mistakes: readonly (readonly [text: string, message: string])[] = [
   ['faults:\n\t- kill', '2: Tabs are not allowed'],
   ['faults:\n- fault:\u00a0kill', '2: this line has a no-break space'],
   ['faults: []\nexpects: []', '2: the key "expects" is unknown (did you mean expect?)'],
-  ['faults: []\nFaults: []', '2: the key "faults" is there twice'],
+  ['faults: []\nFaults: []', '2: the key "faults" appears twice'],
   ['faults:\n  fault: kill', '1: faults must be a list'],
   ['faults:\n- kill\n- kil', '3: the fault "kil" is unknown (did you mean kill?)'],
   ['faults:\n- fault: kill\n  target:', '3: the key "target" has no value'],

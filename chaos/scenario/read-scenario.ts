@@ -60,7 +60,7 @@ function targetOf(fault: FaultName, value: YamlValue): string {
   const isReplica = /^(leader|follower|replica-\d+)$/.test(text);
   if (hits === 'node' ? !isReplica && /^[\w.-]+$/.test(text) && !value.isMap : isReplica) return text;
   const wanted = hits === 'node' ? 'a node, such as node-1' : 'leader, follower or a replica such as replica-2';
-  const others = 'Faults of nodes begin with node-, and those of pods with pod-';
+  const others = 'To hit a node or pods, use a fault whose name begins with node- or pod-';
   return value.refuse(`of ${fault} must be ${wanted}, not "${text}". ${others}`);
 }
 
@@ -77,7 +77,7 @@ function faultOf(item: YamlValue, isRandom: boolean): FaultEntry {
   else refuseAll([weight, extra], 'without "order: random"');
   if (kind.hits !== 'pods') refuseAll([namespace, count], `for ${fault}, which hits no pods`);
   else if (target === undefined) item.refuse(`${fault} needs the labels of its pods, as in "target: app=web"`);
-  if (kind.durationMs[1] === 0) refuseAll([duration], `for ${fault}, which is over at once`);
+  if (kind.durationMs[1] === 0) refuseAll([duration], `for ${fault}, which has no duration`);
   return {
     fault,
     place: item.place,

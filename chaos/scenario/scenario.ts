@@ -71,7 +71,7 @@ export const hasNeed = ({ faults }: Scenario, need: Need): boolean =>
 export const requiredFaults = ({ name, faults, isRandom }: Scenario): FaultEntry[] =>
   isRandom && builtInScenarios.has(name) ? [] : faults.filter(({ isExtra }) => !isExtra);
 
-/** Returns what the fault needs and the cluster lacks. */
+/** Returns the fault's first requirement that the cluster does not meet. */
 function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: ClusterCapabilities): string | undefined {
   const { hits, needs = [], replicasMin = target === 'follower' ? 3 : 1 } = faultKindOf(fault);
   const lack = needs.map((need) => lacks[need]).find((text) => text !== undefined);

@@ -32,7 +32,8 @@ export class YamlValue {
     this.#node = isAlias(node) ? node.resolve(source.document) : node;
     this.#offset = offset;
     this.#name = name;
-    if (this.#node === undefined) this.refuse('names an anchor that does not exist; put a text with * in quotes');
+    if (this.#node === undefined)
+      this.refuse('names an anchor that does not exist; put a string that begins with * in quotes');
   }
 
   /** Returns the file's only document. `name` describes it in errors. */
@@ -112,7 +113,7 @@ export class YamlValue {
     const fields: Partial<Record<K, YamlValue>> = {};
     for (const [key, value] of this.pairs()) {
       const name = key.oneOf(known);
-      if (name in fields) key.refuse(`"${name}" is there twice`);
+      if (name in fields) key.refuse(`"${name}" appears twice`);
       fields[name] = value ?? key.refuse(`"${name}" has no value`);
     }
     return fields;

@@ -69,7 +69,7 @@ export interface StepOutcome {
 export interface Difference {
   /** equal for differences that are likely to have one cause */
   readonly symptom: string;
-  /** such as `ConfigMap shop is never made` */
+  /** such as `ConfigMap shop is never created` */
   readonly text: string;
   /** true if the difference is permanent, so that waiting longer would not help */
   readonly isFinal: boolean;
@@ -97,7 +97,7 @@ export interface Run {
   readonly durationMs: number;
   /**
    * the first step that ended in a different state from the reference.
-   * A run without faults continues after a mismatch, so there this holds the last such step and all differences
+   * A run without faults continues after a mismatch, and reports the last such step with all differences
    */
   readonly mismatch?: { readonly step: number; readonly differences: readonly Difference[] };
 }

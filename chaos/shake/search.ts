@@ -90,7 +90,7 @@ export class Search {
     this.#waiting = new Set(this.#plans);
   }
 
-  /** Ends the search, and returns what it has found. The plans are in the order in which they began. */
+  /** Ends the search, and returns its results. The plans are in the order in which they began. */
   end(): { findings: ShakeFinding[]; plans: ShakePlan[] } {
     this.#isOver = true;
     const ordered = new Set([...this.#turns.flatMap(({ plans }) => plans), ...this.#plans]);
@@ -107,7 +107,7 @@ export class Search {
     const unknown = wanted.find((one) => !this.#plans.some((plan) => matchesId(plan, one)));
     if (unknown !== undefined) {
       const ids = this.#possible.map(({ id }) => id).sort();
-      throw new UserError([`there is no plan ${unknown}. These steps have:`, ...ids].join('\n  '));
+      throw new UserError([`there is no plan ${unknown}. The plans for these steps are:`, ...ids].join('\n  '));
     }
     const all = this.#plans.length;
     for (const line of describeUncomparedFields(this.#reference)) note(line);

@@ -28,7 +28,7 @@ void t.test('kuorum shake finds a crash between two writes, and keeps its record
     400_000,
   );
   t.equal(code, 1, stdout + stderr);
-  t.match(stdout, '✗ After a crash that follows the creation of Secret shop, ConfigMap shop is never made.');
+  t.match(stdout, '✗ After a crash that follows the creation of Secret shop, ConfigMap shop is never created.');
   t.match(stdout, /Repeat: {2}npx kuorum shake --steps .* --plan crash:1:create:secrets\/default\/shop -- /);
   t.match(readFileSync(join(folder, 'shake.xml'), 'utf8'), 'tests="2" failures="1"');
   const history = await kuorum(

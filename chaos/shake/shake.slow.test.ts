@@ -7,7 +7,7 @@ t.setTimeout(3_600_000); // only catches a hang; busy machines are slow
 const shakeOperator = sharedShaker(t);
 
 const bugs: Readonly<Record<string, [faults: string[], symptom: string]>> = {
-  'half-done': [['crash'], 'ConfigMap shop is never made'],
+  'half-done': [['crash'], 'ConfigMap shop is never created'],
   'time-travel': [['old-state'], 'PersistentVolumeClaim shop-1 is deleted, although it is still needed'],
   'no-retry': [['conflict', 'refused', 'throttled'], 'Shop shop has status.size absent instead of 1'],
   'blind-retry': [['lost'], 'ConfigMap worker-* exists 2 times instead of 1'],

@@ -89,7 +89,9 @@ function accountIn(setup: readonly Manifest[]): string | undefined {
   const all = [...new Set(accountsWithRights(setup))];
   const [first, second] = all.some((id) => used.includes(id)) ? all.filter((id) => used.includes(id)) : all;
   if (second === undefined) return first;
-  throw new UserError(`the steps give rights to ${all.join(' and ')}: name the operator's with --service-account`);
+  throw new UserError(
+    `the steps bind roles to ${all.join(' and ')}: select the operator's account with --service-account`,
+  );
 }
 
 /**

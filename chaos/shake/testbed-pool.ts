@@ -42,7 +42,7 @@ export class TestbedPool {
     if (this.#isClosed) return;
     const { file, flags } = ownProgram();
     const commandLine = [...wrapper, process.execPath, ...flags, file, 'shake-rig'];
-    // detached, so that Ctrl-C reaches only this process; the testbed notices when it exits
+    // detached, so that Ctrl-C reaches only this process; the testbed exits when this process does
     const testbed = spawn(commandLine[0]!, commandLine.slice(1), {
       detached: true,
       serialization: 'advanced',
@@ -87,7 +87,7 @@ export class TestbedPool {
       testbed.once('message', resolve).send({ testbed: this.#options, experiment } satisfies TestbedRequest, () => {});
       void this.#ends
         .get(testbed)
-        ?.then((errors) => resolve({ error: `the process of a cluster has ended: ${errors}` }));
+        ?.then((errors) => resolve({ error: `the process of a test cluster has exited: ${errors}` }));
     });
   }
 

@@ -17,13 +17,13 @@ const generic: readonly TableFlag[] = [
   ),
   list(
     'feature-gates',
-    'Name=true|false,...: features to turn on or off, such as GenericWorkload=true; the log names gates without effect',
+    'Name=true|false,...: features to turn on or off, such as GenericWorkload=true; the log lists gates that have no effect',
   ),
   list(
     'runtime-config',
     'APIs to turn on or off: api/all, api/ga, api/beta, api/alpha, GROUP/VERSION or GROUP/VERSION/RESOURCE=true|false,...',
   ),
-  list('emulated-version', 'version of Kubernetes whose features to have: 1.36 or 1.37 (default 1.37)'),
+  list('emulated-version', 'Kubernetes version whose features to emulate: 1.36 or 1.37 (default 1.37)'),
 ];
 
 const admission: readonly TableFlag[] = [
@@ -43,7 +43,7 @@ const load: readonly TableFlag[] = [
   count(
     'max-requests-inflight',
     400,
-    'maximum number of concurrent read requests; the server adds both limits for priority and fairness',
+    'maximum number of concurrent read requests; priority and fairness uses the sum of this limit and the next',
   ),
   count('max-mutating-requests-inflight', 200, 'maximum number of concurrent write requests'),
   time('request-timeout', '1m', 'time limit for requests other than watches and streams'),
@@ -158,7 +158,7 @@ const auditing: readonly TableFlag[] = [
 const authentication: readonly TableFlag[] = [
   toggle(
     'anonymous-auth',
-    'accept requests without credentials, as the user system:anonymous. Unless you give this flag, they get only health and version',
+    'accept requests without credentials, as the user system:anonymous. Unless you set this flag, they can reach only the health and version endpoints',
     true,
   ),
   file('client-ca-file', 'CA for client certificates, whose common name is the user name'),
@@ -182,7 +182,7 @@ const authentication: readonly TableFlag[] = [
   ),
   file('authentication-token-webhook-config-file', 'kubeconfig of a webhook that verifies tokens'),
   choice('authentication-token-webhook-version', ['v1beta1', 'v1'], 'API version of TokenReview requests'),
-  time('authentication-token-webhook-cache-ttl', '2m', 'how long to cache its responses'),
+  time('authentication-token-webhook-cache-ttl', '2m', 'how long to cache the responses of that webhook'),
   file('requestheader-client-ca-file', 'CA for authenticating proxies, which pass the user name and groups in headers'),
   list('requestheader-allowed-names', 'accepted common names of proxy certificates (default all)'),
   list('requestheader-username-headers', 'headers with the user name', 'X-Remote-User'),
@@ -221,7 +221,7 @@ const authorization: readonly TableFlag[] = [
   file('authorization-webhook-config-file', 'kubeconfig of the webhook for the mode Webhook'),
   choice('authorization-webhook-version', ['v1beta1', 'v1'], 'API version of SubjectAccessReview requests'),
   time('authorization-webhook-cache-authorized-ttl', '5m', 'how long to cache permissions that the webhook grants'),
-  time('authorization-webhook-cache-unauthorized-ttl', '30s', 'how long to cache permissions that it denies'),
+  time('authorization-webhook-cache-unauthorized-ttl', '30s', 'how long to cache permissions that the webhook denies'),
 ];
 
 const kubelets: readonly TableFlag[] = [

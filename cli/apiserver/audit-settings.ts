@@ -20,7 +20,7 @@ const webhookTimeoutMs = 30_000;
 function batchesFrom(values: FlagValues, prefix: string): BatchSettings {
   const perSecond = Number(values.text(`${prefix}-batch-throttle-qps`));
   if (!Number.isFinite(perSecond) || perSecond < 0) {
-    throw new UserError(`--${prefix}-batch-throttle-qps must be a positive number`);
+    throw new UserError(`--${prefix}-batch-throttle-qps must be a number of at least 0`);
   }
   const bufferMax = values.number(`${prefix}-batch-buffer-size`);
   const batchMax = values.number(`${prefix}-batch-max-size`);

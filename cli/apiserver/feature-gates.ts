@@ -136,7 +136,7 @@ export function readFeatureGates(texts: readonly string[]): FeatureGates {
     }
     if (isFeature(name)) chosen.set(name, isWanted);
     else if (gate?.fallback !== isWanted) {
-      const text = `--feature-gates=${name}=${isWanted} has no effect: Kuorum does not switch this feature`;
+      const text = `--feature-gates=${name}=${isWanted} has no effect: Kuorum cannot turn this feature on or off`;
       notices.push({ level: 'warn', fields: { gate: name, value: isWanted }, text });
     }
   }

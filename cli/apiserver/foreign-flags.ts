@@ -29,7 +29,7 @@ const accepted: readonly ForeignFlag[] = [
   ...named(
     'duration',
     'shutdown-watch-termination-grace-period',
-    'the server ends watches properly, so that clients resume them on another server',
+    'the server ends watches gracefully, so that clients resume them on another server',
   ),
   ...named(
     'boolean',
@@ -96,7 +96,7 @@ const refused: readonly ForeignFlag[] = [
 ];
 
 const notYet = 'this is not implemented yet';
-/** Features that Kuorum lacks. Their flags are accepted only with a value that turns the feature off. */
+/** Features that Kuorum lacks. Except for `allow-privileged`, a flag is accepted only if it turns its feature off. */
 const missing: readonly ForeignFlag[] = [
   ...named('list', 'cors-allowed-origins', notYet, empty),
   ...named('boolean', 'shutdown-send-retry-after', notYet, off),

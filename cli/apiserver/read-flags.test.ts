@@ -93,7 +93,7 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ],
   ['an invalid address', [store, '--advertise-address=here'], /failed to parse IP: "here"/],
   ['an unknown group', [store, '--runtime-config=nope.example.com/v1=true'], /unknown api groups nope.example.com/],
-  ['a version that the server does not know', [store, '--emulated-version=1.20'], /the server knows 1\.36 and 1\.37/],
+  ['an unsupported emulated version', [store, '--emulated-version=1.20'], /supported versions are 1\.36 and 1\.37/],
   [
     'an unknown plugin',
     [store, '--enable-admission-plugins=Nonsense'],

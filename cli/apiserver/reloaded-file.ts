@@ -88,7 +88,7 @@ export class ReloadedFile<T> {
     } catch (error) {
       const obstacle = messageOf(error);
       if (obstacle !== waiting.obstacle)
-        log.warn({ flag, path, error: obstacle }, 'the changed configuration must wait');
+        log.warn({ flag, path, error: obstacle }, 'the changed configuration cannot take effect yet');
       waiting.obstacle = obstacle;
     } finally {
       this.#isAdmitting = false;

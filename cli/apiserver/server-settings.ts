@@ -93,7 +93,7 @@ function proxyClientFrom(values: FlagValues): ApiServerOptions['proxyClient'] {
   const key = optionalPem(values, 'proxy-client-key-file');
   if (cert !== undefined && key !== undefined) return { cert, key };
   if (cert === undefined && key === undefined) return undefined;
-  throw new UserError('--proxy-client-cert-file and --proxy-client-key-file go together');
+  throw new UserError('--proxy-client-cert-file and --proxy-client-key-file must be set together');
 }
 
 function directivesFrom(directives: readonly string[]): string | undefined {
@@ -109,7 +109,7 @@ function directivesFrom(directives: readonly string[]): string | undefined {
 function kubeletClientFrom(values: FlagValues): ApiServerOptions['kubeletClient'] {
   const [cert, key] = ['kubelet-client-certificate', 'kubelet-client-key'].map((flag) => optionalPem(values, flag));
   if ((cert === undefined) !== (key === undefined)) {
-    throw new UserError('--kubelet-client-certificate and --kubelet-client-key go together');
+    throw new UserError('--kubelet-client-certificate and --kubelet-client-key must be set together');
   }
   return {
     cert,
@@ -137,7 +137,7 @@ function emulatedMinorFrom([text, ...others]: readonly string[]): ServedMinor | 
   const found = servedMinors.find((minor) => [`1.${minor}`, `kube=1.${minor}`].includes(text.trim()));
   if (found !== undefined && others.length === 0) return found;
   const known = servedMinors.map((minor) => `1.${minor}`).join(' and ');
-  throw new UserError(`--emulated-version=${[text, ...others].join()}: the server knows ${known}`);
+  throw new UserError(`--emulated-version=${[text, ...others].join()}: the supported versions are ${known}`);
 }
 
 function checkAddress(values: FlagValues, flag: string): string | undefined {

@@ -1,7 +1,7 @@
 /**
  * Compares `kuorum apiserver` on a three-member `kuorum etcd` with kube-apiserver on a three-member etcd. Both run with
- * default settings, and are measured in turn. It uses the load generator and the workloads of `kuorum bench`, and some
- * more workloads.
+ * default settings, and are measured in turn. It uses the load generator and the workloads of `kuorum bench`, plus a
+ * few others.
  *
  *     npm run bench -- api [--rounds 3] [--seconds 2] [--only PART-OF-NAME ...]
  */

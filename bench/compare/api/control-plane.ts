@@ -7,7 +7,7 @@ import { type Peer, StoreProcesses } from '../../targets/store-processes.ts';
 
 export function realProgram(...names: readonly string[]): string {
   const path = names.map((name) => findPeer(name)).find((each) => each !== undefined);
-  if (path === undefined) throw new Error(`there is no ${names[0]} to compare with: npm run peers`);
+  if (path === undefined) throw new Error(`there is no ${names[0]} to compare with. Install it with: npm run peers`);
   return path;
 }
 

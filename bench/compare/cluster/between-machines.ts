@@ -1,6 +1,6 @@
 /**
  * Compares the network between pods on two machines with the bare network between the machines, and measures how long
- * writes stop when the leader's machine goes silent. The three machines are namespaces of this one, and share its
+ * writes stop when the leader's machine goes silent. The three machines are namespaces on this machine, and share its
  * cores.
  *
  *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5]
@@ -107,10 +107,10 @@ try {
   const elections = (await term()) - before;
   const ways = { 'between the machines': bare, 'between their pods': pods };
   console.table(ways);
-  console.log(`elections while the pods sent: ${elections}`);
+  console.log(`elections while the pods sent data: ${elections}`);
   const pausesMs: number[] = [];
   for (let turn = 0; turn < Number(flags.turns); turn++) pausesMs.push(await pauseOfSilence());
-  console.log(`writes stop when the leader's machine goes silent, ms: ${pausesMs.join(', ')}`);
+  console.log(`pause of writes when the leader's machine goes silent, ms: ${pausesMs.join(', ')}`);
 } finally {
   await stop();
 }

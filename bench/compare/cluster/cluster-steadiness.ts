@@ -1,12 +1,12 @@
 /**
- * Measures how late the event loops of a cluster's three replicas are under load. It creates large CRDs one
+ * Measures the event loop delay of a cluster's three replicas under load. It creates large CRDs one
  * after another. Then our scheduler, and after it the real kube-scheduler in the same cluster, schedules pods
  * with anti-affinity. Run:
  *
  *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900]
  *
  * "own lateness" is the part of the delay that the event loop's own CPU time causes, so it does not depend on other
- * work on the machine. It needs kubectl, and skips kube-scheduler if it is not installed.
+ * work on the machine. The benchmark needs kubectl. It skips kube-scheduler if that is not installed.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -16,7 +16,7 @@ import { Results } from '../report/comparison.ts';
 const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     seconds: { type: 'string', default: '60' },
-    // seconds before the measurement. Certificates, caches and first objects are ready by then, but V8 optimizes code
+    // seconds before the measurement. Certificates, caches and initial objects are ready by then, but V8 optimizes code
     // for some more minutes
     settle: { type: 'string', default: '30' },
     replicas: { type: 'string', default: '3' },

@@ -95,22 +95,22 @@ async function measure(nodes: number): Promise<Figures> {
       const before = sumOf(cpuSeconds);
       const lateBefore = await lateness();
       figures['s until all pods are ready'] = await secondsFor(() => runPods(client, nodes * podsPerNode));
-      figures['processor s for that'] = sumOf(cpuSeconds) - before;
-      figures['ms that an event loop was late by its own work, at most'] = worstMs(lateBefore, await lateness());
+      figures['CPU s until all pods are ready'] = sumOf(cpuSeconds) - before;
+      figures['longest event loop delay from own CPU time, ms'] = worstMs(lateBefore, await lateness());
       await sleep(settleMs);
       for (const [name, pid] of componentPids(cluster.dataDir)) {
         const group = `MB of ${name.replace(/-\d+$/, 's')}`;
         figures[group] = (figures[group] ?? 0) + shareBytes(pid) / 1e6;
       }
       figures['s for a list of all pods'] = await meanSecondsFor(() => readWhole(client, '/api/v1/pods'));
-      figures['s for a list of ConfigMaps that finds none'] = await meanSecondsFor(() =>
+      figures['s for a ConfigMap list without matches'] = await meanSecondsFor(() =>
         client.resource(configMaps).list({ labelSelector: 'app=none' }),
       );
     } finally {
       await client.close();
     }
     await cluster.run('down');
-    figures['s until it is up again'] = await secondsFor(() => up(cluster, nodes));
+    figures['s for a restart of the cluster'] = await secondsFor(() => up(cluster, nodes));
     return figures;
   } finally {
     await cluster.destroy();

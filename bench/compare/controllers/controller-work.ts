@@ -48,7 +48,8 @@ const template = (app: string, spec: Partial<PodSpec> = {}) => ({
 async function secondsUntil(what: string, isDone: () => boolean | Promise<boolean>): Promise<number> {
   const beginMs = systemClock.monotonicMs();
   while (!(await isDone())) {
-    if (systemClock.monotonicMs() - beginMs > timeoutMs) throw new Error(`not after ${timeoutMs} ms: ${what}`);
+    if (systemClock.monotonicMs() - beginMs > timeoutMs)
+      throw new Error(`timed out after ${timeoutMs} ms waiting for: ${what}`);
     await sleep(pollMs);
   }
   return (systemClock.monotonicMs() - beginMs) / 1000;
@@ -73,7 +74,7 @@ export class ControllerWork {
     const halted = (): ReadonlySet<string> => new Set(this.#halted);
     const options = { client: this.#client, nodes: places, hostIps: ['127.0.0.1'], dataDir, leaseMs, halted };
     this.#fleet = await startFleet({ ...options, log: silentLog });
-    await secondsUntil('the nodes are there', async () => {
+    await secondsUntil('all nodes are registered', async () => {
       const { items } = await this.#client.resource(nodes).list();
       return items.length === places.length;
     });

@@ -1,5 +1,5 @@
 /**
- * Measures our controllers and scheduler, and after them the real ones, on the same Kuorum API server with simulated
+ * Measures our controllers and scheduler, and then the real ones, on the same Kuorum API server with simulated
  * nodes: a Deployment grows from 0 pods, it is updated, a namespace full of objects is deleted, and a node fails.
  *
  *   npm run bench -- controllers [--rounds 1] [--nodes 1000] [--pods 3000] [--objects 10000] [--lost 100] [--whole]

@@ -55,7 +55,7 @@ export class PodsToSchedule {
     });
   }
 
-  /** Returns the pods per second from the creation of the first until the last is bound. */
+  /** Returns the rate in pods per second, measured from the creation of the first pod until the last one is bound. */
   async rateOf(namespace: string, count: number, spec: Partial<PodSpec>): Promise<number> {
     await this.create('/api/v1/namespaces', { metadata: { name: namespace } });
     await this.create(`/api/v1/namespaces/${namespace}/serviceaccounts`, { metadata: { name: 'default' } });
@@ -69,7 +69,8 @@ export class PodsToSchedule {
       }),
     );
     for (; (await this.#waiting(namespace)) > 0; await sleep(50)) {
-      if (systemClock.monotonicMs() - beginMs > timeoutMs) throw new Error(`${namespace}: pods still wait`);
+      if (systemClock.monotonicMs() - beginMs > timeoutMs)
+        throw new Error(`${namespace}: some pods are still unscheduled`);
     }
     return count / ((systemClock.monotonicMs() - beginMs) / secondsMs);
   }

@@ -1,6 +1,6 @@
 /**
- * Measures how many pods per second get a node, first from our scheduler and then from the real kube-scheduler, with
- * the same Kuorum API server.
+ * Measures how many pods per second our scheduler binds, and then the real kube-scheduler, on the same Kuorum API
+ * server.
  *
  *   npm run bench -- scheduler [--nodes 1000] [--pods 900] [--kinds plain,spread,anti]
  *
@@ -46,7 +46,7 @@ await ControlPlane.with('kuorum', 3, async ({ kubeconfig }) => {
         table[name] = {
           ...table[name],
           [`${kind}, pods/s`]: Math.round(rate),
-          [`${kind}, CPU ms a pod`]: Number(cpuMs.toFixed(1)),
+          [`${kind}, CPU ms per pod`]: Number(cpuMs.toFixed(1)),
         };
         console.log(`${name}: ${kind} ${Math.round(rate)} pods/s`);
       }

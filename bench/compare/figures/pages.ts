@@ -9,7 +9,7 @@ export const pages = ['README.md', 'docs/reference/benchmarks.md'];
 
 function rawOf(name: Name): RawFile {
   const raw = readRaw(name);
-  if (raw === undefined) throw new Error(`${rawPath(name)} is missing: npm run figures`);
+  if (raw === undefined) throw new Error(`${rawPath(name)} is missing. Create it with: npm run figures`);
   return raw;
 }
 

@@ -64,7 +64,7 @@ async function measure(name: Name, commit: string): Promise<void> {
 
 if (!scriptFlags(import.meta.url, { options: { pages: { type: 'boolean' } } }).values.pages) {
   const changed = git('status', '--porcelain', '--', '.', ':!bench/results', ':!*.md');
-  if (changed !== '') throw new Error(`figures belong to a commit, so commit these changes first:\n${changed}`);
+  if (changed !== '') throw new Error(`the figures record their commit, so commit these changes first:\n${changed}`);
   const commit = git('rev-parse', '--short=8', 'HEAD');
   for (const name of names) if (readRaw(name)?.commit !== commit) await measure(name, commit);
 }

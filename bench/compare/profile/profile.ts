@@ -64,7 +64,7 @@ try {
     await session.close();
     const shares = sharesOf(profile, pathOf);
     found[name] = { leaderUs, membersUs, ...shares };
-    console.log(`${name}: ${leaderUs.toFixed(1)} µs of the leader an operation\n${list(shares.rooms)}`);
+    console.log(`${name}: ${leaderUs.toFixed(1)} µs of leader CPU per operation\n${list(shares.rooms)}`);
     console.log(`  functions:\n${list(shares.functions)}\n`);
   }
 } finally {
@@ -75,6 +75,6 @@ const day = new Date(systemClock.nowMs()).toISOString().slice(0, 10);
 const results = new URL('../../runs/', import.meta.url);
 mkdirSync(results, { recursive: true });
 writeFileSync(new URL(`profile.json`, results), `${JSON.stringify({ command, workloads: found }, null, 2)}\n`);
-const title = `# Where the leader's time goes\n\n\`${command}\`, ${day}: microseconds of CPU time an operation.\n\n`;
+const title = `# Where the leader's time goes\n\n\`${command}\`, ${day}: microseconds of CPU time per operation.\n\n`;
 writeFileSync(new URL(`profile.md`, results), title + profileTable(found));
 console.log(`written to bench/runs/profile.json and .md`);

@@ -1,7 +1,7 @@
 /**
  * Compares three members of `kuorum etcd` with three of etcd on this machine, taking turns, with default settings. It
- * uses the load generator and the workloads of `kuorum bench` and some more, without TLS and with mutual TLS. Puts also
- * run on a minimal baseline program (floor-member.ts).
+ * uses the load generator and the workloads of `kuorum bench`, plus a few others, both without TLS and with mutual TLS.
+ * Puts also run on a minimal baseline program (floor-member.ts).
  *
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
  *                    [--tls both|on|off] [--seconds 2]
@@ -106,7 +106,7 @@ for (const one of measurements) {
   const name = `${workloadName(one)}${one.hasTls === true ? ', TLS' : ''}`;
   const threadUs = one.target === 'etcd' ? one.leaderCpuUs : one.leaderThreadCpuUs;
   results.add(name, one.target, { ...figuresOf(one), [threadFigure]: threadUs });
-  if (one.isGeneratorLimit === true) console.log(`the generator was the limit: ${name}, ${one.target}`);
+  if (one.isGeneratorLimit === true) console.log(`the load generator was the bottleneck: ${name}, ${one.target}`);
   if (one.error !== undefined) results.fail(name, one.target, one.error);
 }
 results.report([versionOf(etcd)]);

@@ -14,7 +14,7 @@ const missedPuts = 50_000;
 const pollMs = 10;
 const waitMsMax = 300_000;
 
-/** Puts `count` keys with 256 B each, many at a time. `keyOf` gets the numbers from 0. */
+/** Puts `count` keys with 256 B each, many at a time. `keyOf` maps 0, 1, 2… to the keys. */
 export async function fill({ client }: StoreMember, count: number, keyOf: (number: number) => string): Promise<void> {
   const txn = (number: number): Promise<unknown> => {
     const first = number * putsPerTxn;
@@ -40,7 +40,7 @@ async function untilCurrent(member: StoreMember, leader: StoreMember): Promise<n
     const [wanted, own] = await Promise.all([applied(leader), applied(member)]);
     const tookMs = systemClock.monotonicMs() - startedMs;
     if (own >= wanted) return tookMs;
-    if (tookMs > waitMsMax) throw new Error(`${member.name} is not current after ${waitMsMax} ms`);
+    if (tookMs > waitMsMax) throw new Error(`${member.name} has not caught up after ${waitMsMax} ms`);
     await sleep(pollMs);
   }
 }

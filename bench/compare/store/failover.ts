@@ -44,7 +44,7 @@ async function onStore(peer: Peer): Promise<void> {
     ? StoreProcesses.start('etcd', 3, { etcd: realEtcd() })
     : StoreProcesses.start('kuorum', 3, fault === 'disk' ? ours : {}));
   const once = async (number: number): Promise<number> => {
-    const afterMs = 700 + (number % 10) * 11; // different phases of the heartbeat
+    const afterMs = 700 + (number % 10) * 11; // fail at different points between two heartbeats
     const durationMs = afterMs + (fault === 'disk' || fault === 'pause' || peer === 'etcd' ? 3000 : 300);
     const { failover, longestGapMs } = await failLeader(group, { fault, perSecond: 400, afterMs, durationMs });
     if (failover.outageMs === undefined || failover.lost > 0) throw new Error(JSON.stringify(failover));
@@ -65,7 +65,7 @@ async function onCluster(): Promise<void> {
     await tryRepeatedly('kuorum', async () => {
       const outage = await faultLeader(cluster, fault, writers);
       await cluster.run(fault === 'kill' ? 'start' : 'resume', outage.replica);
-      await cluster.until('all replicas hold the same', converged);
+      await cluster.until('all replicas have converged', converged);
       return Math.min(...outage.outagesMs);
     });
     await Promise.all(writers.map((writer) => writer.stop()));

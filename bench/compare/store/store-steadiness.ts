@@ -84,7 +84,7 @@ try {
     campaigns: count(/^campaigning/),
     'pauses of a process': count(/did not run for a while/),
     'late heartbeats': count(/^heartbeat is late/),
-    'longest gap of heartbeats, ms': Math.max(
+    'longest gap between heartbeats, ms': Math.max(
       0,
       ...lines.flat().map((line) => (line.msg.startsWith('heartbeat is late') ? Number(line['gapMs']) : 0)),
     ),

@@ -1,4 +1,4 @@
-/** Tables for the decisions of a search: when a step is over, which verdict a run gets, and what runs next. */
+/** Tables for the decisions of a search: when a step is over, which verdict a run gets, and which plans run next. */
 import t from 'tap';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Fault, Run, StepOutcome, Write } from '../run.ts';

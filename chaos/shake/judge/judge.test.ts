@@ -37,14 +37,14 @@ const cases: Record<string, Case> = {
     [object('Secret', 'a')],
     ['Secret a has data.password absent instead of a secret value'],
   ],
-  'a missing object': [[secret('x')], [secret('x')], [], ['Secret a is never made']],
+  'a missing object': [[secret('x')], [secret('x')], [], ['Secret a is never created']],
   'a reference to a generated name may differ': [
     [generated('aaaaa'), shop({ job: 'job-aaaaa' })],
     [generated('aaaaa'), shop({ job: 'job-aaaaa' })],
     [generated('ccccc'), shop({ job: 'job-ccccc' })],
     [],
   ],
-  'a surplus object with a name that the operator makes up': [
+  'an extra object whose name the operator generates': [
     [object('Job', 'run-1f')],
     [object('Job', 'run-1e')],
     [object('Job', 'run-77'), object('Job', 'run-88')],
@@ -87,9 +87,9 @@ void t.test('differencesOf: a missed step’s object may be absent once a later 
   const run = { ...clean, steps: [...clean.steps, later, later] };
   const texts = (...ranges: StepRange[]): string[] =>
     differencesOf(referenceOf([run, run], []), ranges, [current], runOf([current])).map(({ text }) => text);
-  t.strictSame(texts({ from: 1, to: 2 }), ['Secret a is never made']);
-  t.strictSame(texts({ from: 1, to: 2 }, { from: 3, to: 3 }), ['Secret a is never made'], 'the Job may stay absent');
-  t.strictSame(texts({ from: 2, to: 2 }), ['Job migrate-1 is never made', 'Secret a is never made']);
+  t.strictSame(texts({ from: 1, to: 2 }), ['Secret a is never created']);
+  t.strictSame(texts({ from: 1, to: 2 }, { from: 3, to: 3 }), ['Secret a is never created'], 'the Job may stay absent');
+  t.strictSame(texts({ from: 2, to: 2 }), ['Job migrate-1 is never created', 'Secret a is never created']);
 });
 
 void t.test('fieldsOf names the elements of a list by their key, and replaces times', async (t) => {
@@ -109,7 +109,7 @@ void t.test('unhealthy names pods that are not ready, and objects that are stuck
   const stuck = object('Shop', 'a', {}, { deletionTimestamp: '2026-01-02T03:04:05Z', finalizers: ['x'] });
   t.strictSame(unhealthy([pod, stuck, secret('x')]), [
     'Pod a is not ready: no node fits',
-    'Shop a is deleted, but stays; its finalizers are x',
+    'Shop a is stuck in deletion; its finalizers are x',
   ]);
 });
 

@@ -26,7 +26,7 @@ const periods: Readonly<Record<Fault['type'], number>> = {
   throttled: 4,
 };
 
-/** The first turns are short, so that each type gets one early. */
+/** The first turns are short, so that each fault type gets a turn early. */
 const shortTurns = 10;
 const shortTurnPlansMax = 3;
 const turnPlansMax = 6;

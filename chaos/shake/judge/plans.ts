@@ -32,7 +32,7 @@ const writeFaults: Readonly<Record<WriteFault, (write: string) => string>> = {
   crash: (write) => `after a crash that follows ${write}`,
   lost: (write) => `after ${write} succeeds but its answer is an error`,
   refused: (write) => `after ${write} is refused with 500`,
-  conflict: (write) => `after ${write} meets a conflict (409)`,
+  conflict: (write) => `after ${write} fails with a conflict (409)`,
   'second-leader': (write) => `after a second leader takes over while ${write} is under way`,
   throttled: (write) => `after ${write} is refused with 429`,
 };
@@ -80,7 +80,7 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
     // Lag from the step's start only if the step also has objects of another kind. If it has none, the operator would
     // never see the step, so the lag begins at the operator's first write instead.
     const isFromStart = objects.some((object) => object.kind !== kind);
-    const text = `after its cache of the kind ${kind} lags behind`;
+    const text = `after its ${kind} cache lags behind`;
     const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
     return run.writes.some((write) => write.step === step)
       ? [{ ...plan, fault: { type: 'stale', step, resource, isFromStart } }]
@@ -89,10 +89,9 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
 }
 
 /**
- * Ranks a restart whose cache shows the state at `moment`. Old state is dangerous if it makes the operator delete an
- * object that is needed now. So the best moments lie in a step in which the operator deleted such an object, or just
- * before that step.
- * Restarts after later steps run sooner, because more objects can be lost.
+ * Ranks a restart after which the operator's cache shows the state at `moment`. Old state is dangerous if it makes the
+ * operator delete an object that is needed now. So the best moments lie in a step in which the operator deleted such an
+ * object, or just before that step. Restarts after later steps run sooner, because more objects can be lost.
  */
 function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | undefined, naming: Naming): number {
   const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];
@@ -100,7 +99,7 @@ function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | u
   const deletesNeeded = (during: number): boolean =>
     run.acts.some((act) => act.step === during && act.what === 'deleted' && needed.has(idOf(act, naming)));
   const stepsLeft = run.steps.length - 1 - step;
-  // rank a state without objects of the kind last, because the operator would do nothing
+  // rank a state without objects of the kind last, because the operator would have nothing to reconcile
   const isEmpty =
     moment.turn === undefined && of !== undefined && !objectsAfter(moment.step).some(({ kind }) => kind === of.kind);
   if (isEmpty) return 4 + stepsLeft / 2;
@@ -116,7 +115,7 @@ function oldStatePlans(run: Run, step: number, steps: readonly Step[], naming: N
     const when = name === undefined ? 'before the first step' : `${moment.turn ? 'during' : 'after'} ${name}`;
     return {
       id: `old-state:${step}:${of?.resource ?? 'all'}:${moment.step}${moment.turn ? `.${moment.turn}` : ''}`,
-      text: `after a restart at an API server that still shows ${of ? `each ${of.kind}` : 'all'} as it was ${when}`,
+      text: `after a restart with an API server that still shows ${of ? `each ${of.kind}` : 'each object'} as it was ${when}`,
       fault: { type: 'old-state', step, moment, of },
       rank: delay + oldStateRank(run, step, moment, of, naming),
       subject: `${of?.kind ?? 'all'} in step ${moment.step}`,

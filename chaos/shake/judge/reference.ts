@@ -118,7 +118,7 @@ function fieldDifferences(
 
 function countDifference(id: string, got: readonly Fields[], wanted: number, wasMade: boolean): Ranked {
   const isStuck = got.some((fields) => fields.has('metadata.deletionTimestamp'));
-  const absent = wasMade ? 'is gone' : 'is never made';
+  const absent = wasMade ? 'is gone' : 'is never created';
   const present = isStuck ? 'is deleted, but never goes away' : 'exists, although it should not';
   const what = got.length === 0 ? absent : wanted === 0 ? present : `exists ${got.length} times instead of ${wanted}`;
   const symptom = `${id} ${got.length < wanted ? 'fewer' : 'more'}`;
@@ -132,9 +132,9 @@ function countDifference(id: string, got: readonly Fields[], wanted: number, was
 }
 
 const actTexts = {
-  created: 'is created once more than without the fault',
+  created: 'is created more often than without the fault',
   deleted: 'is deleted, although it is still needed',
-  rekeyed: 'gets new values, although it keeps them without the fault',
+  rekeyed: 'gets new values, which does not happen without the fault',
 };
 
 function actDifferences(
@@ -156,7 +156,7 @@ function actDifferences(
     const isRandom = [...reference.chance.keys()].some((key) => key.startsWith(`${id} data.`));
     const isHarmful = { created: true, deleted: wanted.has(id), rekeyed: most === 0 && isRandom }[what];
     if (found.length <= most || !isHarmful || isIgnored(reference.ignored, id)) return [];
-    const text = what === 'deleted' && most > 0 ? 'is deleted once more than without the fault' : actTexts[what];
+    const text = what === 'deleted' && most > 0 ? 'is deleted more often than without the fault' : actTexts[what];
     return [{ symptom, text: `${id} ${text}`, isFinal: true, rank: 0 }];
   });
 }

@@ -4,7 +4,7 @@
  */
 
 export interface Timing {
-  /** the quiet time that ends a step in a run for the reference, or a step whose state differs from the reference */
+  /** the quiet time that ends a step in a reference run, or a step whose state differs from the reference */
   readonly settleMs: number;
   /** how long a wrong state must last to be a finding: `--patience` */
   readonly timeoutMs: number;

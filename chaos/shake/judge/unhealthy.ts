@@ -18,7 +18,7 @@ function problemOf(object: KubeObject): string | undefined {
     Record<'spec' | 'status', Record<string, unknown> | undefined>;
   // the operator does not manage volumes, and their deletion may be slow
   if (metadata?.deletionTimestamp !== undefined && kind !== 'PersistentVolume') {
-    return `is deleted, but stays; its finalizers are ${metadata.finalizers?.join(', ') ?? 'none'}`;
+    return `is stuck in deletion; its finalizers are ${metadata.finalizers?.join(', ') ?? 'none'}`;
   }
   if (kind === 'Pod') return podProblem(object);
   const wanted = Number(spec?.['replicas']);

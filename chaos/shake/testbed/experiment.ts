@@ -23,7 +23,7 @@ import type { Testbed } from './testbed.ts';
 import { Traffic } from './traffic.ts';
 
 export interface ExperimentOptions {
-  /** what the run is compared with; absent in the first clean runs, which are only checked for a healthy state */
+  /** the expected results; absent in the first clean runs, which are only checked for a healthy state */
   readonly reference?: Reference;
   /** in the order of their steps */
   readonly faults?: readonly Fault[];
@@ -141,7 +141,7 @@ export class Experiment {
     this.#testbed.answerRequest = (request) => {
       const { method, pod, port, path } = request;
       const answer = answerToRequest(scenario.answers, traffic.step, request);
-      if (answer === undefined) traffic.noteFailure(`${method} ${pod}:${port}${path}: 404, the steps have no answer`);
+      if (answer === undefined) traffic.noteFailure(`${method} ${pod}:${port}${path}: 404, no canned answer matches`);
       return answer;
     };
     proxy.onRequest = (request) => {
@@ -272,7 +272,7 @@ export class Experiment {
         const { lastRequest } = this.#traffic;
         throw this.#refusal(
           lastRequest === undefined
-            ? 'the operator asks the API for nothing; it must use the file that KUBECONFIG names'
+            ? 'the operator sends no request to the API; it must use the file that KUBECONFIG names'
             : `the operator does not begin its work; its last request is ${lastRequest}`,
         );
       }
@@ -336,7 +336,7 @@ export class Experiment {
     const { step } = traffic;
     const isLast = step === scenario.steps.length && lastStep === undefined;
     const problems = (): string[] => [
-      ...traffic.refusals.map((text) => `the API refuses its request ${text}`),
+      ...traffic.refusals.map((text) => `the API refuses the request ${text}`),
       ...unhealthy(history.objects),
       ...(isLast && traffic.writes.length === 0 ? ['the operator changes nothing in any step'] : []),
     ];
@@ -358,7 +358,7 @@ export class Experiment {
     if (found.length > 0) throw this.#refusal(`the state after ${where} cannot serve as a reference`, found);
     if (isLast && missed().length > 0) {
       const advice =
-        'if it waits for its pods, give answers in answers.yaml; if this is meant, name the field in --ignore';
+        'if the operator calls its pods, add answers to answers.yaml; if this is intended, pass the field to --ignore';
       throw this.#refusal('the steps never reach their goal', [...missed().slice(0, 5), advice]);
     }
     this.#states.push(history.objects);
@@ -368,7 +368,7 @@ export class Experiment {
   #neverSettles(): Difference {
     const { before, after } = this.#testbed.history.changes.at(-1) ?? {};
     const id = idOf(namedOf(after ?? before ?? {}), this.#options.reference?.naming);
-    return { symptom: 'no rest', text: `the cluster never comes to rest; its last change is to ${id}`, isFinal: true };
+    return { symptom: 'no rest', text: `the cluster never settles; its last change is to ${id}`, isFinal: true };
   }
 
   #refusal(what: string, reasons: readonly string[] = []): UserError {

@@ -52,7 +52,7 @@ export const errorLines = (log: string): string[] =>
 
 /** The operator's process, with all its descendants. */
 export class Operator {
-  /** a description of each time that it exited on its own with an error in this run */
+  /** describes each time in this run that the operator exited with an error */
   failures: string[] = [];
   readonly #options: OperatorOptions;
   #process: ChildProcess | undefined;

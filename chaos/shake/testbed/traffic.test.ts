@@ -1,7 +1,7 @@
 import t from 'tap';
 import { isKeyOf } from './traffic.ts';
 
-void t.test('isKeyOf tells apart objects with the same name, such as a Service and its Endpoints', async (t) => {
+void t.test('isKeyOf distinguishes objects with the same name, such as a Service and its Endpoints', async (t) => {
   const keys = {
     '/registry/services/specs/default/a': { resource: 'services', group: '' },
     '/registry/services/endpoints/default/a': { resource: 'endpoints', group: '' },

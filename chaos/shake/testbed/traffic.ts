@@ -16,7 +16,7 @@ export type Attempt = Omit<Write, 'kind' | 'paths'> & {
 const writingVerbs = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
 /** Resources whose objects are not stored, or not compared. */
 const sideResources = /^(events(\.events\.k8s\.io)?|.*\.(authentication|authorization)\.k8s\.io|.*kopfpeerings\..*)$/;
-/** The number of different requests that are remembered. */
+/** The maximum number of distinct requests that are remembered. */
 const requestsMax = 10_000;
 const failedRequestsMax = 200;
 
