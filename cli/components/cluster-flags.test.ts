@@ -51,7 +51,7 @@ void t.test('a scheduler configuration file is accepted, unless it has fields th
   const folder = t.testdir({ 'good.yaml': head, 'bad.yaml': `${head}leaderElection: { leaderElect: false }\n` });
   const flags = (name: string): ComponentFlags => ({ 'kube-scheduler': { config: join(folder, name) } });
   t.match(read(flags('good.yaml')), { loops: { schedulerFile: { text: head, folder } } });
-  t.throws(() => read(flags('bad.yaml')), /the cluster itself sets leaderElection; leave that out/);
+  t.throws(() => read(flags('bad.yaml')), /the cluster itself sets leaderElection; remove that from the file/);
   t.end();
 });
 

@@ -47,7 +47,7 @@ function copyWarnings(reports: Reports): string[] {
   const copies = [...reports.values()].flatMap((asked) => answerOf(asked)?.facts?.copies ?? []);
   return [...new Map(copies.map((copy) => [`${copy.of} ${copy.host}`, copy])).values()].map(
     ({ of, host, atMs }) =>
-      `A copy of ${of} at ${host} was refused at ${rfc3339(atMs)}. Run \`kuorum reset\` there, unless you did. This warning ends after a day`,
+      `A copy of ${of} at ${host} was refused at ${rfc3339(atMs)}. Run \`kuorum reset\` there, if you have not already. This warning ends after a day`,
   );
 }
 

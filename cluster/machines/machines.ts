@@ -1,5 +1,5 @@
 /**
- * The entry for the commands `invite`, `join`, `leave`, `machine remove` and `image load`.
+ * The entry point for the commands `invite`, `join`, `leave`, `machine remove` and `image load`.
  * A cluster of one machine never loads it.
  */
 export { parseToken } from '../link/token.ts';

@@ -72,7 +72,7 @@ export class Mirror {
     return this.#failed.size > 0;
   }
 
-  /** Opens and closes listeners as the table says. */
+  /** Opens and closes listeners to match the table of machines. */
   follow(layout: Layout): Promise<void> {
     for (const [socket, machine] of this.#storeStreams) if (!this.#link.isUp(machine)) socket.destroy();
     for (const [key, pool] of this.#pools) if (!this.#link.isUp({ key }) && this.#pools.delete(key)) pool.close();

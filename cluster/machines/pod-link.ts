@@ -56,7 +56,7 @@ export class PodLink {
     if (pid === undefined) return;
     if (this.#device === undefined) {
       this.#device = await PodDevice.create(pid, (packet) => this.#send(packet, true));
-      this.#log.info({}, 'pods reach those of other machines');
+      this.#log.info({}, 'pods can now reach pods on other machines');
     }
     await this.#device.route(others.flatMap(({ ranges }) => ranges));
     const tunnels = others.flatMap(({ to, ranges }) => this.#kernelTunnel(to, ranges) ?? []);

@@ -1,4 +1,7 @@
-/** `kuorum machine remove` and `kuorum leave`. The command asks a link, which plans and performs the removal. */
+/**
+ * `kuorum machine remove` and `kuorum leave`. The command calls the link process of a machine, which plans and performs
+ * the removal.
+ */
 import { UserError } from '../../base/user-error.ts';
 import { otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
 import type { Machine } from '../state/config/machine-table.ts';

@@ -26,7 +26,7 @@ export async function splitBrainWarnings(layout: Layout): Promise<string[]> {
       if (asked.state !== 'refused' || asked.why !== removedText) return [];
       return (
         `The machine at ${hostPort(hosts[0] ?? '', port)}, which \`kuorum recover\` has removed, continues as a second ` +
-        'cluster, with other writes. Choose one of the two. Run `kuorum reset` on the machines of the other, and invite them again'
+        'cluster, with different data. Choose one of the two clusters. Run `kuorum reset` on the machines of the other one, and invite them again'
       );
     });
   return (await Promise.all(warnings)).flat();

@@ -28,7 +28,7 @@ export interface Archive {
   readonly id: string;
   /** the names of its images, or the id of an image that has no name */
   readonly names: readonly string[];
-  /** the name that the user gave, if the archive has another one; else '' */
+  /** the image name that the user gave, if it differs from the name in the archive; otherwise '' */
   readonly alias: string;
   readonly atMs: number;
 }

@@ -29,7 +29,7 @@ export async function signForWorker(
   opening: OpeningMessage,
 ): Promise<string[]> {
   if (config.machines === undefined || replicas.length === 0 || from.replicas.length > 0) {
-    throw new UserError('only machines with a replica sign, and only for workers');
+    throw new UserError('only machines with a replica sign certificates, and only for workers');
   }
   const machines = { ...config.machines, machines: [from], own: from.key };
   const leaves = leafCertificatesOf(layoutOf({ ...config, machines }));

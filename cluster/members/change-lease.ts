@@ -92,7 +92,7 @@ export class ChangeLease {
     } else if (!(await this.#replace(this.#value))) {
       // the lease has expired, so another change may have run and made the plan out of date
       throw new UserError(
-        `this machine was out of reach for ${ttlSeconds} s, so the change stopped. Run the command again`,
+        `this machine could not reach the store for ${ttlSeconds} s, so the change stopped. Run the command again`,
       );
     }
   }

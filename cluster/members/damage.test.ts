@@ -4,7 +4,7 @@ import { CorruptFileError, DiskError, WrongDataDirError } from '../../raft/runti
 import { BackendError } from '../../store/backend/backend.ts';
 import { damageIn } from './damage.ts';
 
-void t.test('damageIn finds damaged data, also as the cause of another error', (t) => {
+void t.test('damageIn recognizes errors about damaged data, even when another error wraps them', (t) => {
   const corrupt = new CorruptFileError('/d/1.wal', 40, 'a record does not match its checksum');
   t.equal(damageIn(corrupt), '/d/1.wal is corrupt at byte 40');
   t.equal(damageIn(new Error('no start', { cause: corrupt })), '/d/1.wal is corrupt at byte 40');

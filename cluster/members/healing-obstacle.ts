@@ -4,9 +4,9 @@ import type { MemberDescription } from '../../store/etcd/services/describe.ts';
 export type MemberView = Pick<MemberDescription, 'name' | 'role' | 'term' | 'errors' | 'members'>;
 
 /**
- * Tells why the members of `damaged` replicas must not be replaced now; undefined if they may. The healthy voters must
- * be a majority of all voters, the damaged ones included: then they hold every acknowledged write, and stay a majority
- * after each removal.
+ * Returns why the members of `damaged` replicas must not be replaced now; undefined if they may. The healthy voters
+ * must be a majority of all voters, the damaged ones included: then they hold every acknowledged write, and stay a
+ * majority after each removal.
  */
 export function healingObstacle(views: readonly MemberView[], damaged: readonly string[]): string | undefined {
   const leader = views.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];

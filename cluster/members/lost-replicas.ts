@@ -59,7 +59,7 @@ const costsMajority = (broken: readonly string[], voters: readonly string[]): bo
   broken.length > 0 && broken.length >= voters.length / 2;
 
 const recoveryAdvice =
-  'Bring the data back, recover what survives (`kuorum recover`), restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)';
+  'Bring the data back, recover from the surviving replicas (`kuorum recover`), restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)';
 
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {

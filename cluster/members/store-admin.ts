@@ -52,7 +52,7 @@ export class StoreAdmin {
   readonly #reach: StoreConnector;
   readonly #timeoutMs: number;
 
-  /** With a layout as `store`, it connects through `localStoreConnector`. */
+  /** If `store` is a layout, it connects through `localStoreConnector`. */
   constructor(store: Layout | StoreConnector, timeoutMs = defaultTimeoutMs) {
     this.#timeoutMs = timeoutMs;
     if ('config' in store) requireOwnStore(store.config, 'a command for members', 'Use `etcdctl member`');
@@ -130,7 +130,7 @@ export class StoreAdmin {
         const reached = this.#reach.members().find(({ peerUrl }) => isAt(learner, [peerUrl]));
         if (reached === undefined) throw new UserError(`${name} is not running`);
         const { raftAppliedIndex } = await call<StatusResponse>(reached, 'Maintenance/Status', {});
-        if (raftAppliedIndex <= before) throw unavailable(`${name} does not catch up with the leader`);
+        if (raftAppliedIndex <= before) throw unavailable(`${name} is not catching up with the leader`);
         return raftAppliedIndex;
       }, catchUpTimeoutMs);
     }

@@ -32,7 +32,7 @@ export function withMachine(
   if (machines.some((machine) => machine.name === name)) {
     throw new UserError(
       `the cluster already has a machine named ${name}. Choose another name with --name. If this machine was ` +
-        `installed anew, first run \`kuorum machine remove ${name}\` on another one`,
+        `reinstalled, first run \`kuorum machine remove ${name}\` on another one`,
     );
   }
   if (machines.length >= machinesMax) throw new UserError(`a cluster has at most ${machinesMax} machines. Remove one`);

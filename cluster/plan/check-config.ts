@@ -53,7 +53,9 @@ export function checkCanLink({ config, fleet }: Layout): void {
     );
   }
   if (fleet.length > 0) {
-    throw new UserError('a cluster of several machines has at most 50 nodes. Run `kuorum scale --nodes 50` or less');
+    throw new UserError(
+      'a cluster of several machines has at most 50 nodes. Run `kuorum scale --nodes 50`, or choose fewer',
+    );
   }
   if (config.nodes.runtime.startsWith('unix:')) {
     throw new UserError(
@@ -83,7 +85,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   await checkApiAddress(config);
   if (config.network.vxlan && process.getuid?.() !== 0) {
     throw new UserError(
-      'network.vxlan needs root. Remove it from cluster.yaml: pods reach other machines without it too',
+      'network.vxlan needs root. Remove it from cluster.yaml: pods can reach other machines without it',
     );
   }
   for (const place of config.network.openOn.filter((each) => outsideAddresses([each]).length === 0)) {

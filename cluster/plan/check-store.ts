@@ -58,7 +58,7 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
     if (error instanceof UserError) throw error;
     const reasons = (error as AggregateError).errors.map((each) => `\n  ${messageOf(each)}`).join('');
     const next =
-      'Check that etcd runs, and that store.caFile, store.certFile and store.keyFile are those for its clients';
+      'Check that etcd runs, and that store.caFile, store.certFile and store.keyFile are valid for its client port';
     throw new UserError(`no etcd of store.endpoints answers:${reasons}\n${next}`);
   } finally {
     for (const client of clients) client.close();
@@ -92,5 +92,5 @@ export async function checkStore(
     throw new UserError(`the etcd of store.endpoints has no data of this cluster. Move it there first, as in ${guide}`);
   }
   if (existing === undefined && hasData)
-    say('The etcd of store.endpoints has the data of a cluster, which this one takes over');
+    say('The etcd of store.endpoints has the data of a cluster, which the new cluster takes over');
 }

@@ -9,7 +9,7 @@ import type { PlantedBug } from './testing/model-world.ts';
 
 const [first = 1, last = first] = (process.env['KUORUM_SEEDS'] ?? '1-2000').split('-').map(Number);
 t.setTimeout(600_000);
-Error.stackTraceLimit = 3; // most commands are refused, and their stacks would take a fifth of the time
+Error.stackTraceLimit = 3; // most commands are refused, and capturing their stacks would take a fifth of the run time
 
 /** Returns the first violation with its trace, or undefined. */
 function firstViolation(
@@ -41,7 +41,7 @@ void t.test('no random sequence of commands and faults breaks one of the five ru
 });
 
 const plantedFaults: Readonly<Record<PlantedBug, RegExp>> = {
-  'recover asks nobody': /^rule 1: recover on \w+ went ahead beside a majority/,
+  'recover asks nobody': /^rule 1: recover on \w+ went ahead although a majority/,
   'a majority obeys a recovery': /^rule 1: a healthy majority was stopped/,
   'no lease': /^rule [13]: /,
 };

@@ -49,7 +49,7 @@ export async function observeMembers(given: Layout, readTable?: () => Promise<Ma
     if (replica !== undefined) return askReplica(layout, replica);
     const isOurs = table !== undefined && name.startsWith('replica-');
     return isOurs
-      ? { state: 'no answer', why: 'no machine has it' }
+      ? { state: 'no answer', why: 'no machine has this replica' }
       : { state: 'not asked', why: 'it is not a replica' };
   };
   const answering = answeringMachines(layout);

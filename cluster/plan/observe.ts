@@ -43,7 +43,7 @@ export interface Observed {
   readonly older: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
-  /** for each running component, the values that it uses instead of the stored ones */
+  /** for each running component, the settings that it still uses although the stored configuration has changed */
   readonly oldSettings?: readonly KeyValues[];
   /** the membership of each replica. Replicas without an entry are ordinary voters */
   readonly members: Readonly<Record<string, Membership>>;

@@ -53,13 +53,13 @@ export function planAdmission(
   if (unreachedBy !== undefined) {
     throw new UserError(
       `${unreachedBy.name} cannot reach this machine (${unreachedBy.why}). Open TCP port ${unreachedBy.port} in its firewall, ` +
-        'name an address that leads here with --address, or join with a token without --replica',
+        'pass a reachable address of this machine with --address, or join with a token without --replica',
     );
   }
   return { table: entered, used: { ...invitation, usedBy: key } };
 }
 
-/** Throws unless an earlier run of the same join has made the cluster that is in `folder`. */
+/** Throws unless the cluster in `folder` comes from an earlier run of the same join. */
 export function checkResumesJoin(
   token: Pick<Token, 'key' | 'isReplica'>,
   existing: ClusterConfig,
@@ -72,7 +72,7 @@ export function checkResumesJoin(
     throw new UserError('this machine is in the cluster without a replica. Run `kuorum leave`, and then join again');
   }
   if (own?.key === token.key)
-    throw new UserError('this machine has made the invitation. Run the command on the other machine');
+    throw new UserError('this machine created the invitation. Run the command on the other machine');
   const advice = 'Delete it with `kuorum reset`, or choose another folder with --data-dir';
   const what = table && !own ? 'the data of a removed machine' : `the cluster ${existing.name}`;
   throw new UserError(`${folder} already has ${what}. ${advice}`);
@@ -158,7 +158,8 @@ export function planJoin(observed: ObservedByJoiner): readonly Step[] {
     );
   }
   const conflict = ownKeys && invitersKeys && keyConflict(ownKeys, 'the inviting machine', invitersKeys);
-  if (conflict) throw new UserError(`${conflict}. Copy its file of --encryption-provider-config to this machine`);
+  if (conflict)
+    throw new UserError(`${conflict}. Copy the --encryption-provider-config file of the inviting machine to this one`);
   const replicas = ownMachine(config.machines!)?.replicas ?? [];
   const members = Object.fromEntries(replicas.map((number) => [`replica-${number}`, 'joins'] as const));
   return plan({ config }, { ...machine, members }).steps;

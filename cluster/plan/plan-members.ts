@@ -164,7 +164,7 @@ function heal(observed: ObservedMembers): Step[] {
 
 const removeElsewhere = (replica: string): Step => ({ do: 'remove', replica, data: 'elsewhere', next: 'gone' });
 
-/** Removes the members before the table entry, because the store may need their votes for their removal. */
+/** Removes the machine's members before its table entry, because the store may need their votes to remove them. */
 function removeMachine(observed: ObservedMembers, table: Machines, key: string): Step[] {
   const gone = table.machines.find((machine) => machine.key === key);
   if (gone === undefined) return [{ do: 'remove-nodes' }];
@@ -183,7 +183,7 @@ function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
   const left = observed.members
     .map(({ name }) => name)
     .filter((name) => /^replica-\d$/.test(name) && !known.includes(name));
-  // a promotion was interrupted before it reached the table
+  // machines whose promotion was interrupted before the table recorded it
   const promoted = machines.filter(
     (each) => each.isLearner && replicasOf(each).some((name) => votersIn(observed).includes(name)),
   );

@@ -56,7 +56,7 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
   if (lost.length === 0) return [];
   const names = lost.map(({ name }) => name).join(', ');
   return [
-    `This removes the machines ${names}. Writes that only their replicas have are lost.`,
+    `This removes the machines ${names}. Writes that exist only on their replicas will be lost.`,
     ...fates.map((fate) => `  ${fate}`),
     '  If they are only stopped or out of reach, bring them back instead.',
     '  Recover on one machine only. If you recover on two, you get two separate clusters.',

@@ -36,7 +36,7 @@ const wait = (names: string[]) => `wait until these are ready: ${names.join(', '
 const healAny = 'heal any replica that finds its data damaged';
 const objects = "create the cluster's own objects where they are missing";
 const inApi = [objects, 'match the Node objects with nodes.count and nodes.groups'];
-const volumes = 'copy the volumes that the restored backup names and this cluster lacks';
+const volumes = 'copy any volumes of the restored backup that are missing here';
 const saveNew = 'save the settings of a new cluster';
 const certificates = 'make 2 certificates: admin, sa';
 const noHealing = configOf('{healReplicas: false, nodes: {count: 1}}');
@@ -52,7 +52,7 @@ const join = (...names: string[]) => [
 const remove = (name: string) =>
   `move the clients of ${name} to the others, remove its member, stop it and delete its data`;
 const leave = (...names: string[]) => [
-  `hand the leadership over if one of these leads: ${names.join(', ')}`,
+  `hand the leadership over if one of these is the leader: ${names.join(', ')}`,
   ...names.map(remove),
   `release the ports and certificates of ${names.join(', ')}`,
 ];
@@ -143,7 +143,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     ],
     { config: sized(5) },
   ],
-  'fewer replicas of a stopped cluster, which all start first': [
+  'fewer replicas in a stopped cluster, where all replicas start first': [
     {},
     [...resized, ...start(all), wait(all), healAny, ...leave('replica-3', 'replica-2'), ...inApi],
     { config: sized(1) },
@@ -187,7 +187,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     [...resized, wait(first), ...leave('replica-3', 'replica-2'), ...inApi],
     { config: sized(1) },
   ],
-  'fewer nodes of a stopped cluster, which need no drain': [
+  'fewer nodes in a stopped cluster, which needs no drain': [
     { stored: sized(3, 2) },
     ['save the changed settings: nodes.count', kubeconfig, ...start(all), wait(all), healAny, ...inApi],
   ],

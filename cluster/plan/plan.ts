@@ -46,7 +46,9 @@ const replicasThat = ({ replicas }: Layout, { members }: Observed, ...kinds: (Me
   replicas.map(({ name }) => name).filter((name) => kinds.includes(members[name]));
 const when = (condition: boolean, step: Step): Step[] => (condition ? [step] : []);
 
-/** Starts the stopped components. Replicas without data follow when the others are ready. Removed ones stay down. */
+/**
+ * Starts the stopped components. Replicas without data start later, when the others are ready. Removed ones stay down.
+ */
 function processSteps(layout: Layout, observed: Observed): Step[] {
   const hasStoppedRouter = observed.needsRouter && stateIn(observed, routerName) === 'stopped';
   const components = [...componentsOf(layout), ...(hasStoppedRouter ? [routerName] : [])]

@@ -102,7 +102,8 @@ export const changeMembers = (
 async function heal(run: Run): Promise<void> {
   const { layout, lease, options } = run;
   if (Object.keys(damagedReplicas(layout)).length > 0) checkDamage(layout);
-  if (options.withLock && replicasToHeal(layout).length > 0) await planMemberRequest(layout, { do: 'heal' }); // throws early, so that the lock is not taken for nothing
+  // if healing is blocked, this throws before the lock is taken
+  if (options.withLock && replicasToHeal(layout).length > 0) await planMemberRequest(layout, { do: 'heal' });
   while (replicasToHeal(layout).length > 0) {
     const promotion = await run.withLock(async () => {
       await lease.hold();
@@ -126,7 +127,7 @@ export const healReplicas = (layout: Layout, options: RunOptions): Promise<void>
 async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise<readonly string[]> {
   const { layout } = run;
   const { faults } = run.outcome;
-  const next = `\`kuorum up\` continues the change${layout.config.machines ? '' : ', and `kuorum scale` with the former number takes it back'}`;
+  const next = `\`kuorum up\` continues the change${layout.config.machines ? '' : ', and `kuorum scale` with the previous number reverts it'}`;
   try {
     for (const step of steps) {
       if (kindOf(step).changesMembers !== true) {

@@ -58,7 +58,7 @@ export function memberSteps(layout: Layout, { members }: Observed, { leaving }: 
   return [...(joining.length > 0 ? adding : []), ...(leaving.length > 0 ? removing : [])];
 }
 
-/** Returns the nodes that run, and that `config` no longer has. */
+/** Returns the running nodes that `config` no longer includes. */
 export function nodesToDrain(config: ClusterConfig, { stored, processes }: Observed): string[] {
   if (stored === undefined) return [];
   const { nodes, fleet } = layoutOf(stored);

@@ -3,7 +3,7 @@ import { checkRanges } from '../members/status/findings.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { folderToStart, wantedFor } from './wanted.ts';
 
-void t.test('up and doctor warn about a range of Services that has no address for kube-dns', (t) => {
+void t.test('up and doctor warn about a Service CIDR that has no address for kube-dns', (t) => {
   const dir = t.testdir({
     'small.yaml': 'network: {serviceCidr: 10.96.0.0/29}',
     'dual.yaml': 'network: {serviceCidr: "10.96.0.0/16,fd00:10:96::/125"}',

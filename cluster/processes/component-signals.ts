@@ -13,7 +13,7 @@ import { namespacesOf } from './real-nodes.ts';
 export async function killComponent(layout: Layout, component: string, kubeletOnly = false): Promise<number> {
   const node = namespacesOf(layout).initOf(component);
   if (kubeletOnly && !layout.nodes.some(({ name }) => name === component)) {
-    throw new UserError(`--kubelet-only needs a node, and ${component} is none`);
+    throw new UserError(`--kubelet-only needs a node, and ${component} is not a node`);
   }
   if (kubeletOnly || node.pid === undefined) {
     const pid = signalComponent(layout, component, 'SIGKILL');

@@ -19,7 +19,7 @@ function summaryOf({ msg = '', error = '' }: LogLine): string {
 
 /**
  * Finds out from the last lines of its log why a component ended: its message for the user, a signal, or its last
- * error. Undefined if the log does not tell.
+ * error. Undefined if the log shows no reason.
  */
 export function exitMessage(lines: readonly string[]): string | undefined {
   let isLast = true;

@@ -56,7 +56,7 @@ export function awaitedMachines(layout: Layout): string[] {
 }
 
 export const awaitedText = (machines: readonly string[]): string =>
-  `the cluster has no majority without ${machines.join(' or ')}, which this machine does not reach`;
+  `the cluster has no majority without ${machines.join(' or ')}, which this machine cannot reach`;
 
 export const linkReadiness = (layout: Layout): string | undefined =>
   answeringMachines(layout).length > 0 ? undefined : 'its ports are not open yet';

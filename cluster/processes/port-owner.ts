@@ -10,7 +10,7 @@ export interface PortOwner {
 
 const listening = '0A';
 
-/** Returns the inode of the listening socket (proc(5), /proc/net/tcp). Undefined if there is no such file. */
+/** Returns the inode of the listening socket (proc(5), /proc/net/tcp). Undefined if none is found. */
 function inodeOf(port: number): string | undefined {
   const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {

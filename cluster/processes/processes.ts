@@ -36,7 +36,7 @@ interface RunFile {
   readonly build?: string | undefined;
   /** true if a replica runs only its member of the store */
   readonly hasNoClients?: boolean;
-  /** the values at the start of the process, for the keys of cluster.yaml that have changed since */
+  /** the values that the process started with, for the keys of cluster.yaml that have changed since then */
   readonly oldSettings?: KeyValues;
 }
 
@@ -139,7 +139,7 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
       ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedCaCerts()),
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
       // enables automatic restarts and healing. Off if components have individual environments, because the process
-      // that would restart them does not know those
+      // that would restart them does not know those environments
       KUORUM_FRONT_HEALS: layout.environment === undefined ? '1' : undefined,
       ...layout.environment?.[component],
     },
@@ -250,7 +250,7 @@ export function hasCrashed(layout: Layout, component: string): boolean {
 
 const reasonLines = 50;
 
-/** Tells the user why a component does not run. Undefined if it runs. */
+/** Returns a message that says why a component does not run. Undefined if it runs. */
 export function stopReasonOf(layout: Layout, component: string): string | undefined {
   if (stateOf(layout, component).state !== 'stopped') return undefined;
   const run = readRun(layout, component);

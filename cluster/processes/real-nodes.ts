@@ -20,7 +20,7 @@ import { hiddenPathsOf } from './hidden-paths.ts';
 import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf } from './processes.ts';
 import type { ComponentProgram } from './processes.ts';
 
-/** Returns the namespaces of nodes with real containers. A node's kubelet is one process among others there. */
+/** Returns the namespaces of nodes with real containers. A node's kubelet is only one of the processes in them. */
 export function namespacesOf(layout: Layout): ClusterNamespaces {
   return new ClusterNamespaces({
     folder: join(layout.runDir, 'ground'),
@@ -99,7 +99,8 @@ function ensureRouter(layout: Layout): Promise<void> {
 }
 
 /**
- * The folder of the node's static pods, which may lie in a folder that the node hides with its own mount, such as /tmp.
+ * Returns the folder of the node's static pods. It must be made visible, because it may lie in a folder such as /tmp,
+ * which the node hides with its own mount.
  */
 function staticPodFolder(node: NodePlace): string[] {
   const { staticPodPath: path } = kubeletConfigurationOf(node);

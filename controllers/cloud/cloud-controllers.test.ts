@@ -119,7 +119,7 @@ void t.test('nodes get their machines’ metadata, and are deleted when the mach
   await eventually('the Node is deleted when its machine is gone', () => store.list(nodes, '').length === 0);
 });
 
-void t.test('new nodes get the ranges that the provider names, with CloudAllocator', async (t) => {
+void t.test('with CloudAllocator, new nodes get their pod CIDRs from the provider', async (t) => {
   const provider: CloudProvider = {
     name: 'test',
     instances: {

@@ -53,7 +53,7 @@ export interface Cloud {
   stop(): Promise<void>;
 }
 
-/** Makes the provider, and the controllers that connect the cluster with it. */
+/** Creates the provider, and the controllers that connect the cluster with it. */
 export async function startCloud({ provider: make, client, clusterName, settings, log }: CloudOptions): Promise<Cloud> {
   const events = createEventRecorder({ client, component: 'service-controller', log });
   let known: Informer<Service> | undefined;

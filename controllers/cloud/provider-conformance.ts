@@ -37,7 +37,7 @@ export function providerChecks(provider: CloudProvider, { node }: ConformanceSub
   ];
   if (instances && node) {
     checks.push({
-      title: 'instances: a machine that it knows exists, and has the same providerID each time',
+      title: 'instances: exists() is true for a known node, and metadata() returns the same providerID each time',
       run: async () => {
         assert.equal(await instances.exists(node), true);
         const first = await instances.metadata(node);
@@ -74,7 +74,7 @@ export function providerChecks(provider: CloudProvider, { node }: ConformanceSub
     const route = { node: node?.metadata?.name ?? 'conformance', cidr };
     const isListed = async (): Promise<boolean> => (await routes.list()).some((each) => each.cidr === cidr);
     checks.push({
-      title: 'routes: create() adds one that list() has, and delete() removes it',
+      title: 'routes: create() adds a route, list() returns it, and delete() removes it',
       run: async () => {
         await routes.create(route);
         assert.equal(await isListed(), true);

@@ -43,7 +43,7 @@ export interface LoadBalancers {
   ensure(service: Service, nodes: readonly Node[]): Promise<LoadBalancerStatus>;
   /** Called when only the nodes have changed. */
   update(service: Service, nodes: readonly Node[]): Promise<void>;
-  /** Succeeds also if the Service has no load balancer. */
+  /** Succeeds even if the Service has no load balancer. */
   delete(service: Service): Promise<void>;
 }
 

@@ -98,7 +98,7 @@ void t.test('foreground deletion removes dependents first, orphaning keeps them'
   await eventually('all gone', () => list(replicaSets).length + list(pods).length === 0);
 });
 
-void t.test('an object is collected if its owner never existed, and stays if it exists', async (test) => {
+void t.test('an object is collected if its owner never existed, and stays while an owner exists', async (test) => {
   const { store, list, create } = await startCluster(test);
   const owner = create(configMaps, { metadata: { name: 'owner' } });
   const ownedBy = (uid: string, name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, uid });
@@ -167,7 +167,7 @@ void t.test('a namespace gets its service account and CA, and is emptied before 
 });
 
 void t.test(
-  'a silent node becomes Unknown, is tainted, and its pods are not ready, evicted, and collected',
+  'a silent node becomes Unknown and tainted, and its pods are marked unready, evicted and collected',
   async (test) => {
     const { store, create, list, patch } = await startCluster(test, { nodeMonitorGraceMs: 600 });
     for (const name of ['n1', 'n2']) {

@@ -138,7 +138,7 @@ export interface ControllersOptions {
 }
 
 export interface ControllerManagerOptions extends ControllersOptions {
-  /** unique among all managers, also after restarts */
+  /** unique among all managers, even across restarts */
   readonly identity: string;
   /** false starts the controllers at once, for a single manager; default true */
   readonly leaderElect?: boolean;

@@ -5,7 +5,7 @@ import { disruptPod } from './disruption.ts';
 import { startCluster } from './testing/cluster.ts';
 
 void t.test(
-  'a pod that has changed meanwhile is deleted on the first try, but a replacement with its name is kept',
+  'disruptPod deletes a pod that has changed since it was read, but keeps a new pod with the same name',
   async (test) => {
     const { client, store, create, patch } = await startCluster(test, { controllers: [] });
     const find = (): Pod => store.get(pods, 'default', 'a');

@@ -25,7 +25,7 @@ export class Expectations {
     this.#expected.set(key, { creations, deletions: new Set(deletedUids), sinceMs: this.#clock.monotonicMs() });
   }
 
-  /** Call it for failed creations too, because no event will come for them. */
+  /** Call it for failed creations too, because they cause no watch event. */
   creationObserved(key: string, count = 1): void {
     const expected = this.#expected.get(key);
     if (expected) expected.creations -= count;

@@ -8,7 +8,7 @@ import { apiReadiness } from './api-readiness.ts';
 
 type Respond = (response: ServerResponse) => unknown;
 
-void t.test('apiReadiness gives one line for each kind of response, also for one that breaks off', async (t) => {
+void t.test('apiReadiness gives one line for each kind of response, including a truncated one', async (t) => {
   const ca = await createCa('ca', 1);
   const server = createServer(
     await issueCertificate(ca, { commonName: 'a', usages: ['server'], names: ['127.0.0.1'] }, 1),

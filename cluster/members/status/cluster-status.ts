@@ -49,7 +49,7 @@ export interface ClusterStatus {
   readonly nodes: readonly NodeStatus[];
   /** the process of all nodes, if they share one */
   readonly fleet?: ProcessStatus;
-  /** the holder of each controller's Lease, or '' if there is none; null without an answer */
+  /** the holder of each controller's Lease, or '' if there is none; null if the API does not answer */
   readonly leaders: Readonly<Record<string, string>> | null;
   readonly lastLeaderChange: LeaderChange | null;
   /** the image pulls in progress for this user's clusters */
@@ -71,7 +71,7 @@ export interface MachineStatus {
   readonly state: 'this machine' | 'connected' | 'unreachable' | 'not asked';
   /** why it gave no answer; null if it did */
   readonly problem: string | null;
-  /** null without an answer, and for older versions */
+  /** null if the machine does not answer, or runs an older version */
   readonly version: string | null;
   readonly role: 'voter' | 'learner' | 'worker';
   /** each as host:port */

@@ -43,7 +43,7 @@ void t.test('status names each difference of versions, clocks, settings and keys
     disagreements(machines, reportsOf(...all)).join('\n');
   const flag = (path: string) => ({ settings: settingsOf(`flags: {kube-apiserver: {audit-policy-file: ${path}}}`) });
   t.equal(warnings({}, { clockAheadMs: 900, settings: settingsOf('nodes: {count: 5}') }, 'silent'), '');
-  t.equal(warnings(flag('/a/policy'), flag('/b/policy')), '', 'files may have other paths');
+  t.equal(warnings(flag('/a/policy'), flag('/b/policy')), '', 'file paths may differ between machines');
   t.match(
     warnings({}, { version: '2' }, 'older'),
     /^The versions of Kuorum differ: 1 on a; 2 on b; an older one on c\./,

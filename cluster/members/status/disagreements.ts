@@ -20,10 +20,10 @@ const unreadable = (writer: KeyHashes, reader: KeyHashes): string | undefined =>
     ?.replace(/\.$/, '');
 
 export const keyAdvice =
-  'Change the keys in two rounds: first add the new key after the present provider on every machine with a replica, and restart ' +
-  'these one by one unless they reload it. Then move it to the front in the same way';
+  'Change the keys in two rounds: first add the new key after the current provider on every machine with a replica, and restart ' +
+  'those machines one by one unless they reload their keys automatically. Then move the new key to the front in the same way';
 
-/** Tells why two machines cannot share a store with these keys; undefined if they can. */
+/** Returns why two machines cannot share a store with these keys; undefined if they can. */
 export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): string | undefined {
   const written = unreadable(own, theirs);
   if (written !== undefined) return `${name} could not read the ${written} that this machine writes`;
@@ -99,7 +99,7 @@ export function disagreements(machines: readonly Machine[], reports: Reports): s
   });
   const waiting = all.flatMap(({ name, facts }) =>
     facts?.hasWaitingKeys === true
-      ? `${name} does not use its edited encryption keys until they fit those of all other machines. ${keyAdvice}`
+      ? `${name} does not use its edited encryption keys until they are compatible with the keys of all other machines. ${keyAdvice}`
       : [],
   );
   const upgrade = versions

@@ -108,7 +108,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   if (running > 0) {
     const awaited = stateOf(layout, linkName).state === 'running' ? awaitedMachines(layout) : [];
     if (awaited.length > 0)
-      findings.push(fault('machines', awaitedText(awaited), 'Check that they run, and the network'));
+      findings.push(fault('machines', awaitedText(awaited), 'Check that they are running and reachable'));
     const { replicas } = await clusterStatus(layout);
     for (const { name, problems } of replicas)
       for (const problem of problems)

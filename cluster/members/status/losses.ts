@@ -1,4 +1,4 @@
-/** The conclusions of `kuorum status` from the answers of the machines. Pure. */
+/** Derives the conclusions that `kuorum status` prints from the answers of the machines. Pure. */
 import { isRecoveredFrom, isVoting } from '../../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../../state/config/machine-table.ts';
 import { answerOf } from '../../link/asked.ts';
@@ -43,7 +43,7 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
     const known = maySuffice
       ? 'Whether the cluster takes writes is unknown here'
       : 'The machines that answer have no majority';
-    return `${known}, because no answer comes from ${namesOf(silent)}. ${bringBack}, or name new addresses with \`kuorum machine find ADDRESS\``;
+    return `${known}, because no answer comes from ${namesOf(silent)}. ${bringBack}, or give their new addresses with \`kuorum machine find ADDRESS\``;
   }
   if (leftAfter(0) < majority) return `The cluster serves, but not all of its voters answer here. ${bringBack}`;
   const survived = working.findIndex((_, i) => leftAfter(i + 1) < majority);

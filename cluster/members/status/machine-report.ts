@@ -28,8 +28,8 @@ export interface MachineReport {
   /** absent if the machine runs an older version */
   readonly facts?: MachineFacts;
   /**
-   * how far its clock is ahead of the asking machine's. The round trip makes this uncertain, so it is the smallest
-   * possible skew
+   * how far its clock is ahead of the asking machine's. The round trip makes the measurement inexact, so this is a
+   * lower bound of the skew
    */
   readonly clockAheadMs?: number;
 }
@@ -100,7 +100,8 @@ export async function askDirectly(
 }
 
 async function askByLinkOrDirectly(layout: Layout, machine: Machine): Promise<RemoteResult<MachineReport>> {
-  if (haltOf(layout.dataDir) !== undefined) return { state: 'not asked', why: 'this machine is out of the cluster' };
+  if (haltOf(layout.dataDir) !== undefined)
+    return { state: 'not asked', why: 'this machine is no longer in the cluster' };
   // the link also reaches machines that cannot be dialed
   if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
   try {

@@ -68,7 +68,7 @@ function refusalText(names: readonly string[], refused: ReadonlyMap<string, stri
   const lines = [...refused].slice(0, namedPodsMax).map(([pod, reason]) => `\n  ${pod}: ${reason}`);
   const more = refused.size > namedPodsMax ? `\n  and ${refused.size - namedPodsMax} more` : '';
   return (
-    `${nodesText(names)} could not be drained, because no pod was allowed to leave for ${timeoutMs / 1000} s:${lines.join('')}${more}\n` +
+    `${nodesText(names)} could not be drained, because no pod could be evicted for ${timeoutMs / 1000} s:${lines.join('')}${more}\n` +
     'Make room for these pods on other nodes, or change their budgets (`kubectl get pdb -A`), and try again. ' +
     'To ignore the budgets, stop the node first with `kuorum stop NODE`'
   );

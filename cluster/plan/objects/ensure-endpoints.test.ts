@@ -4,7 +4,7 @@ import { endpoints } from '../../../client/resources.ts';
 import { FakeApiServer } from '../../../client/testing/fake-api-server.ts';
 import { ensureEndpoints } from './ensure-endpoints.ts';
 
-void t.test('ensureEndpoints follows a changed address', async (t) => {
+void t.test('ensureEndpoints updates the Endpoints when an address changes', async (t) => {
   const server = new FakeApiServer([endpoints]);
   const client = createKubeClient({ servers: [await server.listen()] });
   t.teardown(() => client.close().then(() => server.close()));

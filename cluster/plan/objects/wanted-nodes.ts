@@ -78,7 +78,7 @@ function unlessConflict(error: unknown): false {
 
 const roundsMax = 20;
 
-/** Removes the nodes that the cluster no longer has from the API, and gives the others their labels and taints. */
+/** Deletes the Node objects of former nodes, and gives the remaining nodes their labels and taints. */
 export async function ensureWantedNodes(client: KubeClient, config: ClusterConfig): Promise<void> {
   for (let round = 1; round <= roundsMax; round++) {
     const { items } = await client.resource(nodes).list();

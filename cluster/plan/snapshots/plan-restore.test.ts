@@ -12,7 +12,7 @@ const stateOf = (content: Content, lease = '0'): StoredState =>
     ]),
   );
 
-/** Shows a plan as `-key` for each removal, then `+key` and what is written. */
+/** Shows a plan as `-key` for each removal, then `+key value` for each write. */
 function textOf(now: Content, snapshot: Content): string[] {
   const { removed, written } = planRestore(stateOf(now), stateOf(snapshot));
   const short = (key: string): string => key.slice('/registry/'.length);

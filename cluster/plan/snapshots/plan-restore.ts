@@ -95,7 +95,7 @@ const isEqual = (a: StoredValue, b: StoredValue): boolean => Buffer.compare(a.va
  * Returns the writes that turn the current objects into those of the snapshot:
  *
  *     only in the snapshot                        written, with its old uid
- *     only there now                              removed
+ *     only in the current state                   removed
  *     changed                                     written
  *     created again, being deleted, or a pod      removed, then written
  *     whose containers have changed

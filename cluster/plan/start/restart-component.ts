@@ -100,7 +100,7 @@ export async function restartComponent(layout: Layout, name: string, lease: Chan
   if (layout.nodes.some((node) => node.name === name)) await killComponent(layout, name, true);
   else await stopProcesses(layout, [name], graceMs);
   await startOne(layout, name).catch((error: unknown) => {
-    const next = `The other components keep running. Start it with \`kuorum start ${name}\` of either version`;
+    const next = `The other components keep running. Run \`kuorum start ${name}\` with the old or the new version`;
     throw new UserError(`${messageOf(error)}\n${next}`, 1, { cause: error });
   });
   // the next machine may restart only when this one's replicas are back

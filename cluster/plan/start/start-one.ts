@@ -27,7 +27,7 @@ export interface Start {
   readonly atMs: number;
   /** the log's length before the start */
   readonly logBytes: number;
-  /** resolves when its process runs, which for a node may need new namespaces first */
+  /** resolves when its process runs. A node may need new namespaces first */
   readonly begun: Promise<void>;
 }
 

@@ -84,7 +84,7 @@ export const dropMachine: StepKind<{ machine: Machine }> = {
 };
 
 export const removeOrphanedNodes: StepKind = {
-  text: () => 'delete the Nodes that no machine has, with their pods',
+  text: () => 'delete the Nodes that belong to no machine, and their pods',
   async perform(_, { client, options }) {
     const { items } = await client().resource<Node>(nodes).list();
     // read the table after listing the Nodes, so that the Nodes of a machine that has just joined are kept

@@ -101,7 +101,7 @@ async function recordHealing({ layout, client, options, say }: Run, name: string
     count: 1,
   };
   const created = client().resource<Event>(events).create(event, 'default');
-  await created.catch((error: unknown) => say(`no event: ${messageOf(error)}`));
+  await created.catch((error: unknown) => say(`cannot create the event: ${messageOf(error)}`));
 }
 
 /**
@@ -134,10 +134,10 @@ export const promote: StepKind<{ replicas: readonly string[]; isChosen?: true }>
 
 export const handOver: StepKind<{ from: readonly string[]; to: readonly string[] }> = {
   changesMembers: true,
-  text: ({ from }) => `hand the leadership over if one of these leads: ${list(from)}`,
+  text: ({ from }) => `hand the leadership over if one of these is the leader: ${list(from)}`,
   async perform({ to }, { layout, outcome }, report) {
     const failed = to.filter((name) => outcome.faults.has(name));
-    if (failed.length > 0) throw new UserError(`the replicas that stay must work, and ${list(failed)} does not`);
+    if (failed.length > 0) throw new UserError(`the remaining replicas must be healthy, but ${list(failed)} failed`);
     if (await new StoreAdmin(layout).handOver(peerUrlsOf(layout, to))) report('leadership', 'handed over');
   },
 };

@@ -102,7 +102,10 @@ export const restart: StepKind<{ component: string; leads: boolean; allowsOutage
   },
 };
 
-/** Leaves a replica without data stopped. It has forgotten its votes and acknowledged writes, so it must not vote. */
+/**
+ * Does not start a replica that has lost its data. It has forgotten its votes and acknowledged writes, so it must not
+ * vote.
+ */
 export const skipLost: StepKind<{ replica: string }> = {
   text: ({ replica }) => `do not start ${replica}, because it has lost its data`,
   perform: ({ replica }, { layout, outcome }) => outcome.faults.set(replica, lossText(replicaNamed(layout, replica))),
@@ -135,7 +138,7 @@ export const nodes: StepKind = {
 };
 
 export const copyVolumes: StepKind = {
-  text: () => 'copy the volumes that the restored backup names and this cluster lacks',
+  text: () => 'copy any volumes of the restored backup that are missing here',
   perform: (_, { layout, client, progress }) =>
     copyRestoredVolumes(client(), layout, (from, ms) => progress('volume', `copied from ${from} `, ms)),
 };

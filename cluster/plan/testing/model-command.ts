@@ -102,7 +102,7 @@ export class ModelCommand {
     if (
       world.hosts.some((other) => isAsked(other) && other.replicas.some((each) => serving[0]?.reached.includes(each)))
     ) {
-      throw new Violation(1, `recover on ${host.name} went ahead beside a majority that it could reach`);
+      throw new Violation(1, `recover on ${host.name} went ahead although a majority was reachable`);
     }
     const members = [{ id: base.id!, name: base.name, isLearner: false, hasStarted: true }];
     base.log = { ...base.log, members, lease: undefined, history: world.acknowledged.length };
@@ -162,7 +162,7 @@ export class ModelCommand {
 
   #noteChange(): void {
     if (this.isOvertaken && this.faultsAtPlan !== undefined) {
-      throw new Violation(3, `a change on ${this.host.name} continued after another one had come between`);
+      throw new Violation(3, `a change on ${this.host.name} continued although another change had run since its plan`);
     }
     const { history } = this.#store().log;
     for (const other of this.#all()) {
@@ -223,7 +223,7 @@ export class ModelCommand {
       yield* this.change({ do: 'heal' });
   }
 
-  /** Changes the members, with the checks of etcd. */
+  /** Changes the members, and applies the same checks as etcd. */
   #setMembers(members: readonly Member[], needsAll: boolean): void {
     const store = this.#store();
     const voters = members.filter(({ isLearner }) => !isLearner);

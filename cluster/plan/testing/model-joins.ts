@@ -1,4 +1,4 @@
-/** Joins in the model: repeated ones, and those with used or expired tokens, names that are taken, and wrong clocks. */
+/** Models joins, including repeated joins and joins with a used or expired token, a taken name, or a wrong clock. */
 import type { Random } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { version } from '../../../base/version.ts';
@@ -87,7 +87,10 @@ export class ModelJoins {
       invitersKeys: {},
     });
     if (steps.some((step) => step.do === 'add-learner') !== invitation.isReplica) {
-      throw new Violation(2, `the dry run of the join of ${key} has the steps of another role`);
+      throw new Violation(
+        2,
+        `the dry run of the join of ${key} lists the steps for the wrong role (replica or worker)`,
+      );
     }
     const table = new ModelCommand(world, inviter, () => []).changeTable((now) => admission(now).table);
     if (clockMs > 0 || (invitation.usedBy ?? key) !== key || world.now >= invitation.untilMs) {

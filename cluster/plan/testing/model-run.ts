@@ -34,7 +34,7 @@ interface Running {
   readonly title: string;
   readonly command: ModelCommand;
   readonly work: Work;
-  /** true for work of a link or balancer, which runs beside the user's commands */
+  /** true for background work of a link or balancer, which runs concurrently with the user's commands */
   readonly isDuty: boolean;
 }
 
@@ -81,7 +81,7 @@ export class ModelRun {
     this.#joins = new ModelJoins(this.#world, this.#random);
   }
 
-  /** Throws a Violation. */
+  /** Runs the model. Throws a Violation if a rule is broken. */
   run(): void {
     for (let turn = 0; turn < turns; turn++) {
       const host = this.#pick(this.#world.hosts)!;
@@ -184,8 +184,7 @@ export class ModelRun {
     const isAccepted = this.#random.below(2) === 0;
     clone.isHalted = yieldsToDuplicate({ ownAgeMs: 0, twinAgeMs: this.#world.now + 1, isAccepted });
     host.isHalted = yieldsToDuplicate({ ownAgeMs: this.#world.now + 1, twinAgeMs: 0, isAccepted: true });
-    if (!clone.isHalted || host.isHalted)
-      throw new Violation(1, `the wrong one of ${host.name} and its copy continues`);
+    if (!clone.isHalted || host.isHalted) throw new Violation(1, `${host.name} stopped, or its copy kept running`);
   }
 
   #begin(host: Host, title: string, work: (command: ModelCommand) => Work, isDuty = false): void {
@@ -369,7 +368,9 @@ export class ModelRun {
         (wanted ?? ofHost).toSorted().join() === actual.toSorted().join() && actual.length === log.members.length;
       if (!isWhole)
         return `wanted ${String(wanted ?? ofHost)}, but ${String(actual)} work, of ${log.members.length} members`;
-      return host.table && nextVoterChange(host.table, () => true) ? 'the voters are not chosen' : undefined;
+      return host.table && nextVoterChange(host.table, () => true)
+        ? 'a change of the voters is still pending'
+        : undefined;
     });
     return troubles.find((trouble) => trouble !== undefined);
   }

@@ -157,7 +157,7 @@ export class World {
 
   commit(store: Store, change: Partial<Log>): void {
     if (store.log !== this.acknowledged[store.log.history])
-      throw new Violation(1, `${store.leader.name} leads without an acknowledged write`);
+      throw new Violation(1, `${store.leader.name} leads although it lacks an acknowledged write`);
     const log = { ...store.log, ...change, index: store.log.index + 1 };
     this.acknowledged[log.history] = log;
     for (const replica of store.reached) replica.log = log;

@@ -8,7 +8,7 @@ const fileOf = ({ runDir }: Pick<Layout, 'runDir'>, replica: string): string => 
 export const isCutOff = (layout: Pick<Layout, 'runDir'>, replica: string): boolean =>
   existsSync(fileOf(layout, replica));
 
-/** Cuts a replica's member of the store off from the others, like a pulled cable, or connects it again. */
+/** Disconnects a replica's store member from the other members, like a pulled cable, or reconnects it. */
 export function setCutOff(layout: Pick<Layout, 'runDir'>, replica: string, isCut: boolean): void {
   const file = fileOf(layout, replica);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });

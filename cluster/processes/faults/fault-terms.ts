@@ -25,13 +25,13 @@ const unitsMs: Readonly<Record<string, number>> = { us: 0.001, ms: 1, s: 1000, m
 
 function sleepMsOf(argument: string, text: string): number {
   const [, amount, unit = 'ms'] = /^"?(\d+(?:\.\d+)?)(us|ms|s|m)?"?$/.exec(argument) ?? [];
-  if (amount === undefined) throw new SyntaxError(`${text}: sleep wants milliseconds, or a duration such as "500ms"`);
+  if (amount === undefined) throw new SyntaxError(`${text}: sleep needs milliseconds, or a duration such as "500ms"`);
   return Number(amount) * (unitsMs[unit] ?? 1);
 }
 
 function codeOf(argument: string, text: string): string {
   const [, code] = /^"?(E[A-Z0-9]+)"?$/.exec(argument) ?? [];
-  if (code === undefined) throw new SyntaxError(`${text}: an errno's name is wanted, such as "ENOSPC" or "EIO"`);
+  if (code === undefined) throw new SyntaxError(`${text}: expected an errno name, such as "ENOSPC" or "EIO"`);
   return code;
 }
 

@@ -6,7 +6,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
  * - pass: forwards all data
  * - drop: takes no data and closes nothing, like a pulled cable. Data in flight arrives once the mode is `pass` again
  * - delay: each byte arrives `delayMs` later, in both directions
- * - reset: resets all connections, also new ones
+ * - reset: resets all connections, including new ones
  */
 export type LinkMode = 'pass' | 'drop' | 'delay' | 'reset';
 

@@ -30,7 +30,7 @@ void t.test('machineErrorText names the path, the cause and the next step', (t) 
   t.end();
 });
 
-void t.test('machineErrorText tells how to build a native module that does not load', (t) => {
+void t.test('machineErrorText explains how to build a native module that does not load', (t) => {
   const missing = new Error(
     'No native build was found for platform=linux arch=ppc64\n    loaded from: /x/node_modules/classic-level\n',
   );

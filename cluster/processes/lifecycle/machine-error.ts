@@ -13,7 +13,7 @@ const fileFaults: Readonly<Record<string, readonly [what: string, next: string]>
   EEXIST: ['this is a file, but must be a folder', 'Move that file away, or use another folder'],
   EISDIR: ['this is a folder, but must be a file', 'Use the path of a file'],
   ENOENT: ['there is no such file or folder', 'Check the path'],
-  EIO: ['the disk reports an input/output error', 'Check the disk, or use a folder on another one'],
+  EIO: ['the disk reports an input/output error', 'Check the disk, or use a folder on another disk'],
   ELOOP: ['its symbolic links form a loop', 'Fix the links, or use another folder'],
   ENAMETOOLONG: ['the path is too long', 'Use a folder with a shorter path'],
 };

@@ -43,7 +43,7 @@ void t.test('auto: a runtime that does not respond is skipped after a time limit
   t.match(await chooseRuntime('auto', { socket: path }), { ...embedded, note: /did not respond within/ });
 });
 
-void t.test('auto runs real containers if possible, and otherwise tells what to change', async (t) => {
+void t.test('auto runs real containers if possible, and otherwise reports the fix', async (t) => {
   const choose = (runtime: string, problem?: MissingFeature) =>
     chooseRuntime(runtime, { auto: 'oci', probe: probeWith(problem) });
   t.strictSame(await choose('auto'), real);

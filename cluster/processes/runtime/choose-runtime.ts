@@ -105,7 +105,7 @@ export function runtimeNoteOf(node: NodePlace): string | undefined {
   return [networkNote(), ...(choice.lacks ?? [])].filter((text) => text !== undefined).join('. Also, ') || undefined;
 }
 
-/** If an older cluster simulates containers that this machine could run, tells how to change that. */
+/** If an older cluster simulates containers that this machine could run, returns a hint on how to switch. */
 export async function switchHint(layout: Layout): Promise<string | undefined> {
   const [node] = layout.nodes;
   const isOld = layout.config.nodes.runtime === 'auto' && !prefersOci(layout);

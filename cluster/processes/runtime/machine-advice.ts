@@ -141,7 +141,7 @@ function usersLack({ hasUsers }: TrialReport, machine: MachineFacts): MissingFea
 
 function rulesLack({ refusedRules }: TrialReport, machine: MachineFacts): MissingFeature[] {
   if (refusedRules.length === 0) return [];
-  const why = `the first rules were refused (${refusedRules.map(({ reason }) => reason).join('; ')})`;
+  const why = `the initial firewall rules were refused (${refusedRules.map(({ reason }) => reason).join('; ')})`;
   const kernel = 'Use a kernel with nf_tables and nft_fib; on WSL2, run `wsl --update`';
   const other = refusedRules[0]?.program === 'nft' ? 'iptables' : 'nft';
   if (refusedRules.length === 1 && machine.has(other))

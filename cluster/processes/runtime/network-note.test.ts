@@ -1,7 +1,7 @@
 import t from 'tap';
 import { networkNote } from './network-note.ts';
 
-void t.test('networkNote names the features that need nft or iptables, and one command', (t) => {
+void t.test('networkNote names the features that need nft or iptables, and the install command', (t) => {
   const noteWith = (...installed: string[]): string | undefined => networkNote((name) => installed.includes(name));
   t.equal(noteWith('nft'), undefined);
   t.equal(noteWith('iptables'), undefined);

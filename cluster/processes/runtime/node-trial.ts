@@ -28,7 +28,7 @@ export interface TrialReport {
   /** the runtime that ran a container, such as `crun 1.21` */
   readonly runtime?: string;
   readonly refusedRules: readonly RefusedRules[];
-  /** those of `cpu` and `memory` whose limits are not enforced */
+  /** the resources (`cpu`, `memory`) whose limits are not enforced */
   readonly unlimited: readonly string[];
   /** true if containers can run as users other than root */
   readonly hasUsers: boolean;

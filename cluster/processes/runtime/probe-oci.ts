@@ -29,7 +29,8 @@ async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> 
   const commands = `cd ${shellQuote(dirname(file))} && unset NODE_EXTRA_CA_CERTS && TMPDIR=/run ${commandLine}`;
   const output = await tryInNode(commands, programFolders());
   const report = /^\{.*\}$/m.exec(output)?.[0];
-  if (report === undefined) throw new Error(`Kuorum does not run in it: ${output.trim().slice(0, outputLengthMax)}`);
+  if (report === undefined)
+    throw new Error(`Kuorum does not run in the trial node: ${output.trim().slice(0, outputLengthMax)}`);
   return JSON.parse(report) as TrialReport;
 }
 

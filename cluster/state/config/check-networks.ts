@@ -9,8 +9,8 @@ const overlap = (a: string, b: string): boolean =>
 const notForClusters = {
   IPv4: { range: '127.0.0.0/8', name: 'the loopback addresses of this machine' },
   IPv6: { range: '::/127', name: 'the loopback address of this machine' },
-  links: { range: 'fe80::/10', name: 'addresses that each link has for itself' },
-  groups: { range: 'ff00::/8', name: 'the addresses of groups' },
+  links: { range: 'fe80::/10', name: 'the link-local addresses' },
+  groups: { range: 'ff00::/8', name: 'the multicast addresses' },
 } as const;
 
 /** Enough for the API server's own address and some others. */
@@ -79,10 +79,10 @@ export function checkNetworks({ network, nodes }: Networks): void {
   checkSizes(network, nodes.count);
 }
 
-/** The position of the address of the Service `kube-dns` in each range of Services. */
+/** The position of the address of the Service `kube-dns` in each Service CIDR. */
 export const dnsAddressNumber = 10;
 
-/** Returns a warning if a range of Services ends before the address of `kube-dns`. Such a cluster starts anyway. */
+/** Returns a warning if a Service CIDR ends before the address of `kube-dns`. Such a cluster starts anyway. */
 export function missingDnsService({ network, nodes }: Networks): { what: string; next: string } | undefined {
   const small = blocksOf(network.serviceCidr).find(({ size }) => size <= dnsAddressNumber);
   if (small === undefined || nodes.count === 0) return undefined;

@@ -196,10 +196,10 @@ export function loadDescription(file: string | undefined, folder = '.'): Descrip
   return { config, given: valuesOf(config, keys) };
 }
 
-/** Tells if a top-level key, with all text up to the next one, clearly has nothing to do with `dataDir`. */
+/** True if an entry (a top-level key and all text up to the next key) clearly has nothing to do with `dataDir`. */
 function isOtherEntry(entry: string, hasDataDir: boolean): boolean {
   const [, key = '', colon] = /^["']?(\w*)[\w"'-]*(:)?/.exec(entry) ?? [];
-  // a key that resembles no known one may be the user's word for dataDir, unless the file has that key too
+  // a key that resembles no known key may be meant as dataDir, unless the file also has dataDir
   const isOtherKey = closest(key, Object.keys(configSchema)) !== undefined || (hasDataDir && colon !== undefined);
   // the start of another document or of a merge conflict makes all keys uncertain
   const isUncertain = /data.?dir|^---|^<<</im.test(entry);
@@ -207,8 +207,8 @@ function isOtherEntry(entry: string, hasDataDir: boolean): boolean {
 }
 
 /**
- * Returns the `dataDir` of an invalid file, which need not be YAML. Undefined if the mistake may concern that key: that
- * is, if the file is still invalid without the entries of other keys.
+ * Returns the `dataDir` of an invalid file, which need not be YAML. It drops the entries of other keys, and parses the
+ * rest. Undefined if the rest is still invalid, because then the mistake may affect `dataDir`.
  */
 export function certainDataDir(file: string): string | undefined {
   const path = homePath(file);

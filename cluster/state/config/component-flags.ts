@@ -12,7 +12,7 @@ export const flagMap: TreeRule<FlagMap> = {
     if (!isWrittenMap(written)) return { problem: 'must be a map of flags and their values, such as {v: 4}' };
     const value: Record<string, string | readonly string[]> = {};
     for (const [name, given] of Object.entries(written)) {
-      if (!isStringOrStrings(given)) return { problem: `has a map for ${name}; write a text or a list of texts` };
+      if (!isStringOrStrings(given)) return { problem: `has a map for ${name}; write a string or a list of strings` };
       value[name.replace(/^--/, '').toLowerCase()] = given;
     }
     return { value };
@@ -22,7 +22,7 @@ export const flagMap: TreeRule<FlagMap> = {
 export const namesPath = (flag: string): boolean =>
   flag !== 'runtime-config' && /(config|-file|-path|-dir|-certificate|-certificate-authority|-key)$/.test(flag);
 
-/** Resolves the flags that name files, from the folder of cluster.yaml. `-` means standard output. */
+/** Resolves the file paths in flags, relative to the folder of cluster.yaml. `-` means standard output. */
 export function withFlagPaths(flags: FlagMap, folder: string): FlagMap {
   const resolved = (text: string): string => (text === '' || text === '-' ? text : homePath(text, folder));
   return Object.fromEntries(

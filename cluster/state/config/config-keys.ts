@@ -10,7 +10,7 @@ const namesIn = (level: object, at: string): string[] =>
     'fallback' in entry ? [`${at}${key}`] : namesIn(entry, `${at}${key}.`),
   );
 
-/** All keys but `dataDir`, which says where a cluster is and is not one of its settings. */
+/** All keys except `dataDir`, which is the cluster's location and not one of its settings. */
 const settingKeys = namesIn(configSchema, '').filter((key) => key !== 'dataDir');
 
 export const valueAt = (config: ClusterConfig, key: string): unknown =>

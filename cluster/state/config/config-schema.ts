@@ -227,7 +227,7 @@ export const configSchema = {
   schedulerConfig: optionalFile,
   apiServer: {
     address: ownAddress,
-    featureGates: textList(gatePattern, 'feature gates that Kuorum follows, such as GenericWorkload=true'),
+    featureGates: textList(gatePattern, 'feature gates that Kuorum supports, such as GenericWorkload=true'),
     runtimeConfig: textList(/^[^=\s]+(=(true|false))?$/, 'API versions such as scheduling.k8s.io/v1beta1=true'),
   },
   flags: { 'kube-apiserver': flagMap, 'kube-controller-manager': flagMap, 'kube-scheduler': flagMap, kubelet: flagMap },

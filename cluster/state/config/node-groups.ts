@@ -56,7 +56,9 @@ function taintOf(item: string): Taint {
   const [, pair = '', written = ''] = /^(.*):([^:]*)$/.exec(item) ?? [];
   const effect = effects.find((each) => each.toLowerCase() === written.toLowerCase());
   if (effect === undefined) {
-    throw new GroupError(`the taint "${item}" must have the form key=value:EFFECT, with ${effects.join(', ')}`);
+    throw new GroupError(
+      `the taint "${item}" must have the form key=value:EFFECT, where EFFECT is one of ${effects.join(', ')}`,
+    );
   }
   const [key, value] = pairOf('taint', pair);
   return { key, ...(value !== '' && { value }), effect };

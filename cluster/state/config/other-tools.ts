@@ -10,8 +10,8 @@ function sizeText(planes: number, workers: number): string {
 }
 
 const elsewhere =
-  'Labels and taints go to nodes.groups, flags of components to flags, and mounted folders to nodes.writablePaths. ' +
-  'NodePorts, hostPorts and Ingresses open on this machine without a mapping of ports.';
+  'Put labels and taints in nodes.groups, component flags in flags, and mounted folders in nodes.writablePaths. ' +
+  'NodePorts, hostPorts and Ingresses open on this machine without port mappings.';
 
 /** Returns advice if the file is for kind, k3d or Kubernetes itself. */
 export function adviceForOtherTool(file: WrittenMap): string | undefined {

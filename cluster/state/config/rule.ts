@@ -1,4 +1,4 @@
-/** A value of cluster.yaml as it is written: `007` and `"007"` are the same text. */
+/** A value of cluster.yaml as it is written: `007` and `"007"` are the same string. */
 export type Written = string | readonly Written[] | WrittenMap;
 export interface WrittenMap {
   readonly [key: string]: Written;

@@ -20,7 +20,12 @@ const edits: [title: string, before: string, now: string, changed: object][] = [
   ['a new key overrides a flag, even with the default value', '', 'nodes: {count: 2}', { 'nodes.count': 2 }],
   ['a deleted key gets its default', 'timeouts: {lease: 9s}', '', { 'timeouts.lease': 5000 }],
   ['adding an unrelated key keeps a flag’s value', '', 'store: {snapshotCount: 50}', { 'store.snapshotCount': 50 }],
-  ['another spelling is not a change', 'nodes: {count: 1}', '\uFEFFNodes:\r\n\r\n  Count: "1"\r\n', {}],
+  [
+    'a change of case, quotes or whitespace is ignored',
+    'nodes: {count: 1}',
+    '\uFEFFNodes:\r\n\r\n  Count: "1"\r\n',
+    {},
+  ],
 ];
 for (const [title, before, now, changed] of edits) {
   void t.test(`withEdits: ${title}`, (t) => {

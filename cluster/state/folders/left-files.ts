@@ -21,7 +21,10 @@ export function leftoverFolders(dataDir: string): string[] {
   return names.every(isLeft) ? names.map((name) => join(dataDir, name)) : [];
 }
 
-/** Deletes what `leftoverFolders` finds. Returns false if it finds no such folders, or they cannot be deleted. */
+/**
+ * Deletes the folders that `leftoverFolders` finds. Returns false if it finds no such folders, or they cannot be
+ * deleted.
+ */
 export async function deleteLeftoverFolders(dataDir: string): Promise<boolean> {
   const folders = leftoverFolders(dataDir);
   if (folders.length === 0) return false;

@@ -83,7 +83,7 @@ void t.test('the data of an etcd member is recognized in each of its folders, wi
 });
 
 void t.test(
-  'clusterFolderFault: a cluster is made beside other files, but not in or around the data of another',
+  'clusterFolderFault: a cluster may be created beside other files, but not inside or above other data',
   (t) => {
     const accepted = [nested, join(root, 'new'), folder('empty'), folder('project', 'src/main.c', 'Makefile')];
     for (const dir of accepted) t.equal(clusterFolderFault(dir), undefined, dir);

@@ -104,7 +104,7 @@ export function clusterFolderFault(folder: string): string | undefined {
   return undefined;
 }
 
-/** Refuses a backup that is not a file. For a folder with data, the error tells how to make a backup of it. */
+/** Refuses a backup that is not a file. For a folder with data, the error explains how to make a backup of it. */
 export function checkBackupFile(file: string, flag = ' with --skip-hash-check'): void {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (stats === undefined) throw new UserError(`${file}: no such file`);
@@ -143,7 +143,7 @@ export function suggestFolder(folder: string): string | undefined {
 export function logFolderFault(folder: string): string | undefined {
   if (!isOurLog(folder)) return `${folder} contains the log of an etcd member. Use an empty folder`;
   if (namesIn(folder).some((name) => name.endsWith('.wal')) || contentOf(folder) === undefined) return undefined;
-  return `${folder} contains other files than a log (${namesOf(folder)}). Use an empty or new folder`;
+  return `${folder} contains files other than a log (${namesOf(folder)}). Use an empty or new folder`;
 }
 
 export function refuse(fault: string | undefined): void {

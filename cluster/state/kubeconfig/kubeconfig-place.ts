@@ -26,7 +26,7 @@ export const readKubeconfig = (path: string): string => (existsSync(path) ? yaml
 export class KubeconfigLockedError extends UserError {
   constructor(lock: string) {
     super(
-      `another program is changing this kubeconfig: ${lock} is there. Try again; delete that file if no such program runs`,
+      `another program is changing this kubeconfig: ${lock} exists. Try again, or delete that file if no such program is running`,
     );
   }
 }

@@ -21,7 +21,7 @@ void t.test('readKubeletConfiguration returns only the settings in the file', (t
   t.end();
 });
 
-void t.test('a relative staticPodPath is resolved from the file’s folder, also in a node’s copy of the file', (t) => {
+void t.test('a node’s copy of the file has staticPodPath resolved from the original file’s folder', (t) => {
   const folder = t.testdir({ 'k.yaml': `${head}staticPodPath: manifests\n`, manifests: {} });
   const path = join(folder, 'k.yaml');
   const staticPodPath = join(folder, 'manifests');

@@ -43,7 +43,7 @@ function withErrorPrefix<T>(source: string, read: () => T): T {
 function settingsIn(text: string, fieldsOfCluster: readonly string[]): KubeletSettings {
   const { settings, given } = readConfiguration(text);
   const refused = fieldsOfCluster.filter((name) => given.has(name));
-  if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; leave that out`);
+  if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; remove that from the file`);
   const chosen = Object.entries(settings).filter(([name]) => given.has(name));
   const all = { ...localSettings, ...(Object.fromEntries(chosen) as Partial<KubeletSettings>) };
   thresholdsOf(all);

@@ -52,6 +52,8 @@ export const fieldsOfFlags = (flags: FlagMap): Record<string, unknown> =>
       if (name !== undefined) return [name, typed(name, [value].flat().join(','))];
       if (/^(node-labels|register-with-taints)$/.test(flag)) throw new Error(`use nodes.groups instead of --${flag}`);
       const known = Object.keys(fieldOfFlag);
-      throw new Error(`--${flag} cannot be set here; these can: ${known.join(', ')}${didYouMean(flag, known)}`);
+      throw new Error(
+        `--${flag} cannot be set here; the supported flags are: ${known.join(', ')}${didYouMean(flag, known)}`,
+      );
     }),
   );

@@ -154,7 +154,7 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
 export const everyPlace = ({ config }: Layout): ReplicaPlace[] =>
   numbers(replicasMax).map((n) => replicaPlace(config, n));
 
-/** Returns the replicas of this machine, then those of others, whose ports the link opens here. */
+/** Returns the replicas of this machine, followed by those of other machines, whose ports the link opens here. */
 export const allReplicas = ({ config, replicas }: Layout): ReplicaPlace[] => [
   ...replicas,
   ...otherMachines(config.machines).flatMap((machine) => machine.replicas.map((n) => replicaPlace(config, n))),

@@ -22,7 +22,7 @@ export function readSchedulerFile(path: string, setting: string): SchedulerFile 
     const file = { text: yamlText(readFileSync(path)), folder: dirname(path) };
     const { given } = readSchedulerConfiguration(file.text, file.folder);
     const refused = given.filter((name) => clusterOwnedFields.includes(name));
-    if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; leave that out`);
+    if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; remove that from the file`);
     return file;
   } catch (error) {
     throw new UserError(`${setting}: ${path}: ${messageOf(error)}`, 1, { cause: error });

@@ -26,7 +26,7 @@ void t.test('runtime auto prefers OCI in a new cluster, and containerd in one fr
   );
   t.equal(old.config.network.proxy, 'builtin');
   t.equal(old.config.nodes.offline, 'simulate');
-  t.notOk(prefersOci(saveState(old.config)), 'also after the next start');
+  t.notOk(prefersOci(saveState(old.config)), 'the old cluster still prefers containerd after its next start');
   t.ok(
     prefersOci(saveState({ ...old.config, nodes: { ...old.config.nodes, runtime: 'oci' } })),
     'the old cluster uses the OCI runtime once that is set explicitly',

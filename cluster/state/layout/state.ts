@@ -225,7 +225,7 @@ export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void 
   );
   if (existing.config.replicas !== wanted.replicas || existing.config.nodes.count !== wanted.nodes.count) {
     const advice =
-      'Use `kuorum invite` and `kuorum machine remove`, or let a machine leave and join with other --nodes';
+      'Use `kuorum invite` and `kuorum machine remove`, or let a machine leave and rejoin with a different --nodes value';
     refuseOnMachines(existing.config, 'a change of replicas or nodes.count', advice);
   }
   if (changes.length === 0) return;

@@ -131,7 +131,7 @@ export function clockWarning({ pkiDir }: Layout): string | undefined {
   }
   const now = new Date(machineTimeMs(systemClock));
   if (now >= new Date(validFrom)) return undefined;
-  return `This machine's clock shows ${now.toISOString()}, but the cluster was created on ${validFrom}. It works as soon as the clock is right`;
+  return `This machine's clock shows ${now.toISOString()}, but the cluster was created on ${validFrom}. The cluster will work once the clock is correct`;
 }
 
 /**

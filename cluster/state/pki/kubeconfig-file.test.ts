@@ -10,7 +10,7 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import { ensurePki, readPair } from './cluster-pki.ts';
 import { writeKubeconfig } from './kubeconfig-file.ts';
 
-void t.test('certificates that are not yet valid are replaced, also in the kubeconfig', async (t) => {
+void t.test('certificates that are not yet valid are replaced, and the kubeconfig is updated', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
   t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
   const layout = layoutOf({ ...parseClusterConfig('', 'cluster.yaml'), dataDir });

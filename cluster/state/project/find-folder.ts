@@ -39,10 +39,13 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
   return { folder, file, description, isDefault: folder === join(project, '.kuorum') };
 }
 
-/** Some commands look for their cluster twice, and should warn once. */
+/** Some commands look for their cluster twice, but should warn only once. */
 let lastWarning = '';
 
-/** Like `folderOfFile`, but only warns about a mistake if the file still names an existing cluster beyond doubt. */
+/**
+ * Like `folderOfFile`, but a mistake in the file causes only a warning if the file still clearly names an existing
+ * cluster.
+ */
 function folderDespiteMistakes(file: string | undefined, project: string): FoundFolder {
   try {
     return folderOfFile(file, project);

@@ -30,7 +30,7 @@ const linksIn = (folder: string): string[] =>
   namesIn(folder).filter((name) => isOfCluster(name) && isLink(join(folder, name)));
 
 /**
- * Gives the folder a link for each file of the cluster, and no others.
+ * Gives the folder a link for each file of the cluster, and removes stale links.
  * The link to `cluster.json` may be created before that file exists.
  */
 export function linkTo(dataDir: string, folder: string): void {

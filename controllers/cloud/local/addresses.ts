@@ -64,6 +64,7 @@ export function balancerAddress(
   const hasFreePorts = (address: string): boolean =>
     !users.get(address)?.some((other) => portsOf(other).some((port) => wanted.includes(port)));
   const found = addresses.find((address) => !users.has(address)) ?? addresses.find(hasFreePorts);
-  if (found === undefined) throw new Error('all addresses of this cluster have a load balancer with the same port');
+  if (found === undefined)
+    throw new Error('all addresses of this cluster already have a load balancer on one of these ports');
   return found;
 }

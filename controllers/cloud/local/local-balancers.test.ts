@@ -92,7 +92,7 @@ void t.test('nodeAddress gives each node with real containers its own address', 
   t.end();
 });
 
-void t.test('a port that cannot be opened gets a higher one, and an event names it', async (t) => {
+void t.test('a port that cannot be opened is replaced by a higher one, and an event reports that', async (t) => {
   const balancer = fakeBalancer(['80', '8080']);
   const { balancers, warnings } = start(balancer);
   const status = await balancers.ensure(service('web', [{ port: 80 }, { port: 53, protocol: 'UDP' }]), []);

@@ -15,7 +15,7 @@ const localInstances = ({ apiPort, clusterName }: LocalBalancersOptions): Instan
   },
 });
 
-/** The cloud of a cluster that runs on one machine. */
+/** The cloud provider for a cluster that runs on one machine. */
 export function localProvider(options: LocalBalancersOptions): CloudProvider {
   const loadBalancers = new LocalBalancers(options);
   return {

@@ -35,7 +35,10 @@ export function nextPorts(
   return next.every((open) => open !== undefined) ? next : undefined;
 }
 
-/** Returns the port that is actually open, according to its status; undefined if none is. */
+/**
+ * Returns the port number at which a Service port is actually open, according to its status; undefined if it is not
+ * open.
+ */
 export function openAt({ port, error }: PortStatus): number | undefined {
   return error === undefined ? port : movedPortOf(error);
 }

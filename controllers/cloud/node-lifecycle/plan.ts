@@ -14,7 +14,7 @@ export const needsCheck = (node: Node): boolean =>
 
 export type LifecycleAction = 'none' | 'delete' | { readonly taints: readonly Taint[] };
 
-/** `machine`: its state according to the provider; ignored for a node that is ready */
+/** `machine` is the state of the node's machine according to the provider. It is ignored for a ready node. */
 export function planLifecycle(node: Node, machine: 'runs' | 'off' | 'gone'): LifecycleAction {
   const taints = node.spec?.taints ?? [];
   const others = taints.filter(({ key }) => key !== shutdownTaint);

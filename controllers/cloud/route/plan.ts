@@ -22,7 +22,10 @@ export function planRoutes(
   };
 }
 
-/** The condition that allows pods on a node once it has its routes; undefined: the node has the condition already. */
+/**
+ * Returns the NetworkUnavailable condition, which allows pods on a node once it has its routes. Undefined if the node's
+ * condition is already correct.
+ */
 export function networkCondition({ status }: Node, hasRoute: boolean, now: string): NodeCondition | undefined {
   const before = status?.conditions?.find(({ type }) => type === 'NetworkUnavailable');
   const wanted = hasRoute ? 'False' : 'True';

@@ -166,7 +166,7 @@ export function attachDetachController(context: ControllerContext): Controller {
       const resource = client.resource(volumeAttachments);
       const errors: unknown[] = [];
       const note = (error: unknown): void => void (isAlreadyExists(error) || errors.push(error));
-      // The status comes first, so that no kubelet mounts a volume that is being detached.
+      // Write the status first, so that no kubelet mounts a volume that is being detached.
       for (const node of hosts.list())
         await reportAttached(client, node, (attached.get(keyOf(node)) ?? []).map(uniqueNameOf)).catch(note);
       for (const each of due) await ifFound(resource.delete(keyOf(each))).catch(note);

@@ -9,7 +9,10 @@ const contentKey = 'kubeconfig';
  */
 export type SignText = (text: string, tokenId: string, tokenSecret: string) => Promise<string>;
 
-/** Returns the map with the signatures of exactly the tokens that may sign; undefined if it needs no change. */
+/**
+ * Returns the ConfigMap with one signature for each token that may sign, and no other signatures; undefined if it needs
+ * no change.
+ */
 export async function signedMap(
   map: ConfigMap,
   tokens: readonly Secret[],

@@ -38,7 +38,9 @@ export function surplusHistory({ spec }: CronJob, jobs: readonly Job[]): Job[] {
   return [...surplus('Complete', spec?.successfulJobsHistoryLimit), ...surplus('Failed', spec?.failedJobsHistoryLimit)];
 }
 
-/** Computes the status from the Jobs. `isGone` tells if an active Job that is missing from `jobs` was deleted. */
+/**
+ * Computes the status from the Jobs. `isGone` returns true if an active Job that is missing from `jobs` was deleted.
+ */
 export function observedStatus(
   cronJob: CronJob,
   jobs: readonly Job[],
@@ -116,7 +118,8 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
     return { notes: [warning('InvalidSchedule', message)] };
   }
   const { dueMs: foundMs, count } = lastDue(schedule, fromMs, nowMs, zone);
-  // `lastDue` may skip over the last time of an irregular schedule. Kubernetes searches from the deadline on
+  // `lastDue` may skip over the last time of an irregular schedule. In that case, search again from the deadline on, as
+  // Kubernetes does
   const deadlineMs = Math.max(fromMs, nowMs - startingDeadlineSeconds * 1000);
   const dueMs = foundMs ?? (count > 0 ? lastDue(schedule, deadlineMs, nowMs, zone).dueMs : undefined);
   const nextMs = nextTimeMs(schedule, dueMs ?? (count > 0 ? nowMs : fromMs), zone);

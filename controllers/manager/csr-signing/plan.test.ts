@@ -114,7 +114,7 @@ const ages: [title: string, request: CertificateSigningRequest, keptMs: number][
   ['signed', request([approved], { certificate: 'x' }), hourMs],
 ];
 
-void t.test('isOutdated tells which certificate requests can be deleted', (t) => {
+void t.test('isOutdated is true once a certificate request is old enough to delete', (t) => {
   for (const [title, own, keptMs] of ages) {
     t.notOk(isOutdated(own, undefined, keptMs), title);
     t.ok(isOutdated(own, undefined, keptMs + 1), title);

@@ -39,7 +39,7 @@ void t.test('a DaemonSet has a pod on every node, including new ones, and rolls 
   await eventually('rolled', rolledOut('web:2', 3));
 });
 
-void t.test('an added empty object is a new revision, unless an earlier release has accepted it', async (test) => {
+void t.test('adding {} to the template makes a new revision, unless an older release observed it', async (test) => {
   const controllers = ['daemonset-controller'];
   const { store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
   const selector = { matchLabels: { app: 'web' } };

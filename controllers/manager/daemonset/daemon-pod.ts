@@ -8,7 +8,7 @@ import { revisionLabel } from '../revision-history.ts';
 
 const nameField = 'metadata.name';
 
-/** Daemons tolerate taints of unhealthy nodes, because they may be what repairs the node. */
+/** Daemons tolerate taints of unhealthy nodes, because a daemon may be needed to repair the node. */
 function daemonTolerations(set: DaemonSet): Toleration[] {
   const on = (condition: string, effect: string): Toleration => ({
     key: `node.kubernetes.io/${condition}`,
@@ -62,7 +62,10 @@ export function nodeOf({ spec }: Pod): string | undefined {
   return fields.find(({ key }) => key === nameField)?.values?.[0];
 }
 
-/** Tells if a node gets a new pod, and if it keeps one that it has. A NoSchedule taint only prevents new pods. */
+/**
+ * Returns a check of whether a node may get a new pod, and whether it may keep an existing one. A NoSchedule taint only
+ * prevents new pods.
+ */
 export function suitability(set: DaemonSet): (node: Node) => { mayRun: boolean; mayStay: boolean } {
   const template = set.spec?.template.spec;
   const tolerations = daemonTolerations(set);

@@ -24,7 +24,7 @@ interface Place {
   readonly mayStay: boolean;
   /** all pods on the node, oldest first */
   readonly pods: readonly Pod[];
-  /** live pods of old templates; `current` has those of the current one */
+  /** live pods of old templates; `current` has the live pods of the current template */
   readonly old: readonly Pod[];
   readonly current: readonly Pod[];
 }

@@ -46,7 +46,7 @@ class Simulation {
     const taints: Taint[] = effect === undefined ? [] : [{ key: 'x', effect }];
     const name = nodeNames[this.#random.below(nodeNames.length)];
     this.#nodes = this.#nodes.map((node) => (node.metadata?.name === name ? { ...node, spec: { taints } } : node));
-    this.log.push(`taint ${name} ${effect ?? 'no more'}`);
+    this.log.push(`taint ${name} ${effect ?? 'removed'}`);
   }
 
   /** Counts the nodes that should have a pod, and how many of them have a serving pod. */
@@ -70,9 +70,10 @@ class Simulation {
     const after = this.#count();
     const { maxSurge = 0, maxUnavailable = 1 } = this.#set.spec?.updateStrategy?.rollingUpdate ?? {};
     const least = before.desired - Number(maxUnavailable);
-    if (after.served < Math.min(before.served, least)) return `${after.served} nodes are served, not ${least}`;
+    if (after.served < Math.min(before.served, least))
+      return `${after.served} nodes have a serving pod, but at least ${least} must`;
     const needed = Math.min(before.serving, before.desired) - sentAway;
-    if (maxSurge !== 0 && after.serving < needed) return `${after.serving} pods serve, not ${needed}`;
+    if (maxSurge !== 0 && after.serving < needed) return `${after.serving} pods serve, but at least ${needed} must`;
     return undefined;
   }
 

@@ -148,7 +148,7 @@ class Rollouts {
     return { ...rollout, deployment: updated };
   }
 
-  /** Handles a changed size, also while the Deployment is paused. */
+  /** Handles a change of `spec.replicas`, even while the Deployment is paused. */
   async #scale(observed: Rollout, isPaused: boolean): Promise<Requeue> {
     const rollout = observed.newSet ? await this.#currentSet(observed) : observed;
     const resized = await this.#resize(rollout, planScale(rollout.deployment, rollout.newSet, rollout.old));

@@ -165,7 +165,7 @@ function planProportional(deployment: Deployment, active: ReplicaSet[]): Resize[
  * Proportional scaling ignores which pods are available.
  * If it would remove too many available pods, this removes unavailable ones instead:
  *
- *     5 of 7 must be available; old 5 (all available), older 5 (none), 10 allowed  →  4 and 6 by proportion  →  5 and 5
+ *     5 pods must stay available. Set A has 5 available pods, and set B has none. By proportion: A 4, B 6  →  A 5, B 5
  */
 function keepAvailable(deployment: Deployment, resizes: readonly Resize[]): Resize[] {
   const serving = ({ set, replicas }: Resize): number => Math.min(availableOf(set), replicas);

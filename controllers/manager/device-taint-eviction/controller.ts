@@ -78,9 +78,9 @@ export class DeviceTaintEvictor {
   readonly #podClient: ResourceClient<Pod>;
   readonly #ruleClient: ResourceClient<DeviceTaintRule>;
   readonly #reportLater: (rule: string) => void;
-  /** by the uid of a pod, its eviction from the time that it is planned until the pod is gone or may stay */
+  /** the planned evictions by pod uid. An entry stays until the pod is gone or its eviction is cancelled */
   readonly #pending = new Map<string, Eviction>();
-  /** by the uid of a rule, the number of pods that it has evicted */
+  /** the number of pods that each rule has evicted, by rule uid */
   readonly #evicted = new Map<string, number>();
 
   constructor({ client, clock, informers, recorder }: ControllerContext, reportLater: (rule: string) => void) {
@@ -145,7 +145,10 @@ export class DeviceTaintEvictor {
     for (const rule of rules) this.#evicted.set(rule, (this.#evicted.get(rule) ?? 0) + 1);
   }
 
-  /** Updates the status of the pod's old and new rules. More pods may follow, so it is written later. */
+  /**
+   * Records the pod's eviction, and schedules a status update for its old and new rules. The update is delayed, because
+   * more pods may follow.
+   */
   #setPending(podUid: string, eviction: Eviction | undefined): void {
     const before = this.#pending.get(podUid);
     if (before === undefined && eviction === undefined) return;

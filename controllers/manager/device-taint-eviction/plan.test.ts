@@ -73,7 +73,7 @@ void t.test('evictionOf returns when a pod must leave because its device is tain
   t.end();
 });
 
-void t.test('ruleStatus reports the eviction’s progress, and what a rule without an effect would do', (t) => {
+void t.test('ruleStatus reports the eviction’s progress, and a forecast for a rule with the effect None', (t) => {
   const now = '2026-01-02T00:00:00Z';
   const conditionOf = (rule: DeviceTaintRule, claim: ResourceClaim, evictedPods = 0) =>
     ruleStatus(rule, viewOf([sliceOf([])], claim, [rule], evictedPods), now)?.conditions?.[0];

@@ -17,7 +17,9 @@ export interface OwnerScale {
   readonly replicas: number;
 }
 
-/** Finds the desired replica counts of pods' owners. Owners can be of any kind that has a scale, also custom ones. */
+/**
+ * Finds the desired replica counts of pods' owners. Owners can be of any kind that has a scale, including custom kinds.
+ */
 export class OwnerScales {
   readonly #client: ControllerContext['client'];
   readonly #served: ServedKinds;

@@ -50,7 +50,7 @@ void t.test('planMirror skips addresses that are invalid in an EndpointSlice', (
   t.end();
 });
 
-void t.test('planMirror keeps one slice for each set of ports and type of addresses', (t) => {
+void t.test('planMirror keeps one slice for each set of ports and address type', (t) => {
   const two = endpoints([
     {
       addresses: [{ ip: '10.0.0.1', nodeName: 'n1' }, { ip: 'fd00::1' }],

@@ -63,7 +63,7 @@ void t.test('an invalid address does not affect the other endpoints', (test) => 
   test.end();
 });
 
-void t.test('planSlices: conditions of endpoints', (test) => {
+void t.test('planSlices derives the conditions of an endpoint from the state of its pod', (test) => {
   const cases: [string, Service, Pod, object | undefined][] = [
     ['ready', service(), pod(1), { ready: true, serving: true, terminating: false }],
     ['not ready', service(), pod(1, { ready: false }), { ready: false, serving: false, terminating: false }],

@@ -13,7 +13,7 @@ const endpointsPerSliceMax = 100;
 const distributions = new Set(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
 
 /**
- * Returns which clients should prefer the endpoint, if the Service wants its traffic to stay close. Proxies use hints
+ * Returns which clients should prefer the endpoint, if the Service sets `trafficDistribution`. Proxies use hints
  * only if all ready endpoints have hints.
  */
 function hintsOf({ spec }: Service, { zone, nodeName, conditions }: Endpoint): Endpoint['hints'] {

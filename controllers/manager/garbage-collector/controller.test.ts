@@ -36,7 +36,7 @@ void t.test(
   },
 );
 
-void t.test('a wrong reference from a cluster-scoped object does not hide the owner from others', async (test) => {
+void t.test('a wrong reference from a cluster-scoped object does not block other deletions', async (test) => {
   const { server, store, create } = await startCluster(test, options);
   const noPath = new FakeStatus(404, 'NotFound', 'the server could not find the requested resource');
   server.intercept = (_, path) => (path === `${list}/owner` ? noPath : undefined);
@@ -78,7 +78,7 @@ void t.test('an unknown owner kind triggers discovery at once', async (test) => 
   await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
 });
 
-void t.test('an owner with another namespace, name or kind does not count, and an event reports it', async (test) => {
+void t.test('a reference with a wrong namespace, name or kind is dangling, and an event reports it', async (test) => {
   const { store, create, patch } = await startCluster(test, options);
   store.create(namespaces, '', { metadata: { name: 'away' } });
   const uid = create(configMaps, { metadata: { name: 'owner' } }).metadata?.uid ?? '';
@@ -115,7 +115,10 @@ void t.test('an owner with another namespace, name or kind does not count, and a
     },
   ]);
   patch(secrets, 'right', { metadata: { ownerReferences: [{ apiVersion: 'v1', kind: 'ConfigMap', name: 'x', uid }] } });
-  await eventually('a reference that becomes wrong counts as well', () => !store.find(secrets, 'default', 'right'));
+  await eventually(
+    'an object is deleted when its reference becomes wrong',
+    () => !store.find(secrets, 'default', 'right'),
+  );
 
   function ownersOf(name: string): readonly object[] {
     return store.find(secrets, 'default', name)?.metadata?.ownerReferences ?? [];

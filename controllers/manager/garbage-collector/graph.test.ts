@@ -127,7 +127,7 @@ void t.test('planItem keeps or deletes an object according to the state of its o
   test.end();
 });
 
-void t.test('the graph: dependents that name an owner wrongly are examined, whichever is seen first', (test) => {
+void t.test('the graph: dependents with a wrong reference are examined, in either order of events', (test) => {
   const named = (uid: string, change: object, namespace = 'n'): ObjectMeta =>
     meta(uid, [{ ...owner('boss'), ...change }], { namespace });
   const dependents = [
@@ -143,15 +143,15 @@ void t.test('the graph: dependents that name an owner wrongly are examined, whic
   const first = graph();
   first.put(meta('boss'));
   const after = dependents.map(first.put);
-  test.strictSame(after.flatMap(examined).sort(), wrong, 'the owner first');
+  test.strictSame(after.flatMap(examined).sort(), wrong, 'the owner is seen first');
   test.strictSame(after.flatMap(misplaced), ['foreign', 'cluster-wide']);
   test.strictSame(examined(first.put(named('good', { name: 'chief' }))), ['good'], 'a reference that becomes wrong');
   const last = graph();
   dependents.forEach(last.put);
   const seen = last.put(meta('boss'));
-  test.strictSame(examined(seen), wrong, 'the owner last');
+  test.strictSame(examined(seen), wrong, 'the owner is seen last');
   test.strictSame(misplaced(seen), ['foreign', 'cluster-wide']);
-  test.strictSame(examined(last.put(meta('boss'))), [], 'once');
+  test.strictSame(examined(last.put(meta('boss'))), [], 'they are examined only once');
   test.end();
 });
 

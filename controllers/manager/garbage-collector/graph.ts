@@ -21,7 +21,7 @@ export interface GraphNode {
   /** uids of nodes that name this one as owner */
   readonly dependents: Set<string>;
   isBeingDeleted: boolean;
-  /** foreground deletion: the dependents that block it are deleted first */
+  /** true during a foreground deletion, which waits until the blocking dependents are deleted */
   isDeletingDependents: boolean;
 }
 

@@ -66,7 +66,7 @@ export class Monitors {
     }
     for (const [id, resource] of found) if (!ignored.has(id) && !this.#monitors.has(id)) this.#start(id, resource);
     if (failures.length > 0) {
-      // Stop no monitors, because a group that did not answer may still exist.
+      // Do not stop any monitor, because a group that did not answer may still exist.
       this.#log.debug({ failures }, 'could not discover some API groups');
       return;
     }

@@ -3,7 +3,7 @@
  * during its first scale-down stabilization window.
  */
 export interface History {
-  /** the replicas that the metrics asked for, before limits, the oldest first */
+  /** the replica counts that the metrics proposed before limits were applied, oldest first */
   readonly recommendations: readonly Recommendation[];
   readonly changes: readonly ScaleChange[];
 }

@@ -130,7 +130,7 @@ class Draft {
     };
   }
 
-  /** Keeps the replicas, because the metrics do not say how many there should be. */
+  /** Keeps the replica count, because the metrics give no valid proposal. */
   failed(error: string, metrics?: MetricStatus[]): Plan {
     this.events.push(warning('FailedComputeMetricsReplicas', error));
     return this.plan(this.#view.autoscaler.status?.desiredReplicas ?? 0, metrics);
