@@ -11,13 +11,13 @@ function parseV4(text: string): number[] | undefined {
 
 function parseV6(text: string): number[] | undefined {
   const halves = text.split('::');
-  if (halves.length > 2) return undefined;
+  // an IPv4 address is allowed only at the end
+  if (halves.length > 2 || text.slice(0, text.lastIndexOf(':')).includes('.')) return undefined;
   const groups = (half: string | undefined): number[] | undefined => {
     if (half === undefined || half === '') return [];
     const bytes: number[] = [];
-    const parts = half.split(':');
-    for (const [i, part] of parts.entries()) {
-      const v4 = part.includes('.') && i === parts.length - 1 ? parseV4(part) : undefined;
+    for (const part of half.split(':')) {
+      const v4 = parseV4(part);
       if (v4 !== undefined) bytes.push(...v4);
       else if (/^[0-9a-fA-F]{1,4}$/.test(part)) {
         const group = parseInt(part, 16);
