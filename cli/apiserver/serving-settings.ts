@@ -23,7 +23,7 @@ async function pathsFrom(values: FlagValues): Promise<Pair> {
   const key = values.optional('tls-private-key-file');
   if (cert !== undefined && key !== undefined) return { cert, key };
   if (cert !== undefined || key !== undefined) {
-    throw new UserError('--tls-cert-file and --tls-private-key-file go together');
+    throw new UserError('--tls-cert-file and --tls-private-key-file must be set together');
   }
   const dir = values.text('cert-dir');
   // the paths that earlier versions of Kuorum used

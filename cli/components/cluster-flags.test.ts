@@ -60,7 +60,7 @@ void t.test('errors about component flags name the flag', (t) => {
     port: [{ 'kube-apiserver': { 'secure-port': 1 } }, /^the cluster itself sets --secure-port of kube-apiserver$/],
     election: [
       { 'kube-controller-manager': { 'leader-elect': false } },
-      /^--leader-elect of kube-controller-manager cannot be set here; these can: --controllers, /,
+      /^--leader-elect of kube-controller-manager cannot be set here; the supported flags are: --controllers, /,
     ],
     value: [{ 'kube-controller-manager': { 'node-monitor-period': 'soon' } }, /"soon" for "--node-monitor-period"/],
   };

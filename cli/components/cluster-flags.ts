@@ -101,7 +101,7 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
   const refused = Object.keys(flags).find((name) => settable[component]?.has(name) !== true);
   if (refused !== undefined) {
     const names = [...(settable[component] ?? [])].map((name) => `--${name}`).join(', ');
-    throw new UserError(`--${refused} of ${component} cannot be set here; these can: ${names}`);
+    throw new UserError(`--${refused} of ${component} cannot be set here; the supported flags are: ${names}`);
   }
   const command = new Command(component).exitOverride().configureOutput({ writeErr: () => {} });
   const read = addFlags(

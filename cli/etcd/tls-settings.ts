@@ -47,7 +47,8 @@ function pair(values: FlagValues, certFlag: string, keyFlag: string): { cert: st
   const cert = values.optional(certFlag);
   const key = values.optional(keyFlag);
   if (cert !== undefined && key !== undefined) return { cert, key };
-  if (cert !== undefined || key !== undefined) throw new UserError(`--${certFlag} and --${keyFlag} go together`);
+  if (cert !== undefined || key !== undefined)
+    throw new UserError(`--${certFlag} and --${keyFlag} must be set together`);
   return undefined;
 }
 

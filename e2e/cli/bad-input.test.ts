@@ -63,7 +63,7 @@ void t.test(
     const dataDir = join(folder, 'data');
     const file = join(folder, 'bad.yaml');
     writeFileSync(file, 'name: x\nreplikas: 3\n');
-    const unknownKey = /\.yaml:2: unknown key "replikas"; known here: name, replicas/;
+    const unknownKey = /\.yaml:2: unknown key "replikas"; valid keys: name, replicas/;
     refused(t, await kuorum(['up', '-f', file, '--data-dir', dataDir]), unknownKey, 'an unknown key');
     const commandLines: readonly [string, readonly string[], RegExp][] = [
       ['no such file', ['up', '-f', join(folder, 'none.yaml')], /none\.yaml: no such file/],

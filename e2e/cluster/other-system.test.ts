@@ -9,7 +9,7 @@ void t.test(
   async (t) => {
     const { isRight, output } = await onOtherSystem(['docker', 'habits', 'nft-1.0.9', 'new-mount']);
     t.ok(isRight, 'all steps pass', { output });
-    t.match(output, /limits of CPU and memory do not hold, because/);
+    t.match(output, /limits of CPU and memory are not enforced, because/);
     t.notMatch(output, /rules were refused/);
   },
 );

@@ -198,7 +198,7 @@ void t.test('mistakes in flags and files are reported in one line', async (t) =>
       [https, '--advertise-client-urls=https://127.0.0.1:1'],
       /https:\/\/127\.0\.0\.1:1 needs --cert-file and --key-file/,
     ],
-    [[`--cert-file=${folder.at('odd.crt')}`], /--cert-file and --key-file go together/],
+    [[`--cert-file=${folder.at('odd.crt')}`], /--cert-file and --key-file must be set together/],
     [
       [`--cert-file=${folder.at('odd.crt')}`, `--key-file=${folder.at('odd.key')}`],
       /odd\.key: the key does not match the certificate/,

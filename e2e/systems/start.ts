@@ -118,7 +118,7 @@ const unitSession: readonly Step[] = [
     minutes: 20,
   },
   { command: limit, minutes: 12 },
-  { command: "journalctl -u kuorum -o cat | grep -c 'do not hold'; true", wants: /^0$/ },
+  { command: "journalctl -u kuorum -o cat | grep -c 'are not enforced'; true", wants: /^0$/ },
   { command: 'systemctl stop kuorum; ps -u user -o args= | wc -l', wants: /^0$/, minutes: 10 },
 ];
 

@@ -126,7 +126,9 @@ function whyUnlimited(unlimited: readonly string[], machine: MachineFacts): read
 function limitsLack({ unlimited }: TrialReport, machine: MachineFacts): MissingFeature[] {
   if (unlimited.length === 0) return [];
   const [why, next] = whyUnlimited(unlimited, machine);
-  return [{ what: `limits of ${unlimited.join(' and ').replace('cpu', 'CPU')} do not hold, because ${why}`, next }];
+  return [
+    { what: `limits of ${unlimited.join(' and ').replace('cpu', 'CPU')} are not enforced, because ${why}`, next },
+  ];
 }
 
 function usersLack({ hasUsers }: TrialReport, machine: MachineFacts): MissingFeature[] {

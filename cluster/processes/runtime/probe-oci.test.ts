@@ -70,9 +70,12 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
     { trial: { layersError: 'unknown type' } },
     /\(unknown type\)\. Run `sudo modprobe overlay`/,
   ],
-  'cgroup v1': [{ trial: unlimited, files: [] }, /^limits of CPU and memory do not hold, .* cgroup v2/],
+  'cgroup v1': [{ trial: unlimited, files: [] }, /^limits of CPU and memory are not enforced, .* cgroup v2/],
   'a user without a session': [{ trial: unlimited }, /enable-linger/],
-  'a systemd that delegates only memory': [{ trial: { unlimited: ['cpu'] } }, /^limits of CPU do not hold.*Delegate=/],
+  'a systemd that delegates only memory': [
+    { trial: { unlimited: ['cpu'] } },
+    /^limits of CPU are not enforced.*Delegate=/,
+  ],
   'a container with cgroup v2': [
     { trial: unlimited, isRoot: true, files: [v2, '/sys/fs/cgroup/cgroup.type'] },
     /has processes/,

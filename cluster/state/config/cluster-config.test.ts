@@ -7,11 +7,11 @@ import { loadDescription, parseClusterConfig } from './cluster-config.ts';
 const refusals: Readonly<Record<string, [string, RegExp]>> = {
   'an unknown key, with its line and the known keys': [
     'replicas: 3\nreplica: 5\n',
-    /^c\.yaml:2: unknown key "replica"; known here: name, /,
+    /^c\.yaml:2: unknown key "replica"; valid keys: name, /,
   ],
   'an unknown key in a group': [
     'nodes:\n  number: 2\n',
-    /^c\.yaml:2: unknown key "nodes\.number"; known here: count, groups, runtime, offline, /,
+    /^c\.yaml:2: unknown key "nodes\.number"; valid keys: count, groups, runtime, offline, /,
   ],
   'an even number of replicas': ['replicas: 4', /^c\.yaml:1: replicas must be one of 1, 3, 5, 7 .*, not 4$/],
   'a word instead of a number': [

@@ -75,7 +75,7 @@ function readLevel(map: YAMLMap | undefined, schema: SchemaLevel, at: string, re
     if (nameOf(pair.key, known) !== undefined) continue;
     const key = isScalar(pair.key) ? String(pair.key.value) : '';
     const hint = didYouMean(key, known);
-    refuse(reading, pair.key as Node, `unknown key "${at}${key}"; known here: ${known.join(', ')}${hint}`);
+    refuse(reading, pair.key as Node, `unknown key "${at}${key}"; valid keys: ${known.join(', ')}${hint}`);
   }
   const entries = Object.entries(schema).map(([key, entry]) => {
     const node = map?.items.find((pair) => nameOf(pair.key, known) === key)?.value as Node | undefined;

@@ -110,7 +110,7 @@ export function words(fallback: readonly string[], allowed: readonly string[]): 
       const items = (typeof value === 'string' ? value.split(',') : value).map((item) => item.trim().toLowerCase());
       return items.every((item) => allowed.includes(item))
         ? { value: allowed.filter((each) => items.includes(each)) }
-        : { problem: `must be some of ${allowed.join(', ')}, not ${show(value)}` };
+        : { problem: `must be one or more of ${allowed.join(', ')}, not ${show(value)}` };
     },
   };
 }

@@ -69,7 +69,7 @@ function groupOf(written: Written): NodeGroup {
   const group = new Map(Object.entries(written).map(([key, value]) => [key.toLowerCase(), value || []]));
   const unknown = [...group.keys()].find((key) => !keys.includes(key));
   if (unknown !== undefined) {
-    throw new GroupError(`unknown key "${unknown}"; known here: ${keys.join(', ')}${didYouMean(unknown, keys)}`);
+    throw new GroupError(`unknown key "${unknown}"; valid keys: ${keys.join(', ')}${didYouMean(unknown, keys)}`);
   }
   const items = (name: string): string[] => itemsOf(name, group.get(name));
   const nodes = items('nodes').map(rangeOf);

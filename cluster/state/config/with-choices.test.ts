@@ -56,7 +56,9 @@ void t.test('flags choose which logs are exported, and where to', (t) => {
     endpoint: url,
     logs: ['containers', 'events'],
   });
-  t.throws(() => otlpOf({ otlpLogs: 'pods' }), { message: /^--otlp-logs must be some of containers, components/ });
+  t.throws(() => otlpOf({ otlpLogs: 'pods' }), {
+    message: /^--otlp-logs must be one or more of containers, components/,
+  });
   t.throws(() => otlpOf({ otlpEndpoint: 'collector' }), { message: /^--otlp-endpoint must be a URL such as/ });
   t.end();
 });

@@ -70,7 +70,7 @@ async function localSeccomp(profile: SecurityProfile | undefined): Promise<OciSe
 export function heldLimits(asked: OciResources, cgroups: Cgroups, shortcomings: MissingFeatures): OciResources {
   const { held, missing } = cgroups.heldLimits(asked);
   for (const name of missing) {
-    shortcomings.add(name, `limits of ${name} do not hold: this process may not use that cgroup controller`);
+    shortcomings.add(name, `limits of ${name} are not enforced: this process may not use that cgroup controller`);
   }
   return held;
 }
