@@ -10,8 +10,8 @@ export interface Backend {
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
   /** entries in order and in batches, as they are at the time of the call */
   entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]>;
-  /** Visits all entries in order. Before the first write after opening or `replace`, this is faster than `entries`. */
-  scan(visit: VisitEntry): Promise<void>;
+  /** Visits all entries in order, faster than `entries` does. Absent if the backend has no faster way. */
+  scan?: ((visit: VisitEntry) => Promise<void>) | undefined;
   /** a view that later writes do not change; close it after use */
   snapshot(): BackendSnapshot;
   /**
@@ -35,6 +35,11 @@ export interface BackendEntry {
 
 /** The bytes are valid only during the call. */
 export type VisitEntry = (key: Uint8Array, value: Uint8Array) => void;
+
+/** Visits all entries of any backend in order. */
+export async function visitEntries(backend: Pick<Backend, 'entries'>, visit: VisitEntry): Promise<void> {
+  for await (const batch of backend.entries()) for (const { key, value } of batch) visit(key, value);
+}
 
 /** Deletes the key if `value` is undefined. */
 export interface WriteOp {

@@ -8,7 +8,7 @@ import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { syncDirectory } from '../../base/files/sync-directory.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
-import { BackendError } from './backend.ts';
+import { BackendError, visitEntries } from './backend.ts';
 import type { Backend, BackendEntry, BackendSnapshot, EntryRange, VisitEntry, WriteOp } from './backend.ts';
 import { cutAtGap } from './level-files/cut-at-gap.ts';
 import { holdLiveTables } from './level-files/live-tables.ts';
@@ -280,10 +280,7 @@ export class LevelBackend implements Backend {
 
   /** Reads the table files directly. That works only until the first write, because newer data is in the log. */
   async scan(visit: VisitEntry): Promise<void> {
-    if (this.#isWritten) {
-      for await (const batch of this.entries()) for (const { key, value } of batch) visit(key, value);
-      return;
-    }
+    if (this.#isWritten) return visitEntries(this, visit);
     const tables = await holdLiveTables(this.#db);
     try {
       await mergeTables(tables.lists, (key, value) => {

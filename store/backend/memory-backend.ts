@@ -1,4 +1,4 @@
-import type { Backend, BackendEntry, BackendSnapshot, EntryRange, VisitEntry, WriteOp } from './backend.ts';
+import type { Backend, BackendEntry, BackendSnapshot, EntryRange, WriteOp } from './backend.ts';
 
 const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('latin1');
 const bytesOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, 'latin1'));
@@ -35,10 +35,6 @@ export class MemoryBackend implements Backend {
 
   entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]> {
     return sortedEntries(new Map(this.#content), range);
-  }
-
-  async scan(visit: VisitEntry): Promise<void> {
-    for await (const batch of this.entries()) for (const { key, value } of batch) visit(key, value);
   }
 
   snapshot(): BackendSnapshot {

@@ -16,6 +16,7 @@ export function faultyBackend(backend: Backend, reach: (point: FaultPoint) => Pr
     sync: () => backend.sync(),
     get: (key) => backend.get(key),
     entries: (range) => backend.entries(range),
+    scan: backend.scan?.bind(backend),
     snapshot: () => backend.snapshot(),
     replace: (entries) => backend.replace(entries),
     compact: async () => {

@@ -4,11 +4,11 @@ import { maskedCrcFits } from './masked-crc.ts';
 import { unsnappy } from './snappy.ts';
 
 /**
- * A table of LevelDB (.ldb, .sst): blocks of sorted entries, a filter, and two blocks whose values locate the others.
+ * A table of LevelDB (.ldb, .sst): blocks of sorted entries, a filter, and two index blocks that locate the others.
  *
  *     table    | blocks | filter | meta index | index | footer |
  *     block    | content | compression u8 (1: snappy) | crc u32 |
- *     content  | entries | restart points | their number u32 |
+ *     content  | entries | restart points | restart count u32 |
  *     entry    | bytes shared with the previous key | other bytes of the key | length of the value | key | value |
  *     key      | our key | type u8 (0: a deletion) | sequence number u56 |
  *     footer   | meta index: offset, size | index: offset, size | zeros | magic u64 |        the last 48 bytes
@@ -35,7 +35,9 @@ const readHandle = (reader: WireReader): Handle => ({ offset: reader.uint64(), s
 
 const noBytes = new Uint8Array(0);
 
-/** Steps through the entries of one block after another. It reuses its memory, so `next` overwrites key and value. */
+/**
+ * Iterates over a block's entries. It reuses its memory, so `key` and `value` are valid only until the cursor moves.
+ */
 export class BlockCursor {
   key: Uint8Array = noBytes;
   value: Uint8Array = noBytes;
@@ -54,7 +56,7 @@ export class BlockCursor {
     return this.#tagged[this.key.length] === 0;
   }
 
-  /** Moves before the first entry of a block whose checksum is right. */
+  /** Positions the cursor before a block's first entry. The caller must have verified the block's checksum. */
   open(table: Buffer, { offset, size }: Handle): void {
     const stored = table.subarray(offset, offset + size);
     const block = table[offset + size] === snappyCompressed ? unsnappy(stored, this.#allocate) : stored;

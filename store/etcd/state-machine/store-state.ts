@@ -1,5 +1,5 @@
 import { AuthStore, type AuthMeta } from '../../auth/auth-store.ts';
-import type { Backend } from '../../backend/backend.ts';
+import { type Backend, type VisitEntry, visitEntries } from '../../backend/backend.ts';
 import { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { Lease, StoreSink } from '../../mvcc/types.ts';
 import { authKey, parseAuthRole, parseAuthUser } from './auth-records.ts';
@@ -61,10 +61,11 @@ export async function loadState(backend: Pick<Backend, 'entries' | 'scan'>, sink
   }
   const mvcc = new MvccStore(sink);
   mvcc.beginLoad({ ...meta, leases });
-  // nearly all entries are values, and the backend reads everything faster than a range
-  await backend.scan((key, value) => {
+  const load: VisitEntry = (key, value) => {
     if (key[0] === recordRange.gte[0]) mvcc.loadRecord(parseRecord(key, value));
-  });
+  };
+  // nearly all entries are values, and the backend reads everything faster than a range
+  await (backend.scan?.(load) ?? visitEntries(backend, load));
   mvcc.endLoad();
   return { mvcc, sessions, members, removed, alarms, auth, appliedIndex: index };
 }
