@@ -1,9 +1,9 @@
 import { seededRandom } from '../../base/random.ts';
 import type { History } from '../../check/history.ts';
 import type { Violation } from '../../check/index.ts';
-import { checkRun } from '../check/check-run.ts';
-import { checkMemberHistories, memberStates } from '../check/member-histories.ts';
-import { checkNodeRules } from '../check/node-rules.ts';
+import { checkRun } from '../judge/check-run.ts';
+import { checkMemberHistories, memberStates } from '../judge/member-histories.ts';
+import { checkNodeRules } from '../judge/node-rules.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { availabilityOf, outagesByFault, throughputOf, tooLong } from '../report/availability.ts';
 import { checkOf } from '../report/run-result.ts';

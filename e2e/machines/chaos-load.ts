@@ -5,8 +5,8 @@
 import { createInterface } from 'node:readline';
 import { print } from '../../base/print.ts';
 import { seededRandom } from '../../base/random.ts';
-import { checkRun } from '../../chaos/check/check-run.ts';
-import { checkMemberHistories, memberStates } from '../../chaos/check/member-histories.ts';
+import { checkRun } from '../../chaos/judge/check-run.ts';
+import { checkMemberHistories, memberStates } from '../../chaos/judge/member-histories.ts';
 import { Load } from '../../chaos/load/load.ts';
 import { availabilityOf, tooLong } from '../../chaos/report/availability.ts';
 import { allReplicas, loadState } from '../../cluster/files.ts';
