@@ -16,7 +16,8 @@ export async function main(argv: readonly string[]): Promise<void> {
 
 // hide deprecation warnings, because users cannot fix the libraries that cause them
 process.noDeprecation = true;
-// `kuorum logs front | head` closes the pipe. Commands that must keep running then add their own listener
+// Exit quietly if the reader closes the pipe, as in `kuorum logs front | head`. A command that must keep running
+// prevents this by adding its own listener.
 process.stdout.on('error', () => {
   if (process.stdout.listenerCount('error') === 1) process.exit(0);
 });

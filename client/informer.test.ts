@@ -213,7 +213,7 @@ void t.test(
       await client.close();
       await server.close();
     });
-    // the role does not list this resource, as before an upgrade
+    // an RBAC role from before an upgrade lacks this resource
     server.intercept = (_, path) =>
       path.endsWith('/podgroups') ? new FakeStatus(403, 'Forbidden', 'podgroups is forbidden') : undefined;
     const informer = factory.informer(podGroups, { mayBeUnknown: true });

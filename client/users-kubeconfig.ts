@@ -41,8 +41,8 @@ function withProxy(config: ClientConfig, environment: NodeJS.ProcessEnv): Client
 }
 
 /**
- * Returns the cluster that kubectl would use with these files ($KUBECONFIG or ~/.kube/config), even if its user logs in
- * with a program. In a pod without a kubeconfig, it is the pod's cluster. Throws a KubeconfigError.
+ * Returns the cluster that kubectl would use with these files ($KUBECONFIG or ~/.kube/config), even if its credentials
+ * come from an exec plugin. In a pod without a kubeconfig, it is the pod's cluster. Throws a KubeconfigError.
  */
 export function loadUsersCluster(
   paths: readonly string[],

@@ -41,7 +41,7 @@ export type Reconcile = (key: string, signal: AbortSignal) => Promise<Requeue>;
 /**
  * Keys to process, each queued at most once and with at most one worker at a time.
  * If a key is added while a worker has it, it is processed again afterwards.
- * The number of keys is limited by the number of objects.
+ * The queue needs no size limit, because it holds at most one key per object.
  *
  *     add a, add b, add a        waiting: a b
  *     worker takes a             waiting: b      busy: a

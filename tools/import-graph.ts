@@ -12,7 +12,7 @@ export interface Import {
   readonly isLazy: boolean;
 }
 
-/** Integration tests and their tools may import any of the parts that they test together. */
+/** True for tests and test helpers, which may import any of the parts that they test together. */
 export const isTestFile = (file: string): boolean => /\.test\.ts$|(^|\/)test(ing|data)\/|\/test-[^/]+$/.test(file);
 
 export function* sources(folder: string): Generator<string> {

@@ -96,7 +96,8 @@ const volumeKinds: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the first kind of object that the pod needs from the API, as named in the error message; '' if it needs none.
+ * Returns the first kind of object that the pod needs from the API, as named in NodeRestriction's error message; '' if
+ * it needs none.
  */
 export function referencedKind(pod: Pod): string {
   if (pod.spec?.serviceAccountName) return 'serviceaccounts';

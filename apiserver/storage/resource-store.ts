@@ -36,7 +36,7 @@ export interface WriteDetails extends ReservedKeys {
 }
 
 export interface Change extends WriteDetails {
-  /** 'delete' deletes the object; the unchanged object means that there is nothing to write */
+  /** 'delete' deletes the object; return the current object to skip the write */
   readonly object: KubeObject | 'delete';
   /** true for a dry run, which writes nothing */
   readonly checksOnly?: boolean;
@@ -116,7 +116,7 @@ export class ResourceStore {
     return undefined;
   }
 
-  /** Tries the object's encodings in order, until the store does not reject one as too large. */
+  /** Tries the object's encodings in order, until one is small enough for the store. */
   async #put(
     place: Required<Pick<Commit, 'key' | 'expected' | 'lease'>>,
     object: KubeObject,

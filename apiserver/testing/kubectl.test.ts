@@ -1,4 +1,7 @@
-/** Reads our documents with the oldest and the newest installed kubectl. Skipped without kubectl. */
+/**
+ * Reads the server's discovery, OpenAPI and version responses with the oldest and the newest installed kubectl. Skipped
+ * without kubectl.
+ */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, realpath, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

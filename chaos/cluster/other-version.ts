@@ -6,9 +6,11 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { ownProgram } from '../../cluster/process.ts';
 
 const run = promisify(execFile);
-/** A commit's build can only advise `npm ci` in its temporary folder. */
+/**
+ * Added to the error of a failed build. That error says to run `npm ci` in a temporary folder, which is gone by then.
+ */
 const ownFolderAdvice =
-  'If the commit needs other packages, check it out in another folder, run `npm ci` there, and name that folder';
+  'If the commit needs other packages, check it out in another folder, run `npm ci` there, and pass that folder to --mix-with';
 
 /** Puts a commit of this checkout into `folder`. It uses this checkout's packages, so it needs no network. */
 async function unpackCommit(commit: string, folder: string): Promise<void> {

@@ -18,8 +18,8 @@ export interface FaultSettings extends Placed {
   readonly durationMs?: TimeRange;
   readonly weight: number;
   /**
-   * true if the fault only accompanies the scenario's main faults. It never comes first, and a run with only extra
-   * faults is incomplete
+   * true if the fault only accompanies the scenario's main faults. It is never the first fault of a run. If no main
+   * fault takes effect in a run, the run's verdict is "incomplete"
    */
   readonly isExtra: boolean;
 }

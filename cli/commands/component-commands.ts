@@ -192,7 +192,7 @@ export function registerComponentCommands(program: Command): void {
     .action(async () => (await import('../../chaos/shake/testbed/serve-testbed.ts')).serveTestbed());
   program
     .command('try-node <families...>', { hidden: true })
-    .description('report which features work in the temporary test node in which this process runs')
+    .description('report which features work inside this temporary test node')
     .action(async (families: IpFamily[]) => {
       const { runNodeTrial } = await import('../../cluster/processes/runtime/node-trial.ts');
       print(JSON.stringify(await runNodeTrial(families)));

@@ -69,7 +69,7 @@ function imageOf(name: string): Omit<Image<typeof layers>, 'names'> {
     return { layers: ['certgen'], config: { User: '65532:65532', Entrypoint: ['/kube-webhook-certgen'] } };
   }
   if (shopPrograms.includes(program)) {
-    // the cart's manifest leaves the port to the image
+    // cartservice's manifest sets no PORT, so the image must
     return { layers: ['shop'], config: { Env: ['PORT=7070'], Entrypoint: [`/${program}`] } };
   }
   throw new Error(`there is no stand-in for the image ${name}`);

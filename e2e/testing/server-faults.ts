@@ -1,4 +1,7 @@
-/** Log messages of real components that only a fault of the API server explains, and not a race or a slow answer. */
+/**
+ * If a real Kubernetes component logs one of these messages, our API server has a bug. A race or a slow response cannot
+ * cause them.
+ */
 const faults: readonly (readonly [fault: string, text: RegExp])[] = [
   ['panic', /\bpanic\b|runtime error:/i],
   ['unsupported media type', /unsupported media type|unable to respond with a content type|in an unknown format/i],

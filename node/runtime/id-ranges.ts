@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 
-/** Ids that a user namespace has. */
+/** A range of ids mapped into a user namespace. */
 export interface IdRange {
   readonly first: number;
   readonly count: number;

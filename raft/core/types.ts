@@ -266,8 +266,8 @@ export interface RawNodeApi {
    */
   heartbeatAhead(): void;
   /**
-   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call advances the
-   * countdown to an early campaign after `peerClosed`, or to the retry of a failed campaign.
+   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call counts down
+   * one step. At zero the member campaigns: for the first time after `peerClosed`, or again after a failed campaign.
    */
   tickEarly(): void;
   readonly isElectingEarly: boolean;
@@ -301,7 +301,7 @@ export interface RawNodeApi {
    * Works even while our own disk is stuck, because only the target's log counts. Gives up after an election timeout.
    */
   transferLeadership(to: NodeId, reason?: string): void;
-  /** The voter that answers and has the longest log; '' if there is none, or if we do not lead. */
+  /** The responsive voter with the longest log; '' if there is none, or if we do not lead. */
   bestSuccessor(): NodeId;
   /** the reason why the last proposal, read, transfer or forgetLeader was dropped; undefined if it was accepted */
   readonly refusal: Refusal | undefined;

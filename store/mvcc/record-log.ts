@@ -169,7 +169,7 @@ export class RecordLog {
     return this.#segments.filter((segment) => segment !== undefined);
   }
 
-  /** Marks a record as no longer belonging to its key. The history can still read it. */
+  /** Marks a record as removed from its key's chain of versions. Watch events can still be built from it. */
   drop(position: Position): void {
     const segment = this.#at(position);
     segment.setPrevious(position & slotMask, droppedMark);

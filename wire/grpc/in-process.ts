@@ -24,7 +24,7 @@ export interface StreamListener {
 
 export interface CallerStream {
   write(request: Uint8Array): void;
-  /** ends the requests */
+  /** half-closes the stream */
   end(): void;
   cancel(): void;
 }

@@ -8,7 +8,7 @@ const setBytesMin = 24;
 
 /** Collects the output of one turn of the event loop, so that one write sends all of it. */
 export class OutBuffer {
-  /** true if HEADERS or DATA were added since it was last set to false */
+  /** true if HEADERS or DATA were added since the caller last reset this flag */
   hasAnswers = false;
   #parts: Buffer[] = [];
   #chunk = Buffer.alloc(0);

@@ -46,8 +46,8 @@ export interface Validity {
 
 /**
  * Returns a new certificate's validity period. This machine's clock may be wrong, so the period starts no later than
- * that of the `replaced` certificate. If that certificate is not valid yet, the new period also lasts at least until it
- * expires.
+ * that of the `replaced` certificate. If that certificate is not valid yet, the new period also lasts at least until
+ * the replaced certificate expires.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);
@@ -97,7 +97,7 @@ async function readIssuer(ca: KeyPair): Promise<Issuer> {
 
 /**
  * A cache of parsed CAs.
- * A cluster's start issues a dozen certificates, and parsing takes a third of the time for each.
+ * A cluster's start issues a dozen certificates, and parsing the CA is a third of the cost of issuing one.
  */
 const issuers = new WeakMap<KeyPair, Promise<Issuer>>();
 

@@ -28,6 +28,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       return { requeueAfterMs: secondCheckMs };
     },
   });
-  // Stop both parts together, because a running count may wait for an initial list that never arrives.
+  // Stop both parts at once: the counter may be waiting for an informer's first list, and only stopping `usage` ends
+  // that wait.
   return combinedController(counter, usage);
 }

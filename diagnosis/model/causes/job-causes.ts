@@ -41,7 +41,7 @@ export function jobCause(job: Job, cluster: ClusterView): Cause | undefined {
   }
   if (failed?.status === 'True') {
     const keepsPods = spec?.template?.spec?.restartPolicy === 'Never';
-    const advice = `${keepsPods ? '' : 'With restartPolicy: Never, its failed pods and their logs would stay. '}${repeatAdvice}`;
+    const advice = `${keepsPods ? '' : 'Set restartPolicy: Never to keep failed pods and their logs. '}${repeatAdvice}`;
     return bad('has failed, because its pods kept failing', failed.message ?? '', advice, {
       field: 'spec.backoffLimit',
       follows: [],

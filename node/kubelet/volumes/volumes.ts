@@ -32,7 +32,7 @@ export interface VolumeContext {
   readonly pod: Pod;
   /** the pod's own folder on this node */
   readonly podDir: string;
-  /** the node's folder for host paths that it cannot create */
+  /** holds substitutes for hostPath folders that the node cannot create */
   readonly standIns: string;
   readonly sources: PodSources;
   readonly node: NodeFacts;
@@ -40,7 +40,7 @@ export interface VolumeContext {
   /** undefined if this node has no CSI drivers */
   readonly csi?: CsiVolumes;
   readonly localVolumes?: LocalVolumes;
-  /** collects the groups in the annotations of persistent volumes */
+  /** receives the GIDs from the annotations of persistent volumes */
   readonly groups?: Set<number>;
   /** true if containers are simulated, so that no tmpfs is mounted and a hostPath without a type is not created */
   readonly isSimulated?: boolean;
@@ -118,7 +118,8 @@ async function projected(context: VolumeContext, source: VolumeProjection, place
   }
   // a source of a kind that the API server does not know arrives empty, because the server drops unknown fields
   const [kind] = Object.keys(source);
-  if (kind !== undefined) throw new MissingSourceError(`projected volumes have no source ${kind} on this node`);
+  if (kind !== undefined)
+    throw new MissingSourceError(`projected sources of type ${kind} are not supported by this kubelet`);
   throw new MissingSourceError('a projected source is empty: it needs a newer version of the API server');
 }
 
@@ -228,8 +229,8 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
 }
 
 /**
- * Prepares the mounted volumes, and returns their paths on the host by name. If a volume fails, it warns and omits it.
- * A volume from an earlier call stays usable if its objects are gone.
+ * Prepares the mounted volumes, and returns their paths on the host by name. A volume that fails is omitted, with a
+ * warning. A volume from an earlier call stays usable if its objects are gone.
  */
 export async function mountVolumes(context: VolumeContext): Promise<Map<string, string>> {
   const paths = new Map<string, string>();

@@ -9,7 +9,7 @@ import { poolRules } from './pool-rules.ts';
 import { familyKeywords, markForMasquerade, type RulePart } from './rule-part.ts';
 
 export interface ProxyView extends NodeView {
-  /** the ranges of pods. Clients with other addresses are outside the cluster */
+  /** the pod CIDRs. Clients with other addresses are outside the cluster */
   readonly podCidrs: readonly string[];
   /** the host machine's loopback range that routes to Services, if any, such as `127.25.43.0/24` */
   readonly machineRange?: string;

@@ -13,7 +13,10 @@ export const namespacesMissing =
   skipUnlessInstalled('unshare', 'ip', 'nft') ||
   (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this user may not create namespaces here');
 
-/** Runs a program of this folder on the node of `networks.sh`, and returns the JSON that it prints. */
+/**
+ * Runs a program of this folder in the network namespace that `networks.sh` sets up as a Kubernetes node, and returns
+ * the JSON that it prints.
+ */
 export async function play(program: string, ...args: readonly string[]): Promise<unknown> {
   const PLAY = [process.execPath, '--import', 'tsx', here(program), ...args].join(' ');
   const { stdout, stderr } = await promisify(execFile)('unshare', [...namespaces, 'sh', here('networks.sh')], {

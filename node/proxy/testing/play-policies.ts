@@ -1,5 +1,5 @@
 /**
- * Acts as the node of `networks.sh`, and enforces NetworkPolicies with nft or `iptables`.
+ * Acts as the node in the network that `networks.sh` sets up, and enforces NetworkPolicies with nft or `iptables`.
  * Prints as JSON which clients reach which pods.
  */
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';

@@ -19,7 +19,7 @@ export class DiskUsages {
     return this.#known.get(folder)!.usage;
   }
 
-  /** Measures the folders without a cached size in one batch. */
+  /** Measures all uncached folders in one batch. */
   prepare(folders: readonly string[]): void {
     const nowMs = this.#clock.monotonicMs();
     const wanted = folders.filter((folder) => !(nowMs - (this.#known.get(folder)?.atMs ?? -Infinity) < freshMs));

@@ -61,7 +61,8 @@ const compactPollMs = 5;
 
 async function compact(context: MemberContext, request: CompactionRequest, call: Caller): Promise<object> {
   const result = await propose(context, call, { compact: request });
-  // read the state again each time, because a snapshot may replace the store, and a stopped store does not clean up
+  // read the state again each time, because a snapshot may replace the store, and a stopped store never finishes the
+  // compaction
   while (request.physical && !context.machine.stopped && context.machine.state.mvcc.compactPending) {
     await new Promise<void>((resolve) => context.clock.after(compactPollMs, resolve));
   }

@@ -96,7 +96,7 @@ void t.test('a long error message is truncated, and does not affect other calls'
   t.equal((await failureOf(other)).code, grpcCode.deadlineExceeded);
 });
 
-void t.test('other calls are answered during a large answer', async (t) => {
+void t.test('a large response does not block other calls', async (t) => {
   const client = await connected(t, serveGrpc);
   const answer = client.unary(large, Buffer.of(), 60_000);
   let taken = 0;
