@@ -117,3 +117,14 @@ void t.test('podLogs follows a restarted container only once', async (t) => {
   }
   t.equal(copies, 1);
 });
+
+void t.test('podLogs reports forbidden nodes only if deleted pods were asked for', async (t) => {
+  const list = async (ref: unknown) => {
+    if (ref === pods) return { metadata: {}, items: [] };
+    throw new ApiError(403, 'Forbidden', 'nodes is forbidden');
+  };
+  const client = { resource: (ref: unknown) => ({ list: () => list(ref) }) } as unknown as KubeClient;
+  const options = { client, scope: { namespace: 'default' }, signal: new AbortController().signal };
+  t.equal((await podLogs(options).next()).done, true);
+  await t.rejects(podLogs({ ...options, deleted: true }).next(), { message: 'nodes is forbidden' });
+});

@@ -1,5 +1,5 @@
 import type { Pod } from '../../api/types/core-v1.ts';
-import { messageOf } from '../api-errors.ts';
+import { isForbidden, messageOf } from '../api-errors.ts';
 import { pods } from '../resources.ts';
 import type { KubeClient } from '../types.ts';
 import { containerLog, Position } from './container-log.ts';
@@ -59,7 +59,11 @@ export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[
 
 async function deletedHistory(options: PodLogsOptions): Promise<AsyncIterable<LogLine[]>[]> {
   const { client, scope, range = {}, signal, containers, onSource } = options;
-  const found = await deletedPodLogs(client, scope, range, signal, containers);
+  const found = await deletedPodLogs(client, scope, range, signal, containers).catch((error: unknown) => {
+    // a user who may not list nodes gets the refusal only after asking for deleted pods
+    if (isForbidden(error) && options.deleted !== true) return [];
+    throw error;
+  });
   return found.map(({ source, lines }) => {
     onSource?.(source, 'deleted');
     return reported(lines, source, options);
