@@ -1,6 +1,8 @@
 import { print } from '../../base/print.ts';
 import { parseQuantity } from '../../api/meta/quantity.ts';
+import { usageRanges } from '../../api/pods/usage-ranges.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { isForbidden } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient, KubeObject } from '../../client/types.ts';
 import { usageHistory } from '../../client/usage/usage-history.ts';
@@ -79,19 +81,29 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
   const client = createKubeClient({ ...config, userAgent: 'kuorum-top' });
   try {
     const range = flags.day ? 'day' : 'hour';
-    const history = await usageHistory(client, { range, namespace: of === 'nodes' ? '' : namespace });
+    const history = await usageHistory(client, { range, namespace: of === 'nodes' ? '' : namespace }).catch(
+      (error: unknown) => {
+        // a user who may not list nodes gets no history, but may be allowed to read the current usage
+        if (isForbidden(error))
+          return { periodSeconds: usageRanges[range].periodMs / 1000, series: [], silent: undefined };
+        throw error;
+      },
+    );
     const unlessMeasured = (error: unknown): CurrentUsage[] => {
       if (usageRows(history, [], of).length === 0) throw error;
       return [];
     };
-    const present = history.silent.length > 0 ? await currentUsage(client, of, namespace).catch(unlessMeasured) : [];
+    const isComplete = history.silent?.length === 0;
+    const present = isComplete ? [] : await currentUsage(client, of, namespace).catch(unlessMeasured);
     const rows = usageRows(history, present, of);
     if (flags.output === 'json') print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
     else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));
     else process.stderr.write('kuorum: nothing was measured yet; nodes measure every 15 s\n');
   } catch (error) {
     if (error instanceof UserError) throw error;
-    throw new UserError(`cannot read the resource usage: ${messageOf(error)}`, 1, { cause: error });
+    throw new UserError(`cannot read the resource usage: ${messageOf(error)}`, 1, {
+      cause: error,
+    });
   } finally {
     await client.close();
   }
