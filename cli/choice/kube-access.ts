@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { UserError } from '../../base/user-error.ts';
 import { KubeconfigError } from '../../client/kubeconfig.ts';
+import { ApiError } from '../../client/types.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { UsersCluster } from '../../client/users-kubeconfig.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
@@ -36,3 +37,9 @@ export function clusterOf(access: KubeAccess): UsersCluster {
     throw error;
   }
 }
+
+/** Returns advice to append to the message of a failed request if nothing listens at the server's address, or ''. */
+export const refusedAdvice = (error: unknown): string =>
+  error instanceof ApiError && error.code === 0 && error.message.includes('ECONNREFUSED')
+    ? '\nNo API server listens there. If the cluster is stopped, start it with `kuorum up`'
+    : '';

@@ -6,7 +6,7 @@ import { PodScopeError, scopeOfObject } from '../../client/logs/pod-scope.ts';
 import type { PodScope } from '../../client/logs/pod-scope.ts';
 import type { LogLine, LogSource } from '../../client/logs/types.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { clusterOf } from '../choice/kube-access.ts';
+import { clusterOf, refusedAdvice } from '../choice/kube-access.ts';
 import type { KubeAccess } from '../choice/kube-access.ts';
 import { colors } from '../colors.ts';
 import { pattern, sinceSecondsOf, textFilter } from './line-filter.ts';
@@ -139,7 +139,7 @@ export async function printPodLogs(what: string | undefined, flags: PodLogsFlags
     if (error instanceof TooManyLogsError)
       throw new UserError(`${error.message}; choose fewer, or set --max-log-requests`);
     if (error instanceof ApiError || error instanceof PodScopeError)
-      throw new UserError(error.message, 1, { cause: error });
+      throw new UserError(error.message + refusedAdvice(error), 1, { cause: error });
     throw error;
   } finally {
     await client.close();

@@ -40,3 +40,12 @@ void t.test('top shows the current usage to a user who may not list nodes', asyn
   t.match(await kuorum('top', 'pods', '--kubeconfig', file), { code: 0, stdout: /web +5m +5m +7Mi/ });
   t.match(await kuorum('top', 'nodes', '--kubeconfig', file), { code: 1, stderr: /forbidden/ });
 });
+
+void t.test('top and logs advise `kuorum up` if nothing listens', async (t) => {
+  const server = createServer();
+  const file = await kubeconfigOf(server, t.testdir());
+  await once(server.close(), 'close');
+  const advised = { code: 1, stderr: /ECONNREFUSED.*\n.*start it with `kuorum up`/ };
+  t.match(await kuorum('top', 'pods', '--kubeconfig', file), advised);
+  t.match(await kuorum('logs', 'web', '--kubeconfig', file), advised);
+});

@@ -6,7 +6,7 @@ import { isForbidden } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import type { KubeClient, KubeObject } from '../../client/types.ts';
 import { usageHistory } from '../../client/usage/usage-history.ts';
-import { clusterOf } from '../choice/kube-access.ts';
+import { clusterOf, refusedAdvice } from '../choice/kube-access.ts';
 import type { KubeAccess } from '../choice/kube-access.ts';
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { colors } from '../colors.ts';
@@ -101,7 +101,7 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
     else process.stderr.write('kuorum: nothing was measured yet; nodes measure every 15 s\n');
   } catch (error) {
     if (error instanceof UserError) throw error;
-    throw new UserError(`cannot read the resource usage: ${messageOf(error)}`, 1, {
+    throw new UserError(`cannot read the resource usage: ${messageOf(error)}${refusedAdvice(error)}`, 1, {
       cause: error,
     });
   } finally {
