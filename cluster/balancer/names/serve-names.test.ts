@@ -206,3 +206,20 @@ void t.test('an upload whose client left while the balancer connected fails at o
   await once(response, 'close');
   await t.rejects(passRequest(incoming.destroy() as never, response as never, new PassThrough() as never), /has left/);
 });
+
+void t.test('the page does not blame the Service if no API server answers', async (t) => {
+  const api = new FakeApiServer([services, ingresses, endpointSlices]);
+  const client = createKubeClient({ servers: [await api.listen()] });
+  const dialed = () => Promise.reject(new Error('not dialed'));
+  const names = new NamedServices({ client, port: 80, dial: dialed, nodes: () => [], log: silentLog });
+  const server = createServer((incoming, answer) => void names.serve(incoming, answer));
+  const port = await listening(server);
+  t.teardown(async () => {
+    server.close();
+    await names.stop();
+    await client.close();
+  });
+  t.equal((await ask(port, 'web.shop.localhost')).status, 404);
+  await api.close();
+  t.match(await ask(port, 'web.shop.localhost'), { status: 502, text: /Cannot read the Services of this cluster/ });
+});

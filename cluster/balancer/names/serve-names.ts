@@ -42,6 +42,10 @@ class PageError extends Error {
   }
 }
 
+function throwLookupPage(error: unknown): never {
+  throw new PageError({ status: 502, title: 'Cannot read the Services of this cluster', text: messageOf(error) });
+}
+
 /** Serves Services and Ingresses by their names under .localhost. */
 export class NamedServices {
   readonly #options: NamesOptions;
@@ -101,14 +105,14 @@ export class NamedServices {
     const { port } = this.#options;
     const signal = timeoutSignal(apiTimeoutMs);
     const path = url.replace(/[?#].*$/s, '');
-    let objects: NamedObjects = await this.#objects.get(signal);
+    let objects: NamedObjects = await this.#objects.get(signal).catch(throwLookupPage);
     if (!isLocalOrigin(origin, objects.ingresses, port)) {
       const text = 'Only web pages from localhost, a .localhost name or an Ingress on this port may call Services here';
       throw new PageError({ status: 403, title: 'The request comes from a page of another site', text });
     }
     let route = nameRoute(host, path, objects);
     if (route.kind === 'unknown' || route.kind === 'refused') {
-      objects = await this.#objects.latest(signal);
+      objects = await this.#objects.latest(signal).catch(throwLookupPage);
       route = nameRoute(host, path, objects);
     }
     if (route.kind === 'service') return route;
