@@ -65,7 +65,11 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
     const names = files?.map(({ name }) => name);
     const isFileName = /\w\.(?!d$)\w+$/.test(mountPath) || names?.includes(baseOf(mountPath));
     if (!subPath && names && isFileName && logContains(suspect, /is a directory|EISDIR|not a directory/i)) {
-      const advice = `To mount one file, add subPath: ${closest(baseOf(mountPath), names) ?? names[0]}.`;
+      const base = baseOf(mountPath);
+      const advice =
+        names.length === 0
+          ? `To mount one file, add the key ${base} to ${title}, and add subPath: ${base}.`
+          : `To mount one file, add subPath: ${closest(base, names) ?? names[0]}.`;
       return { why: `${mountPath} is a folder with the files of ${title}, not a file.`, advice, field };
     }
     const isBelow = (line: string): boolean => line.includes(`${mountPath}/`);

@@ -86,6 +86,10 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
     /add subPath: config\.yaml/,
     { ...config({ mountPath: '/c/config.yaml' }), log: 'Error: EISDIR: illegal operation' },
   ],
+  [
+    /add the key config\.yaml to .*files, and add subPath: config\.yaml/,
+    { ...mounted({}, { mountPath: '/c/config.yaml' }), log: 'Error: EISDIR: illegal operation' },
+  ],
   [/hides the files/, { ...config({ mountPath: '/app' }), log: "Error: Cannot find module '/app/server.js'" }],
   [/hides the files/, { ...config({ mountPath: '/app/' }), ...refused('exec: "/app/run": no such file or directory') }],
   [/Correct the command or the image/, refused('exec: "mount-helper": executable file not found in $PATH')],
