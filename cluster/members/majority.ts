@@ -4,19 +4,27 @@ import { hasOwnStore } from '../state/config/external-store.ts';
 import { linkName } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { machineWith, mayAnswer } from '../processes/other-machines.ts';
+import { stateOf } from '../processes/processes.ts';
 import { votersOf } from './replica-roles.ts';
 
 /** Returns how many of the voting replicas must work: a majority, or one on an external etcd. */
 export const quorumOf = (config: ClusterConfig, voters: readonly string[]): number =>
   hasOwnStore(config) ? Math.floor(voters.length / 2) + 1 : 1;
 
-/** Returns a message that names the replicas to start so that the store can work. Undefined if a majority runs. */
+/** Returns a message that names the replicas to resume or start. Undefined if a majority runs. */
 export function missingMajority(layout: Layout): string | undefined {
   const members = votersOf(layout);
   const idle = members.filter((name) => !mayAnswer(layout, name));
   if (members.length - idle.length >= quorumOf(layout.config, members)) return undefined;
-  const places = idle.map((name) => [name, machineWith(layout, name)?.name].filter(Boolean).join(' on '));
-  return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. Start ${places.join(', ')}`;
+  const paused = idle.filter((name) => stateOf(layout, name).state === 'paused');
+  const places = idle
+    .filter((name) => !paused.includes(name))
+    .map((name) => [name, machineWith(layout, name)?.name].filter(Boolean).join(' on '));
+  const advice = [
+    ...(paused.length > 0 ? [`Run ${paused.map((name) => `\`kuorum resume ${name}\``).join(', ')}`] : []),
+    ...(places.length > 0 ? [`Start ${places.join(', ')}`] : []),
+  ];
+  return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. ${advice.join('. ')}`;
 }
 
 /**
