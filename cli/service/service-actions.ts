@@ -61,6 +61,7 @@ function checkMayChange(isSystem: boolean): void {
 
 /** Writes and enables a unit that runs the cluster. A system unit runs as the user who owns `dataDir`. */
 export function install(dataDir: string, { system = false, unit, dryRun }: ServiceOptions): void {
+  const wanted = unit === undefined ? undefined : unitNamed(unit);
   const { name } = loadState(dataDir).config;
   const { uid } = statSync(dataDir);
   if (!system && uid !== process.getuid?.())
@@ -78,7 +79,7 @@ export function install(dataDir: string, { system = false, unit, dryRun }: Servi
   checkMayChange(system);
   const folder = unitFolder(system);
   const existing = unitOfCluster(folder, dataDir);
-  const chosen = unitNamed(unit ?? existing ?? (name === 'kuorum' ? name : `kuorum-${name}`));
+  const chosen = wanted ?? unitNamed(existing ?? (name === 'kuorum' ? name : `kuorum-${name}`));
   const file = join(folder, chosen);
   if (existing !== undefined && existing !== chosen) {
     throw new UserError(`${existing} runs this cluster already. Remove it first with \`kuorum service uninstall\``);

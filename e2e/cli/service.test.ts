@@ -67,3 +67,7 @@ void t.test(
     }
   },
 );
+
+void t.test('a dry run refuses a bad unit name', { skip }, async (t) => {
+  t.match(await service(awkward, 'install', '--dry-run', '--unit', 'a b'), { code: 1, stderr: /--unit must consist/ });
+});
