@@ -15,6 +15,8 @@ import type { StoredState } from './stored-state.ts';
 /** The TTL of restored events, the same as the default for new ones. */
 export const eventSeconds = 3600;
 const eventLease = 1n;
+/** The library has no option that accepts a file without a hash. */
+const restoreAdvice = ' with the command `kuorum restore --skip-hash-check`';
 
 /** Writes the objects into a file for new clusters. It has the format of etcd's snapshots. */
 export function saveSnapshotFile(state: StoredState, file: string): Promise<void> {
@@ -28,13 +30,15 @@ export function saveSnapshotFile(state: StoredState, file: string): Promise<void
 
 /** Creates the stores of a new cluster from a snapshot file. Throws a UserError if the file is not one. */
 export async function beginWithSnapshotFile(config: ClusterConfig, file: string): Promise<Layout> {
-  checkBackupFile(file);
+  checkBackupFile(file, restoreAdvice);
   const salt = randomBytes(16).toString('hex');
   const layout = layoutOf(config);
   for (const replica of layout.replicas) {
     const bootstrap = bootstrapOf(storeFlagsOf(layout, replica));
     await restoreBackup({ file, dataDir: replica.dir, bootstrap, salt }).catch((error: unknown) => {
-      throw new UserError(messageOf(error), 1, { cause: error });
+      throw new UserError(messageOf(error).replace('pass --skip-hash-check', `use it${restoreAdvice}`), 1, {
+        cause: error,
+      });
     });
   }
   saveState(config);
