@@ -17,25 +17,27 @@ const roleCases = [
     { rules: [rule] },
     {
       'role with an empty rule': { 'rules.0': {} },
-      'role with paths': { 'rules.0': { verbs: ['get'], nonResourceURLs: ['/x'] } },
-      'role with a path name': { 'metadata.name': 'a/b' },
+      'role with nonResourceURLs': { 'rules.0': { verbs: ['get'], nonResourceURLs: ['/x'] } },
+      'role with a slash in its name': { 'metadata.name': 'a/b' },
       'role with a name of dots': { 'metadata.name': '..' },
-      'role with a long name': { 'metadata.name': 'system:With Spaces' },
+      'role with a colon and a space in its name': { 'metadata.name': 'system:With Spaces' },
     },
   ),
   roles.table('roles as a table'),
   clusterRoles.create('cluster role', { rules: [rule, { verbs: ['get'], nonResourceURLs: ['/x/*'] }] }),
-  clusterRoles.create('cluster role of both', { rules: [{ ...rule, nonResourceURLs: ['/x'] }] }),
+  clusterRoles.create('cluster role with resources and nonResourceURLs in one rule', {
+    rules: [{ ...rule, nonResourceURLs: ['/x'] }],
+  }),
   clusterRoles.create('cluster role that aggregates', {
     aggregationRule: { clusterRoleSelectors: [{ matchLabels: { a: 'b' } }] },
   }),
-  clusterRoles.create('cluster role that aggregates nothing', { aggregationRule: {} }),
-  clusterRoles.create('cluster role that aggregates badly', {
+  clusterRoles.create('cluster role with an empty aggregationRule', { aggregationRule: {} }),
+  clusterRoles.create('cluster role with a bad aggregation selector', {
     aggregationRule: { clusterRoleSelectors: [{ matchLabels: { 'a b': 'c d' } }] },
   }),
   bindings.create('binding', binding),
   ...bindings.creates(binding, {
-    'binding of nothing': { roleRef: {}, subjects: undefined },
+    'binding with an empty roleRef': { roleRef: {}, subjects: undefined },
     'binding of an account': {
       subjects: [
         { kind: 'ServiceAccount', name: 's', namespace: 'n' },
@@ -51,9 +53,9 @@ const roleCases = [
         { kind: 'ServiceAccount', name: 'S_', namespace: 'n', apiGroup: 'x' },
       ],
     },
-    'binding of another group': { 'roleRef.apiGroup': 'x' },
-    'binding of another kind': { 'roleRef.kind': 'Pod' },
-    'binding of a bad name': { 'roleRef.name': 'a/b' },
+    'binding with a wrong roleRef.apiGroup': { 'roleRef.apiGroup': 'x' },
+    'binding with a wrong roleRef.kind': { 'roleRef.kind': 'Pod' },
+    'binding with a bad roleRef.name': { 'roleRef.name': 'a/b' },
   }),
   bindings.put('binding changes its role', 'binding', { 'roleRef.name': 'edit' }),
   bindings.put('binding changes', 'binding', { subjects: [] }),

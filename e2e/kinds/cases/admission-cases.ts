@@ -83,7 +83,7 @@ const webhookChanges: Readonly<Record<string, Record<string, unknown>>> = {
   'sideEffects is missing': { [`${first}.sideEffects`]: undefined },
   'unknown side effects': { [`${first}.sideEffects`]: 'Some' },
   'long timeout': { [`${first}.timeoutSeconds`]: 31 },
-  'no timeout': { [`${first}.timeoutSeconds`]: 0 },
+  'timeoutSeconds 0': { [`${first}.timeoutSeconds`]: 0 },
   'bad selectors': { [`${first}.namespaceSelector`]: { matchExpressions: [{ key: 'a', operator: 'In' }] } },
   'no client config': { [clientConfig]: {} },
   'two client configs': { [clientConfig]: { url: 'https://a', service: { name: 'a', namespace: 'b' } } },
@@ -163,7 +163,7 @@ const expressions: Readonly<Record<string, string>> = {
   'lone ampersand': 'true & false',
   'lone pipe': 'a | b',
   'single equals': 'object.x = 1',
-  'strange character': 'true # comment',
+  'a hash character': 'true # comment',
   'unterminated string': "'abc",
   'keyword as name': 'for == 1',
   'keyword as loop variable': '[1].all(var, true)',
@@ -215,7 +215,7 @@ const mutatingChanges: Readonly<Record<string, Record<string, unknown>>> = {
   'patchType JSONPatch with an apply configuration': { [`${mutation}.patchType`]: 'JSONPatch' },
   'both patches': { [`${mutation}.jsonPatch`]: { expression: '[]' } },
   'bad reinvocation policy': { [`${spec}.reinvocationPolicy`]: 'x' },
-  deletes: { [`${spec}.matchConstraints.resourceRules.0.operations`]: ['DELETE'] },
+  'a rule for DELETE': { [`${spec}.matchConstraints.resourceRules.0.operations`]: ['DELETE'] },
   'not an object': { [`${mutation}.applyConfiguration.expression`]: "{'a': 1}" },
   'a JSON patch': {
     [mutation]: {

@@ -26,15 +26,17 @@ const claimCases = [
   claims.create('claim minimal', {}),
   stableClaims.get('claim in v1', 'claim'),
   ...claims.creates(claim, {
-    'claim of nothing': { [first]: { name: 'r' } },
-    'claim of both': { [`${first}.firstAvailable`]: [{ name: 'a', deviceClassName: 'c' }] },
-    'claim of the first': { [first]: { name: 'r', firstAvailable: [{ name: 'a', deviceClassName: 'c' }] } },
+    'claim request with only a name': { [first]: { name: 'r' } },
+    'claim with deviceClassName and firstAvailable': {
+      [`${first}.firstAvailable`]: [{ name: 'a', deviceClassName: 'c' }],
+    },
+    'claim with firstAvailable': { [first]: { name: 'r', firstAvailable: [{ name: 'a', deviceClassName: 'c' }] } },
     'claim with a bad class': { [`${first}.deviceClassName`]: 'C_' },
-    'claim of all': { [`${first}.allocationMode`]: 'All' },
+    'claim with allocationMode All': { [`${first}.allocationMode`]: 'All' },
     'claim with tolerations': { [`${first}.tolerations`]: [{ key: 'k', operator: 'Exists' }] },
-    'claim as in v1': { [first]: { name: 'r', exactly: { deviceClassName: 'c' } } },
+    'claim with the v1 field exactly': { [first]: { name: 'r', exactly: { deviceClassName: 'c' } } },
   }),
-  stableClaims.get('claim of the first in v1', 'claim-of-the-first'),
+  stableClaims.get('claim with firstAvailable in v1', 'claim-with-firstavailable'),
   stableClaims.create('claim made in v1', {
     spec: { devices: { requests: [{ name: 'r', exactly: { deviceClassName: 'c', count: 2 } }] } },
   }),
@@ -50,8 +52,8 @@ const claimCases = [
   claims.table('claims as a table'),
   templates.create('template', { spec: claim }),
   templates.put('template changes', 'template', { 'spec.spec.devices.requests.0.count': 3 }),
-  claims.create('claim of v1', { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim' }),
-  classes.create('class of v1', { apiVersion: 'resource.k8s.io/v1', kind: 'DeviceClass' }),
+  claims.create('claim with apiVersion v1 in the body', { apiVersion: 'resource.k8s.io/v1', kind: 'ResourceClaim' }),
+  classes.create('class with apiVersion v1 in the body', { apiVersion: 'resource.k8s.io/v1', kind: 'DeviceClass' }),
   classes.create('class', { spec: { selectors: [{ cel: { expression: 'true' } }] } }),
 ];
 
@@ -80,7 +82,7 @@ const sliceCases = [
 
 const requestCases = [
   requests.create('pod certificate request', podRequest),
-  requests.create('pod certificate request of nothing', {}),
+  requests.create('pod certificate request without a spec', {}),
   requests.table('pod certificate requests as a table'),
 ];
 
@@ -95,13 +97,13 @@ const candidateCases = [
   ...candidates.creates(
     { spec: lease },
     {
-      'candidate of nothing': { spec: {} },
+      'candidate with an empty spec': { spec: {} },
       'candidate with a bad name': { 'metadata.name': '..a b' },
-      'candidate with odd versions': { 'spec.binaryVersion': '1', 'spec.emulationVersion': 'v1' },
-      'candidate that emulates the future': { 'spec.emulationVersion': '1.38.0' },
+      'candidate with malformed versions': { 'spec.binaryVersion': '1', 'spec.emulationVersion': 'v1' },
+      'candidate with emulationVersion above binaryVersion': { 'spec.emulationVersion': '1.38.0' },
       'candidate without an emulated version': { 'spec.emulationVersion': undefined },
-      'candidate of another strategy': { 'spec.strategy': 'Odd' },
-      'candidate of a strategy elsewhere': { 'spec.strategy': 'a.io/b', 'spec.emulationVersion': undefined },
+      'candidate with an unknown strategy': { 'spec.strategy': 'Odd' },
+      'candidate with a third-party strategy': { 'spec.strategy': 'a.io/b', 'spec.emulationVersion': undefined },
       'candidate of a bad strategy': { 'spec.strategy': 'a_/b/c' },
     },
   ),

@@ -37,18 +37,18 @@ export const certificateGroup: KindGroup = {
       status: { conditions: [approved], certificate: base64('x') },
     }),
     ...requests.creates(good, {
-      'request that is no PEM': { 'spec.request': base64('x') },
+      'request that is not PEM': { 'spec.request': base64('x') },
       'request that is a certificate': {
         'spec.request': base64('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n'),
       },
-      'request of nothing': { spec: {} },
+      'request with an empty spec': { spec: {} },
       'request with unknown usages': { 'spec.usages': ['flying', 'any', 'any'] },
       'request without a signer': { 'spec.signerName': '' },
       'request with a short signer': { 'spec.signerName': 'signer' },
       'request with a bad signer': { 'spec.signerName': 'A_.b/C_' },
       'request with a signer without dots': { 'spec.signerName': 'a/b' },
-      'request with the old signer': { 'spec.signerName': 'kubernetes.io/legacy-unknown' },
-      'request for too short': { 'spec.expirationSeconds': 599 },
+      'request with the legacy-unknown signer': { 'spec.signerName': 'kubernetes.io/legacy-unknown' },
+      'request with expirationSeconds below 600': { 'spec.expirationSeconds': 599 },
       'request with a name in capitals': { 'metadata.name': 'Name:With_All' },
     }),
     requests.put('request changes', 'request', {
@@ -88,7 +88,12 @@ export const certificateGroup: KindGroup = {
     ),
     requests.put('request is approved twice', 'request', { status: { conditions: [approved, approved] } }, 'approval'),
     requests.put('request loses its Approved condition', 'request', { status: { conditions: [] } }, 'approval'),
-    requests.put('request is denied after all', 'request', { status: { conditions: [approved, denied] } }, 'approval'),
+    requests.put(
+      'request is denied after its approval',
+      'request',
+      { status: { conditions: [approved, denied] } },
+      'approval',
+    ),
     requests.get('request approval', 'request/approval'),
     requests.put(
       'request gets a bad certificate',

@@ -27,17 +27,17 @@ export const classGroup: KindGroup = {
   name: 'classes',
   cases: [
     priorities.create('priority high', { value: 1000, preemptionPolicy: 'Never' }),
-    priorities.create('priority usual', { value: 10, globalDefault: true }),
-    priorities.create('priority another default', { value: 11, globalDefault: true }),
+    priorities.create('priority default', { value: 10, globalDefault: true }),
+    priorities.create('priority with a second globalDefault', { value: 11, globalDefault: true }),
     priorities.patch('priority high becomes default', 'priority-high', { globalDefault: true }),
     pods.create('pod of the default class', pod),
-    pods.create('pod of a class', changed(pod, { 'spec.priorityClassName': 'priority-high' })),
+    pods.create('pod with a priority class', changed(pod, { 'spec.priorityClassName': 'priority-high' })),
     ...pods.creates(pod, {
-      'pod of a class that is not there': { 'spec.priorityClassName': 'who' },
-      'pod with a number': { 'spec.priority': 7 },
-      'pod with a policy': { 'spec.preemptionPolicy': 'Never' },
+      'pod with an unknown priority class': { 'spec.priorityClassName': 'who' },
+      'pod that sets spec.priority': { 'spec.priority': 7 },
+      'pod that sets preemptionPolicy': { 'spec.preemptionPolicy': 'Never' },
     }),
-    priorities.delete('the default priority class is deleted', 'priority-usual'),
+    priorities.delete('the default priority class is deleted', 'priority-default'),
     runtimes.create('runtime vm', {
       handler: 'h',
       overhead: { podFixed: { cpu: '250m', memory: '120Mi' } },
@@ -47,19 +47,25 @@ export const classGroup: KindGroup = {
       },
     }),
     ...pods.creates(pod, {
-      'pod in a vm': { 'spec.runtimeClassName': 'runtime-vm', 'spec.nodeSelector': { disk: 'ssd' } },
-      'pod in a runtime that is not there': { 'spec.runtimeClassName': 'who' },
-      'pod with another selector': { 'spec.runtimeClassName': 'runtime-vm', 'spec.nodeSelector': { vm: 'false' } },
-      'pod with another overhead': { 'spec.runtimeClassName': 'runtime-vm', 'spec.overhead': { cpu: '1' } },
-      'pod with an overhead of its own': { 'spec.overhead': { cpu: '1' } },
+      'pod with a runtime class': { 'spec.runtimeClassName': 'runtime-vm', 'spec.nodeSelector': { disk: 'ssd' } },
+      'pod with an unknown runtime class': { 'spec.runtimeClassName': 'who' },
+      'pod whose nodeSelector conflicts with its runtime class': {
+        'spec.runtimeClassName': 'runtime-vm',
+        'spec.nodeSelector': { vm: 'false' },
+      },
+      'pod whose overhead differs from its runtime class': {
+        'spec.runtimeClassName': 'runtime-vm',
+        'spec.overhead': { cpu: '1' },
+      },
+      'pod with overhead but no runtime class': { 'spec.overhead': { cpu: '1' } },
     }),
-    claims.create('claim without any class', claim),
+    claims.create('claim while no default class exists', claim),
     storages.create('storage usual', {
       metadata: { name: 'storage-usual', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
       provisioner: 'p',
     }),
     claims.create('claim of the default class', claim),
-    claims.create('claim of no class', changed(claim, { 'spec.storageClassName': '' })),
+    claims.create('claim with an empty storageClassName', changed(claim, { 'spec.storageClassName': '' })),
     claims.patch('claim grows before it is bound', 'claim-of-the-default-class', {
       spec: { resources: { requests: { storage: '2Gi' } } },
     }),
@@ -78,31 +84,34 @@ export const classGroup: KindGroup = {
     ingresses.create('ingress of the default class', { spec: { defaultBackend: backend } }),
     ingresses.create('ingress of a class', { spec: { defaultBackend: backend, ingressClassName: 'own' } }),
     ingressClasses.delete('the default ingress class is deleted', 'ingress-usual'),
-    accounts.create('account quiet', { automountServiceAccountToken: false, imagePullSecrets: [{ name: 'pull' }] }),
-    accounts.create('account strict', {
-      metadata: { name: 'account-strict', annotations: enforced },
+    accounts.create('account without automount', {
+      automountServiceAccountToken: false,
+      imagePullSecrets: [{ name: 'pull' }],
+    }),
+    accounts.create('account that enforces mountable secrets', {
+      metadata: { name: 'account-that-enforces-mountable-secrets', annotations: enforced },
       secrets: [{ name: 'a' }],
     }),
     ...pods.creates(pod, {
       'pod of the default account': {},
-      'pod of a quiet account': { 'spec.serviceAccountName': 'account-quiet' },
-      'pod that wants a token': {
-        'spec.serviceAccountName': 'account-quiet',
+      'pod of an account without automount': { 'spec.serviceAccountName': 'account-without-automount' },
+      'pod that turns automount on': {
+        'spec.serviceAccountName': 'account-without-automount',
         'spec.automountServiceAccountToken': true,
       },
-      'pod that wants none': { 'spec.automountServiceAccountToken': false },
-      'pod with its own mount': {
+      'pod that turns automount off': { 'spec.automountServiceAccountToken': false },
+      'pod with its own mount at the token path': {
         'spec.volumes': [{ name: 'own', emptyDir: {} }],
         'spec.containers.0.volumeMounts': [mount],
       },
       'pod with an init container': { 'spec.initContainers': [{ name: 'a', image: 'i' }] },
       'pod of an account that is not there': { 'spec.serviceAccountName': 'who' },
       'secret that the account does not name': {
-        'spec.serviceAccountName': 'account-strict',
+        'spec.serviceAccountName': 'account-that-enforces-mountable-secrets',
         'spec.volumes': [{ name: 'v', secret: { secretName: 'b' } }],
       },
       'variable that the account does not name': {
-        'spec.serviceAccountName': 'account-strict',
+        'spec.serviceAccountName': 'account-that-enforces-mountable-secrets',
         'spec.containers.0.env': [{ name: 'E', valueFrom: { secretKeyRef: { name: 'b', key: 'k' } } }],
       },
       'mirror pod with an account': {
@@ -115,7 +124,7 @@ export const classGroup: KindGroup = {
         'spec.nodeName': 'n',
         'spec.volumes': [{ name: 'v', secret: { secretName: 'b' } }],
       },
-      'pod that tolerates some': {
+      'pod that already tolerates not-ready': {
         'spec.tolerations': [{ key: 'node.kubernetes.io/not-ready', operator: 'Exists', effect: 'NoExecute' }],
       },
     }),

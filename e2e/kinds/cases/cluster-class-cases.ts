@@ -37,7 +37,7 @@ const storageCases = [
       'storage class with bad topologies': {
         allowedTopologies: [topology('a', 'a'), topology(), topology('b'), topology('b')],
       },
-      'storage class of an old label': {
+      'storage class with a deprecated topology label': {
         allowedTopologies: [
           { matchLabelExpressions: [{ key: 'failure-domain.beta.kubernetes.io/zone', values: ['a'] }] },
         ],
@@ -48,12 +48,12 @@ const storageCases = [
     'storage class changes its provisioner': { provisioner: 'c' },
     'storage class changes its parameters': { parameters: { a: 'c' } },
     'storage class changes its policy': { reclaimPolicy: 'Retain' },
-    'storage class may expand': { allowVolumeExpansion: true },
+    'storage class allows volume expansion': { allowVolumeExpansion: true },
   }),
   storageClasses.table('storage class as a table', 'storage-class-with-all'),
   storageClasses.delete('storage class is deleted', 'storage-class-minimal'),
   attributes.create('attributes class', { driverName: 'd.io', parameters: { iops: '1' } }),
-  attributes.create('attributes class of nothing', {}),
+  attributes.create('attributes class without fields', {}),
   attributes.put('attributes class changes', 'attributes class', { driverName: 'e.io', parameters: { iops: '2' } }),
   attributes.table('attributes class as a table', 'attributes-class'),
 ];
@@ -84,8 +84,8 @@ const csiCases = [
           { audience: '', expirationSeconds: 5e9 },
         ],
       },
-      'driver that looks too often': { 'spec.nodeAllocatableUpdatePeriodSeconds': 1 },
-      'driver with secrets of nothing': { 'spec.serviceAccountTokenInSecrets': true },
+      'driver with an allocatable update period of 1 s': { 'spec.nodeAllocatableUpdatePeriodSeconds': 1 },
+      'driver with serviceAccountTokenInSecrets but no tokenRequests': { 'spec.serviceAccountTokenInSecrets': true },
     },
   ),
   ...drivers.puts('driver minimal', {
@@ -114,9 +114,9 @@ const csiCases = [
   capacities.table('capacities as a table'),
   attachments.create('attachment', attachment),
   ...attachments.creates(attachment, {
-    'attachment of nothing': { spec: {} },
+    'attachment with an empty spec': { spec: {} },
     'attachment without a source': { 'spec.source': {} },
-    'attachment of an empty name': { 'spec.source.persistentVolumeName': '' },
+    'attachment with an empty volume name': { 'spec.source.persistentVolumeName': '' },
     'attachment by a bad driver': { 'spec.attacher': 'd_', 'spec.nodeName': 'N_' },
     'attachment that is attached': { status: { attached: true } },
   }),
@@ -146,8 +146,8 @@ const otherCases = [
       'priority without a value': { value: undefined },
       'priority too high': { value: 1_000_000_001 },
       'priority with an unknown policy': { preemptionPolicy: 'Always' },
-      'priority of the system': { 'metadata.name': 'system-mine' },
-      'priority of the critical': { 'metadata.name': 'system-cluster-critical' },
+      'priority with the prefix system-': { 'metadata.name': 'system-mine' },
+      'priority named system-cluster-critical': { 'metadata.name': 'system-cluster-critical' },
     },
   ),
   priorities.put('priority changes its value', 'priority', { value: 2 }),
@@ -178,7 +178,7 @@ const otherCases = [
           ],
         },
       },
-      'runtime of an old label': { scheduling: { nodeSelector: { 'beta.kubernetes.io/os': 'linux' } } },
+      'runtime with a deprecated node label': { scheduling: { nodeSelector: { 'beta.kubernetes.io/os': 'linux' } } },
     },
   ),
   runtimes.patch('runtime changes its handler', 'runtime', { handler: 'crun' }),

@@ -12,22 +12,22 @@ export const configGroup: KindGroup = {
   name: 'config',
   cases: [
     configMaps.create('configmap minimal', {}),
-    configMaps.create('configmap with both', { data: { a: '1' }, binaryData: { b: base64('x') } }),
-    configMaps.create('configmap frozen', { data: { a: '1' }, immutable: true }),
+    configMaps.create('configmap with data and binaryData', { data: { a: '1' }, binaryData: { b: base64('x') } }),
+    configMaps.create('configmap immutable', { data: { a: '1' }, immutable: true }),
     ...configMaps.creates(
       { data: { a: '1' } },
       {
         'configmap key with a slash': { data: { 'a/b': '1' } },
         'configmap key of dots': { data: { '..': '1' } },
-        'configmap key in both': { binaryData: { a: '' } },
-        'configmap binary is no base64': { binaryData: { b: '*' } },
+        'configmap key in data and binaryData': { binaryData: { a: '' } },
+        'configmap binaryData is not base64': { binaryData: { b: '*' } },
         'configmap value is a number': { data: { a: 1 } },
-        'configmap immutable is a text': { immutable: 'yes' },
+        'configmap immutable is a string': { immutable: 'yes' },
         'configmap name with capitals': { 'metadata.name': 'Bad' },
         'configmap label is bad': { 'metadata.labels': { 'a b': 'c d' } },
       },
     ),
-    ...configMaps.puts('configmap frozen', {
+    ...configMaps.puts('configmap immutable', {
       'immutable configmap: data changes': { 'data.a': '2' },
       'immutable configmap: binary data is added': { binaryData: { b: '' } },
       'immutable configmap: immutable is unset': { immutable: undefined },
@@ -37,33 +37,36 @@ export const configGroup: KindGroup = {
     configMaps.table('configmaps as a table'),
     secrets.create('secret minimal', {}),
     secrets.create('secret of stringData', { stringData: { a: 'b' }, data: { a: base64('old'), c: base64('d') } }),
-    secrets.create('secret frozen', { immutable: true, data: { a: base64('b') } }),
+    secrets.create('secret immutable', { immutable: true, data: { a: base64('b') } }),
     ...secrets.creates(
       {},
       {
-        'secret of docker lacks its key': { type: 'kubernetes.io/dockerconfigjson' },
-        'secret of docker is no JSON': {
+        'dockerconfigjson secret without its key': { type: 'kubernetes.io/dockerconfigjson' },
+        'dockerconfigjson secret with invalid JSON': {
           type: 'kubernetes.io/dockerconfigjson',
           data: { '.dockerconfigjson': base64('{') },
         },
-        'secret of docker': { type: 'kubernetes.io/dockerconfigjson', data: { '.dockerconfigjson': base64('{}') } },
-        'secret of old docker lacks its key': { type: 'kubernetes.io/dockercfg' },
-        'secret of basic auth lacks both': { type: 'kubernetes.io/basic-auth' },
+        'dockerconfigjson secret': {
+          type: 'kubernetes.io/dockerconfigjson',
+          data: { '.dockerconfigjson': base64('{}') },
+        },
+        'dockercfg secret without its key': { type: 'kubernetes.io/dockercfg' },
+        'basic-auth secret without username and password': { type: 'kubernetes.io/basic-auth' },
         'secret of basic auth': { type: 'kubernetes.io/basic-auth', stringData: { username: 'u' } },
         'secret of ssh lacks its key': { type: 'kubernetes.io/ssh-auth' },
-        'secret of TLS lacks both': { type: 'kubernetes.io/tls' },
+        'TLS secret without certificate and key': { type: 'kubernetes.io/tls' },
         'secret of TLS lacks the key': { type: 'kubernetes.io/tls', data: { 'tls.crt': base64('x') } },
-        'secret of an account lacks it': { type: 'kubernetes.io/service-account-token' },
-        'secret of an account that is not there': {
+        'token secret without the account annotation': { type: 'kubernetes.io/service-account-token' },
+        'token secret of an unknown account': {
           type: 'kubernetes.io/service-account-token',
           'metadata.annotations': { 'kubernetes.io/service-account.name': 'nope' },
         },
-        'secret of a type of its own': { type: 'example.com/mine' },
-        'secret data is no base64': { data: { a: '*' } },
+        'secret of a custom type': { type: 'example.com/mine' },
+        'secret data is not base64': { data: { a: '*' } },
         'secret key is bad': { data: { 'a b': '' } },
       },
     ),
-    ...secrets.puts('secret frozen', {
+    ...secrets.puts('secret immutable', {
       'immutable secret: data changes': { 'data.a': base64('c') },
       'immutable secret: immutable is set to false': { immutable: false },
       'immutable secret: type changes': { type: 'other' },

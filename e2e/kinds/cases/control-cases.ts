@@ -21,7 +21,7 @@ const flowCases = [
   schemas.create('flow schema', schema),
   schemas.create('flow schema minimal', { spec: { priorityLevelConfiguration: { name: 'x' } } }),
   ...schemas.creates(schema, {
-    'flow schema of nothing': { spec: {} },
+    'flow schema with an empty spec': { spec: {} },
     'flow schema with precedence 1': { 'spec.matchingPrecedence': 1 },
     'flow schema with a precedence too high': { 'spec.matchingPrecedence': 10001 },
     'flow schema with a negative precedence': { 'spec.matchingPrecedence': -1 },
@@ -30,7 +30,7 @@ const flowCases = [
     'flow schema without subjects': { 'spec.rules.0.subjects': [] },
     'flow schema without rules': { 'spec.rules.0.resourceRules': [] },
     'flow schema with an unknown subject': { 'spec.rules.0.subjects': [{ kind: 'Robot' }] },
-    'flow schema with a subject of another kind': {
+    'flow schema with subjects that do not match their kind': {
       'spec.rules.0.subjects': [
         { kind: 'User', group: { name: 'g' } },
         { kind: 'Group', user: { name: 'u' } },
@@ -44,7 +44,7 @@ const flowCases = [
       ],
     },
     'flow schema with an empty rule': { 'spec.rules.0.resourceRules': [{}] },
-    'flow schema with stars and more': {
+    'flow schema that mixes wildcards with values': {
       'spec.rules.0.resourceRules': [
         { verbs: ['*', 'get'], apiGroups: ['*', 'a'], resources: ['*', 'b'], namespaces: ['*', 'c'] },
       ],
@@ -69,11 +69,11 @@ const flowCases = [
   levels.create('level', level),
   levels.create('level that rejects', { spec: { type: 'Limited', limited: { limitResponse: { type: 'Reject' } } } }),
   ...levels.creates(level, {
-    'level of nothing': { spec: {} },
+    'level with an empty spec': { spec: {} },
     'level that is exempt': { spec: { type: 'Exempt' } },
     'level of an unknown type': { 'spec.type': 'Half' },
     'level without limits': { 'spec.limited': undefined },
-    'level with both': { 'spec.exempt': {} },
+    'level with both limited and exempt': { 'spec.exempt': {} },
     'level with negative shares': {
       'spec.limited.nominalConcurrencyShares': -1,
       'spec.limited.lendablePercent': 101,
@@ -81,11 +81,11 @@ const flowCases = [
     },
     'level without a response': { [response]: {} },
     'level with an unknown response': { [response]: { type: 'Wait' } },
-    'level that queues without queues': { [response]: { type: 'Queue' } },
-    'level that rejects with queues': { [response]: { type: 'Reject', queuing: {} } },
+    'level with Queue but no queuing': { [response]: { type: 'Queue' } },
+    'level with Reject and queuing': { [response]: { type: 'Reject', queuing: {} } },
     'level with bad queues': { [`${response}.queuing`]: { queues: -1, handSize: -1, queueLengthLimit: -1 } },
-    'level with a hand too large': { [`${response}.queuing`]: { queues: 4, handSize: 5 } },
-    'level with too many bits': { [`${response}.queuing`]: { queues: 512, handSize: 8 } },
+    'level with handSize above queues': { [`${response}.queuing`]: { queues: 4, handSize: 5 } },
+    'level whose shuffle sharding needs too many bits': { [`${response}.queuing`]: { queues: 512, handSize: 8 } },
   }),
   levels.patch('level changes', 'level', { spec: { limited: { nominalConcurrencyShares: 7 } } }),
   levels.patch('built-in level changes', 'catch-all', { spec: { limited: { nominalConcurrencyShares: 7 } } }),
@@ -105,13 +105,13 @@ const service = {
 };
 const serviceCases = [
   services.create('api service', { ...service, metadata: { name: 'v1.a.io' } }),
-  services.create('api service served here', {
+  services.create('api service without a service (local)', {
     metadata: { name: 'v1.b.io' },
     spec: { group: 'b.io', version: 'v1', groupPriorityMinimum: 100, versionPriority: 10 },
   }),
   ...services.creates(service, {
-    'api service of another name': {},
-    'api service of nothing': { spec: {} },
+    'api service whose name is not version.group': {},
+    'api service with an empty spec': { spec: {} },
     'api service with bad names': { 'metadata.name': 'V_.A_', 'spec.group': 'A_', 'spec.version': 'V_' },
     'api service with priorities too high': {
       'metadata.name': 'v2.a.io',
@@ -172,10 +172,10 @@ const restCases = [
   ...leases.creates(
     {},
     {
-      'lease of no time': { 'spec.leaseDurationSeconds': 0, 'spec.leaseTransitions': -1 },
+      'lease with duration 0 and negative transitions': { 'spec.leaseDurationSeconds': 0, 'spec.leaseTransitions': -1 },
       'lease with a strategy': { 'spec.strategy': 'OldestEmulationVersion', 'spec.preferredHolder': 'x' },
       'lease with an unknown strategy': { 'spec.strategy': 'Random' },
-      'lease that prefers without a strategy': { 'spec.preferredHolder': 'x' },
+      'lease with preferredHolder but no strategy': { 'spec.preferredHolder': 'x' },
       'lease with a bad time': { 'spec.renewTime': '2026-01-01T00:00:00Z' },
     },
   ),
@@ -187,7 +187,7 @@ const restCases = [
   ...slices.creates(endpoint, {
     'slice without a type': { addressType: undefined },
     'slice of an unknown type': { addressType: 'IPX' },
-    'slice of names': { addressType: 'FQDN', 'endpoints.0.addresses': ['a.example.com'] },
+    'slice of type FQDN': { addressType: 'FQDN', 'endpoints.0.addresses': ['a.example.com'] },
     'slice with a wrong family': { 'endpoints.0.addresses': ['2001:db8::1'] },
     'slice with a loopback address': { 'endpoints.0.addresses': ['127.0.0.1'] },
     'slice without addresses': { 'endpoints.0.addresses': [] },
@@ -205,11 +205,11 @@ const restCases = [
   ...events.creates(event, {
     'event without a time': { eventTime: undefined },
     'event without a controller': { reportingController: '', reportingInstance: '' },
-    'event without words': { action: '', reason: '' },
+    'event without action and reason': { action: '', reason: '' },
     'event of an unknown type': { type: 'Odd' },
-    'event of elsewhere': { 'regarding.namespace': 'default' },
+    'event about an object in another namespace': { 'regarding.namespace': 'default' },
     'event with a series of one': { series: { count: 1, lastObservedTime: '2026-01-01T00:00:00.000000Z' } },
-    'event with an old count': { deprecatedCount: 1 },
+    'event with deprecatedCount': { deprecatedCount: 1 },
   }),
   events.patch('event repeats', 'event', { series: { count: 2, lastObservedTime: '2026-01-01T00:00:00.000000Z' } }),
   events.patch('event changes', 'event', { note: 'x' }),

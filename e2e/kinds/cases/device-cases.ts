@@ -21,11 +21,11 @@ const claimCases = [
   claims.create('claim', claim),
   claims.create('claim minimal', {}),
   ...claims.creates(claim, {
-    'claim without a name': { [`${request}.name`]: '' },
-    'claim with a bad name': { [`${request}.name`]: 'A_' },
-    'claim of nothing': { [`${request}.exactly`]: undefined },
-    'claim of both': { [`${request}.firstAvailable`]: [{ name: 'a', deviceClassName: 'c' }] },
-    'claim of the first': {
+    'claim request without a name': { [`${request}.name`]: '' },
+    'claim request with a bad name': { [`${request}.name`]: 'A_' },
+    'claim request with only a name': { [`${request}.exactly`]: undefined },
+    'claim with exactly and firstAvailable': { [`${request}.firstAvailable`]: [{ name: 'a', deviceClassName: 'c' }] },
+    'claim with firstAvailable': {
       'spec.devices.requests': [
         {
           name: 'r',
@@ -36,16 +36,19 @@ const claimCases = [
         },
       ],
     },
-    'claim of bad firsts': {
+    'claim with bad firstAvailable entries': {
       'spec.devices.requests': [
         { name: 'r', firstAvailable: [{ name: 'A_' }, { name: 'a', deviceClassName: 'C_', count: -1 }] },
       ],
     },
     'claim without a class': { [`${request}.exactly`]: {} },
     'claim with a bad class': { [`${request}.exactly.deviceClassName`]: 'C_' },
-    'claim of all': { [`${request}.exactly.allocationMode`]: 'All' },
-    'claim of all three': { [`${request}.exactly.allocationMode`]: 'All', [`${request}.exactly.count`]: 3 },
-    'claim of less than none': { [`${request}.exactly.count`]: -1 },
+    'claim with allocationMode All': { [`${request}.exactly.allocationMode`]: 'All' },
+    'claim with allocationMode All and a count': {
+      [`${request}.exactly.allocationMode`]: 'All',
+      [`${request}.exactly.count`]: 3,
+    },
+    'claim with a negative count': { [`${request}.exactly.count`]: -1 },
     'claim in an unknown mode': { [`${request}.exactly.allocationMode`]: 'Some' },
     'claim with an empty selector': { [`${request}.exactly.selectors`]: [{}] },
     'claim with a selector': { [`${request}.exactly.selectors`]: [{ cel: { expression: 'device.driver == "d.io"' } }] },
@@ -56,7 +59,7 @@ const claimCases = [
         { key: 'k', operator: 'Near', effect: 'Odd' },
       ],
     },
-    'claim twice': { 'spec.devices.requests.1': { name: 'r', exactly } },
+    'claim with a duplicate request': { 'spec.devices.requests.1': { name: 'r', exactly } },
     'claim with constraints': { 'spec.devices.constraints': [{ requests: ['r'], matchAttribute: 'd.io/a' }] },
     'claim with bad constraints': {
       'spec.devices.constraints': [{ requests: ['x', 'a/b/c', 'r', 'r'] }, { matchAttribute: 'a' }],
@@ -88,14 +91,14 @@ const claimCases = [
     'status',
   ),
   claims.patch(
-    'claim is badly reserved',
+    'claim gets a bad reservedFor',
     'claim',
     { status: { reservedFor: [{}, { ...consumer, uid: 'v' }, { ...consumer, uid: 'v' }] } },
     'status',
   ),
   claims.patch(
-    'claim is badly allocated',
-    'claim-of-all',
+    'claim gets a bad allocation',
+    'claim-with-allocationmode-all',
     {
       status: {
         allocation: {
@@ -148,15 +151,15 @@ const sliceCases = [
     spec: { driver: 'd.io', allNodes: true, pool: { name: 'p', resourceSliceCount: 1 } },
   }),
   ...slices.creates(slice, {
-    'slice of nothing': { spec: {} },
+    'slice with an empty spec': { spec: {} },
     'slice without a driver': { 'spec.driver': '' },
     'slice with a bad driver': { 'spec.driver': 'D_' },
-    'slice with capitals': { 'spec.driver': 'D.io' },
+    'slice with capitals in the driver name': { 'spec.driver': 'D.io' },
     'slice with a bad pool': { 'spec.pool': { name: 'A_/b', resourceSliceCount: 0, generation: -1 } },
     'slice without a node': { 'spec.nodeName': undefined },
-    'slice of an empty node': { 'spec.nodeName': '' },
-    'slice of two': { 'spec.allNodes': true },
-    'slice of not all': { 'spec.nodeName': undefined, 'spec.allNodes': false },
+    'slice with an empty nodeName': { 'spec.nodeName': '' },
+    'slice with nodeName and allNodes': { 'spec.allNodes': true },
+    'slice with allNodes false': { 'spec.nodeName': undefined, 'spec.allNodes': false },
     'slice with a device twice': { 'spec.devices.1': { name: 'd' } },
     'slice with a bad device': { 'spec.devices.0.name': 'D_' },
     'slice with attributes': {

@@ -26,19 +26,19 @@ const groupCases = [
   ...groups.creates(gang, {
     'gang of a workload': { 'spec.workloadRef': { workloadName: 'w', templateName: 't' } },
     'gang of a bad workload': { 'spec.workloadRef': { workloadName: 'W_', templateName: 't.u' } },
-    'gang of no workload': { 'spec.workloadRef': {} },
+    'gang with an empty workloadRef': { 'spec.workloadRef': {} },
     'gang with a class': { 'spec.priorityClassName': 'class-of-gangs' },
     'gang with an unknown class': { 'spec.priorityClassName': 'nope' },
     'gang with another priority': { 'spec.priority': 7 },
-    'gang that is disrupted together': { 'spec.disruptionMode': { all: {} } },
-    'gang with two modes': { 'spec.disruptionMode': { all: {}, single: {} } },
-    'gang with no mode': { 'spec.disruptionMode': {} },
-    'gang of nobody': { 'spec.schedulingPolicy.gang.minCount': 0 },
-    'gang of fewer': { 'spec.schedulingPolicy.gang.minCount': -1 },
-    'gang without a number': { 'spec.schedulingPolicy.gang': {} },
+    'gang with disruptionMode all': { 'spec.disruptionMode': { all: {} } },
+    'gang with two disruption modes': { 'spec.disruptionMode': { all: {}, single: {} } },
+    'gang with an empty disruptionMode': { 'spec.disruptionMode': {} },
+    'gang with minCount 0': { 'spec.schedulingPolicy.gang.minCount': 0 },
+    'gang with a negative minCount': { 'spec.schedulingPolicy.gang.minCount': -1 },
+    'gang without minCount': { 'spec.schedulingPolicy.gang': {} },
     'gang with two policies': { 'spec.schedulingPolicy.basic': {} },
     'gang without a policy': { 'spec.schedulingPolicy': undefined },
-    'gang of nothing': { spec: undefined },
+    'gang without a spec': { spec: undefined },
     'gang with fields of other features': {
       'spec.parentCompositePodGroupName': 'p',
       'spec.preemptionPolicy': 'Never',
@@ -53,7 +53,7 @@ const groupCases = [
   patch(groups, 'gang becomes basic', 'gang', { 'spec.schedulingPolicy': { gang: null, basic: {} } }),
   patch(groups, 'basic becomes a gang', 'basic', { 'spec.schedulingPolicy': { basic: null, gang: { minCount: 1 } } }),
   patch(groups, 'basic group gets a gang policy as well', 'basic', { 'spec.schedulingPolicy.gang': { minCount: 1 } }),
-  patch(groups, 'gang changes all else', 'gang', {
+  patch(groups, 'gang changes its immutable fields', 'gang', {
     'spec.priority': 1,
     'spec.priorityClassName': 'class-of-gangs',
     'spec.disruptionMode': { single: null, all: {} },
@@ -75,9 +75,9 @@ const workloadCases = [
   workloads.create('workload', workload),
   ...workloads.creates(workload, {
     'workload of a job': { 'spec.controllerRef': { apiGroup: 'batch', kind: 'Job', name: 'j' } },
-    'workload of a bad job': { 'spec.controllerRef': { apiGroup: 'B_', kind: 'a/b', name: '' } },
+    'workload with a bad controllerRef': { 'spec.controllerRef': { apiGroup: 'B_', kind: 'a/b', name: '' } },
     'workload without templates': { 'spec.podGroupTemplates': [] },
-    'workload of nothing': { spec: undefined },
+    'workload without a spec': { spec: undefined },
     'workload with a template twice': { 'spec.podGroupTemplates': named('a', 'a') },
     'workload with a bad template': { 'spec.podGroupTemplates.0.name': 'a.b' },
     'workload with an unnamed template': { 'spec.podGroupTemplates.0.name': undefined },
@@ -113,7 +113,7 @@ const pod = { spec: { containers: [{ name: 'c', image: 'i' }], schedulingGroup: 
 const podCases = [
   pods.create('member', pod),
   ...pods.creates(pod, {
-    'member of nothing': { 'spec.schedulingGroup': {} },
+    'member with an empty schedulingGroup': { 'spec.schedulingGroup': {} },
     'member of a bad group': { 'spec.schedulingGroup.podGroupName': 'G_' },
   }),
   patch(pods, 'member changes its group', 'member', { 'spec.schedulingGroup.podGroupName': 'other' }),

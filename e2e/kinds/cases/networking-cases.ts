@@ -28,11 +28,11 @@ const ingressCases = [
     'ingress with a bad wildcard': { 'spec.rules.0.host': 'a.*.com' },
     'ingress with an address as host': { 'spec.rules.0.host': '1.2.3.4' },
     'ingress without paths': { 'spec.rules.0.http.paths': [] },
-    'ingress without a type of path': { [`${path}.pathType`]: undefined },
-    'ingress with an unknown type of path': { [`${path}.pathType`]: 'Glob' },
+    'ingress without pathType': { [`${path}.pathType`]: undefined },
+    'ingress with an unknown pathType': { [`${path}.pathType`]: 'Glob' },
     'ingress with a relative path': { [`${path}.path`]: 'a' },
-    'ingress with steps in a path': { [`${path}.path`]: '/a/../b//c/..' },
-    'ingress with a path of an implementation': {
+    'ingress with .. and // in a path': { [`${path}.path`]: '/a/../b//c/..' },
+    'ingress with an ImplementationSpecific path': {
       [`${path}.pathType`]: 'ImplementationSpecific',
       [`${path}.path`]: 'a',
     },
@@ -47,7 +47,7 @@ const ingressCases = [
     'ingress with a bad service name': { [`${path}.backend.service.name`]: 'A_b' },
     'ingress with a port name': { [`${path}.backend.service.port`]: { name: 'http' } },
     'ingress with a bad port name': { [`${path}.backend.service.port`]: { name: 'a--b' } },
-    'ingress with two ports': { [`${path}.backend.service.port`]: { name: 'http', number: 80 } },
+    'ingress with port name and number': { [`${path}.backend.service.port`]: { name: 'http', number: 80 } },
     'ingress with a port too high': { [`${path}.backend.service.port.number`]: 70000 },
     'ingress without a port': { [`${path}.backend.service.port`]: {} },
     'ingress with TLS': { 'spec.tls': [{ hosts: ['a.b', '*.c.d'], secretName: 's' }] },
@@ -55,7 +55,7 @@ const ingressCases = [
     'ingress with a class': { 'spec.ingressClassName': 'c' },
     'ingress with a bad class': { 'spec.ingressClassName': 'C_' },
     'ingress with the annotation of a class': { 'metadata.annotations': { 'kubernetes.io/ingress.class': 'c' } },
-    'ingress with two classes': {
+    'ingress with class annotation and ingressClassName': {
       'metadata.annotations': { 'kubernetes.io/ingress.class': 'c' },
       'spec.ingressClassName': 'd',
     },
@@ -81,18 +81,18 @@ const ingressCases = [
 
 const policyCases = [
   policies.create('policy minimal', { spec: { podSelector: {} } }),
-  policies.create('policy of nothing', {}),
-  policies.create('policy with a block', block),
+  policies.create('policy without a spec', {}),
+  policies.create('policy with an ipBlock', block),
   policies.create('policy with ports', {
     spec: { podSelector: {}, ingress: [{ ports: [{ port: 80 }, { port: 'http' }, { port: 1, endPort: 9 }] }] },
   }),
   ...policies.creates(block, {
-    'policy with a bad block': { 'spec.egress.0.to.0.ipBlock.cidr': '10.0.0.0' },
-    'policy with bits too many': { 'spec.egress.0.to.0.ipBlock.cidr': '10.0.0.1/8' },
-    'policy without a block': { 'spec.egress.0.to.0.ipBlock.cidr': '' },
-    'policy with an exception outside': { 'spec.egress.0.to.0.ipBlock.except': ['11.0.0.0/16', '10.0.0.0/8'] },
+    'policy with a bad CIDR': { 'spec.egress.0.to.0.ipBlock.cidr': '10.0.0.0' },
+    'policy with host bits in a CIDR': { 'spec.egress.0.to.0.ipBlock.cidr': '10.0.0.1/8' },
+    'policy with an empty CIDR': { 'spec.egress.0.to.0.ipBlock.cidr': '' },
+    'policy with except outside the CIDR': { 'spec.egress.0.to.0.ipBlock.except': ['11.0.0.0/16', '10.0.0.0/8'] },
     'policy with an empty peer': { 'spec.egress.0.to.0': {} },
-    'policy with a block and a selector': { 'spec.egress.0.to.0.podSelector': {} },
+    'policy with ipBlock and podSelector': { 'spec.egress.0.to.0.podSelector': {} },
     'policy with a bad selector': {
       'spec.podSelector': { matchExpressions: [{ key: 'a b', operator: 'Near', values: [] }] },
     },
@@ -133,7 +133,9 @@ const classCases = [
       'ingress class with a scope without namespace': {
         'spec.parameters': { kind: 'K', name: 'n', scope: 'Namespace' },
       },
-      'ingress class with a namespace too many': { 'spec.parameters': { kind: 'K', name: 'n', namespace: 'a' } },
+      'ingress class with cluster scope and a namespace': {
+        'spec.parameters': { kind: 'K', name: 'n', namespace: 'a' },
+      },
     },
   ),
   classes.put('ingress class changes its controller', 'ingress class minimal', { 'spec.controller': 'example.com/d' }),
@@ -144,7 +146,7 @@ const classCases = [
 const addressCases = [
   addresses.create('address', { metadata: { name: '192.0.2.1' }, spec: { parentRef } }),
   addresses.create('address not canonical', { metadata: { name: '2001:DB8::1' }, spec: { parentRef } }),
-  addresses.create('address that is none', { metadata: { name: 'abc' }, spec: { parentRef } }),
+  addresses.create('address whose name is not an IP', { metadata: { name: 'abc' }, spec: { parentRef } }),
   addresses.create('address without a parent', { metadata: { name: '192.0.2.2' }, spec: {} }),
   addresses.create('address with a bad parent', {
     metadata: { name: '192.0.2.3' },
@@ -156,12 +158,12 @@ const addressCases = [
   ...ranges.creates(
     { spec: { cidrs: ['192.0.2.0/24'] } },
     {
-      'range of nothing': { 'spec.cidrs': [] },
-      'range of three': { 'spec.cidrs': ['192.0.2.0/24', '2001:db8::/64', '192.0.3.0/24'] },
+      'range without CIDRs': { 'spec.cidrs': [] },
+      'range with three CIDRs': { 'spec.cidrs': ['192.0.2.0/24', '2001:db8::/64', '192.0.3.0/24'] },
       'range of one family twice': { 'spec.cidrs': ['192.0.2.0/24', '192.0.3.0/24'] },
       'range not canonical': { 'spec.cidrs': ['2001:DB8::/64'] },
-      'range that is none': { 'spec.cidrs': ['192.0.2.0'] },
-      'range with bits too many': { 'spec.cidrs': ['192.0.2.1/24'] },
+      'range without a prefix length': { 'spec.cidrs': ['192.0.2.0'] },
+      'range with host bits': { 'spec.cidrs': ['192.0.2.1/24'] },
     },
   ),
   ranges.put('range changes', 'range', { 'spec.cidrs': ['192.0.3.0/24'] }),

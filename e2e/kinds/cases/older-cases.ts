@@ -57,7 +57,7 @@ const cases = [
   scalers.put('scaler changes', 'scaler', { 'spec.maxReplicas': 4 }),
   ...scalers.creates(scaler, {
     'scaler to zero': { 'spec.minReplicas': 0, 'spec.metrics': [external] },
-    'scaler to zero by the processor': { 'spec.minReplicas': 0 },
+    'scaler to zero with only a CPU metric': { 'spec.minReplicas': 0 },
   }),
   olderScalers.get('scaler in v1', 'scaler'),
   leases.create('lease with a strategy', { spec: { strategy: 'OldestEmulationVersion', preferredHolder: 'a' } }),

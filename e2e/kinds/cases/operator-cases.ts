@@ -114,7 +114,7 @@ export const operatorGroup: KindGroup = {
     },
     apps.get('only the metadata', 'c', metadataOnly),
     apps.delete('delete with finalizers', 'a', { propagationPolicy: 'Foreground' }),
-    apps.patch('a new finalizer after that', 'a', { metadata: { finalizers: ['late.example.com'] } }),
+    apps.patch('add a finalizer during the deletion', 'a', { metadata: { finalizers: ['late.example.com'] } }),
     apps.patch('a status update during the deletion', 'a', { status: { seen: 2 } }, 'status'),
     apps.patch('remove the finalizers', 'a', { metadata: { finalizers: null } }),
     apps.get('the object is gone without its finalizers', 'a'),

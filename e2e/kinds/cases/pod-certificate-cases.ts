@@ -90,7 +90,7 @@ export const podCertificateGroup: KindGroup = {
       'key without a proof': { 'spec.proofOfPossession': undefined },
       'key in both forms': { 'spec.stubPKCS10Request': podRequest.spec.stubPKCS10Request },
       'key of broken bytes': { 'spec.pkixPublicKey': 'AAAA' },
-      'key and more': { 'spec.pkixPublicKey': `${keys.p256.pkixPublicKey.slice(0, -2)}AA` },
+      'key with trailing bytes': { 'spec.pkixPublicKey': `${keys.p256.pkixPublicKey.slice(0, -2)}AA` },
       'key that is too long': { 'spec.pkixPublicKey': 'A'.repeat(14_000) },
       'proof that is too long': { 'spec.proofOfPossession': 'A'.repeat(14_000) },
     }),

@@ -79,8 +79,8 @@ const titled = (prefix: string, rows: Readonly<Record<string, Changes>>): Record
 export const podSecurityGroup: KindGroup = {
   name: 'pod-security',
   cases: [
-    pods.create('privileged while nothing is asked for', privileged),
-    pods.create('another of the kind', privileged),
+    pods.create('privileged pod in an unlabelled namespace', privileged),
+    pods.create('second privileged pod', privileged),
     labels('invalid pod-security labels', {
       enforce: 'strict',
       'enforce-version': 'v1',
@@ -90,19 +90,19 @@ export const podSecurityGroup: KindGroup = {
     labels('baseline is enforced', { enforce: 'baseline' }),
     pods.create('plain pod', pod),
     ...pods.creates(pod, titled('baseline', bad)),
-    pods.patch('image changes', 'another-of-the-kind', {
+    pods.patch('image changes', 'second-privileged-pod', {
       spec: { containers: [{ name: 'c', image: 'j', securityContext: { privileged: true } }] },
     }),
-    pods.patch('label changes', 'another-of-the-kind', { metadata: { labels: { a: 'b' } } }),
+    pods.patch('label changes', 'second-privileged-pod', { metadata: { labels: { a: 'b' } } }),
     deployments.create('deployment of bad pods', template(privileged.spec)),
     labels('baseline of v1.20 is enforced', { 'enforce-version': 'v1.20' }),
-    pods.create('probe of another host, long ago', changed(pod, bad['probe of another host'])),
+    pods.create('probe of another host under v1.20', changed(pod, bad['probe of another host'])),
     labels('restricted is enforced', { enforce: 'restricted', 'enforce-version': null }),
     ...pods.creates(pod, titled('restricted', almost)),
     labels('only warnings', { enforce: null, warn: 'restricted', audit: 'baseline' }),
-    pods.create('pod that is warned of', pod),
-    deployments.create('deployment that is warned of', template(pod.spec)),
-    cronJobs.create('cron job that is warned of', {
+    pods.create('pod that causes a warning', pod),
+    deployments.create('deployment that causes a warning', template(pod.spec)),
+    cronJobs.create('cron job that causes a warning', {
       spec: {
         schedule: '* * * * *',
         jobTemplate: { spec: { template: { spec: { ...pod.spec, restartPolicy: 'Never' } } } },

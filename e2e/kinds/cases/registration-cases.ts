@@ -28,18 +28,18 @@ const hookRows = {
   'with a bad name': { [`${at}.name`]: 'A_.b.c' },
   'with a name twice': { 'webhooks.1': hook },
   'with side effects': { [`${at}.sideEffects`]: 'Some' },
-  'without a word of side effects': { [`${at}.sideEffects`]: undefined },
+  'without sideEffects': { [`${at}.sideEffects`]: undefined },
   'with an unknown policy': { [`${at}.failurePolicy`]: 'Hope', [`${at}.matchPolicy`]: 'Roughly' },
-  'without a client': { [`${at}.clientConfig`]: {} },
-  'with two clients': { [`${at}.clientConfig.service`]: { name: 's', namespace: 'n' } },
+  'with an empty clientConfig': { [`${at}.clientConfig`]: {} },
+  'with url and service': { [`${at}.clientConfig.service`]: { name: 's', namespace: 'n' } },
   'with a service': { [`${at}.clientConfig`]: { service: { name: 's', namespace: 'n', path: '/a' } } },
   'with a bad service': {
     [`${at}.clientConfig`]: { service: { name: '', namespace: '', path: 'a//b_', port: 70000 } },
   },
   'with a bad url': { [`${at}.clientConfig.url`]: 'http://u:p@h/x?q=1#f' },
   'with a url without a host': { [`${at}.clientConfig.url`]: 'https:///x' },
-  'with a rule of nothing': { [`${at}.rules`]: [{}] },
-  'with stars and more': {
+  'with an empty rule': { [`${at}.rules`]: [{}] },
+  'with wildcards and specific values': {
     [`${at}.rules`]: [
       { operations: ['*', 'CREATE'], apiGroups: ['*', 'a'], apiVersions: ['*', 'v1'], resources: ['*', 'b', '*/*'] },
     ],
@@ -55,8 +55,8 @@ const hookRows = {
       },
     ],
   },
-  'with no time': { [`${at}.timeoutSeconds`]: 0 },
-  'with much time': { [`${at}.timeoutSeconds`]: 31 },
+  'with timeout 0': { [`${at}.timeoutSeconds`]: 0 },
+  'with timeout 31': { [`${at}.timeoutSeconds`]: 31 },
   'without versions': { [`${at}.admissionReviewVersions`]: [] },
   'with unknown versions': { [`${at}.admissionReviewVersions`]: ['v2', 'v2', 'V'] },
   'with a bad selector': { [`${at}.namespaceSelector`]: { matchLabels: { 'a b': 'c d' } } },
@@ -80,8 +80,10 @@ const hookCases = [
   validating.patch('validating hooks change', 'validating-hooks', { webhooks: [{ ...hook, timeoutSeconds: 5 }] }),
   validating.table('validating hooks as a table', 'validating-hooks'),
   mutating.create('mutating hooks', hooks),
-  mutating.create('mutating hooks that are asked again', { webhooks: [{ ...hook, reinvocationPolicy: 'IfNeeded' }] }),
-  mutating.create('mutating hooks that are asked for ever', { webhooks: [{ ...hook, reinvocationPolicy: 'Always' }] }),
+  mutating.create('mutating hooks with reinvocation IfNeeded', {
+    webhooks: [{ ...hook, reinvocationPolicy: 'IfNeeded' }],
+  }),
+  mutating.create('mutating hooks with reinvocation Always', { webhooks: [{ ...hook, reinvocationPolicy: 'Always' }] }),
   ...mutating.creates(hooks, prefixed('mutating hooks')),
   mutating.table('mutating hooks as a table', 'mutating-hooks'),
 ];
@@ -90,17 +92,17 @@ const policy = { spec: { matchConstraints: { resourceRules: [rule] }, validation
 const policyCases = [
   policies.create('policy', policy),
   ...policies.creates(policy, {
-    'policy of nothing': { spec: {} },
+    'policy with an empty spec': { spec: {} },
     'policy without rules': { 'spec.matchConstraints.resourceRules': [] },
-    'policy with an unknown failure': { 'spec.failurePolicy': 'Hope' },
+    'policy with an unknown failurePolicy': { 'spec.failurePolicy': 'Hope' },
     'policy with parameters': { 'spec.paramKind': { apiVersion: 'v1', kind: 'ConfigMap' } },
     'policy with bad parameters': { 'spec.paramKind': { apiVersion: 'A_/b/c', kind: 'a b' } },
-    'policy with half parameters': { 'spec.paramKind': { apiVersion: 'A_/V_' } },
+    'policy with a paramKind without kind': { 'spec.paramKind': { apiVersion: 'A_/V_' } },
     'policy with bad variables': { 'spec.variables': [{ name: '', expression: '' }] },
     'policy with an empty validation': {
       'spec.validations': [{ expression: ' ', message: ' ', messageExpression: ' ', reason: 'Because' }],
     },
-    'policy with a long message': { 'spec.validations': [{ expression: 'true', message: 'a\nb' }] },
+    'policy with a message of two lines': { 'spec.validations': [{ expression: 'true', message: 'a\nb' }] },
     'policy with annotations': {
       'spec.validations': undefined,
       'spec.auditAnnotations': [{ key: 'k', valueExpression: "'v'" }],
@@ -112,8 +114,10 @@ const policyCases = [
         { key: 'c', valueExpression: "'v'" },
       ],
     },
-    'policy with bad names': { 'spec.matchConstraints.resourceRules.0.resourceNames': ['a/b', 'c', 'c'] },
-    'policy with rules to leave out': { 'spec.matchConstraints.excludeResourceRules': [{ ...rule, operations: [] }] },
+    'policy with bad resourceNames': { 'spec.matchConstraints.resourceRules.0.resourceNames': ['a/b', 'c', 'c'] },
+    'policy with bad excludeResourceRules': {
+      'spec.matchConstraints.excludeResourceRules': [{ ...rule, operations: [] }],
+    },
   }),
   policies.patch('policy changes', 'policy', { spec: { validations: [{ expression: 'false' }] } }),
   policies.patch(
@@ -141,8 +145,8 @@ const policyCases = [
   ...bindings.creates(
     { spec: { policyName: 'p', validationActions: ['Audit'] } },
     {
-      'binding of nothing': { spec: {} },
-      'binding of a bad name': { 'spec.policyName': 'P_' },
+      'binding with an empty spec': { spec: {} },
+      'binding with a bad policyName': { 'spec.policyName': 'P_' },
       'binding with parameters': { 'spec.paramRef': { name: 'a', namespace: 'n', parameterNotFoundAction: 'Deny' } },
       'binding with bad parameters': {
         'spec.paramRef': { name: 'a/b', selector: {}, parameterNotFoundAction: 'Hope' },
@@ -166,22 +170,22 @@ const mutatingPolicy = {
 const mutatingCases = [
   mutatingPolicies.create('mutating policy', mutatingPolicy),
   ...mutatingPolicies.creates(mutatingPolicy, {
-    'mutating policy of nothing': { spec: {} },
-    'mutating policy of deletions': { 'spec.matchConstraints.resourceRules.0.operations': ['DELETE'] },
+    'mutating policy with an empty spec': { spec: {} },
+    'mutating policy that matches DELETE': { 'spec.matchConstraints.resourceRules.0.operations': ['DELETE'] },
     'mutating policy without a type': { 'spec.mutations': [{}] },
     'mutating policy of an unknown type': { 'spec.mutations': [{ patchType: 'Magic' }] },
-    'mutating policy with the other patch': {
+    'mutating policy whose patch does not match patchType': {
       'spec.mutations': [{ patchType: 'JSONPatch', applyConfiguration: { expression: 'Object{}' } }],
     },
     'mutating policy with an empty patch': {
       'spec.mutations': [{ patchType: 'ApplyConfiguration', applyConfiguration: { expression: ' ' } }],
     },
-    'mutating policy that is asked for ever': { 'spec.reinvocationPolicy': 'Always' },
+    'mutating policy with reinvocation Always': { 'spec.reinvocationPolicy': 'Always' },
   }),
   mutatingPolicies.table('mutating policy as a table', 'mutating-policy'),
   mutatingBindings.create('mutating binding', { spec: { policyName: 'mutating-policy' } }),
-  mutatingBindings.create('mutating binding of nothing', { spec: {} }),
-  mutatingBindings.create('mutating binding of deletions', {
+  mutatingBindings.create('mutating binding with an empty spec', { spec: {} }),
+  mutatingBindings.create('mutating binding that matches DELETE', {
     spec: { policyName: 'p', matchResources: { resourceRules: [{ ...rule, operations: ['DELETE'] }] } },
   }),
   mutatingBindings.table('mutating binding as a table', 'mutating-binding'),

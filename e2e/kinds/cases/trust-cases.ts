@@ -63,9 +63,9 @@ const bundleCases = [
   bundles.create('bundle of a signer', ofSigner),
   ...bundles.creates(bundle, {
     'bundle without certificates': { 'spec.trustBundle': 'none' },
-    'bundle of nothing': { spec: {} },
+    'bundle with an empty spec': { spec: {} },
     'bundle with a certificate twice': { 'spec.trustBundle': authority + authority },
-    'bundle with no authority': { 'spec.trustBundle': authority + leaf },
+    'bundle with a non-CA certificate': { 'spec.trustBundle': authority + leaf },
     'bundle with a key': { 'spec.trustBundle': '-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n' },
     'bundle with broken bytes': {
       'spec.trustBundle': '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n',
@@ -107,10 +107,13 @@ const requestCases = [
   ...requests.creates(podRequest, {
     'request with annotations': { 'spec.unverifiedUserAnnotations': { 'a.io/b': 'c' } },
     'request with bad annotations': { 'spec.unverifiedUserAnnotations': { b: 'c' } },
-    'request of nothing': { spec: {} },
+    'request with an empty spec': { spec: {} },
     'request without a lifetime': { 'spec.maxExpirationSeconds': undefined },
-    'request for too long': { 'spec.maxExpirationSeconds': 8000000 },
-    'request for long from Kubernetes': { 'spec.signerName': 'kubernetes.io/x', 'spec.maxExpirationSeconds': 100000 },
+    'request with a lifetime above the maximum': { 'spec.maxExpirationSeconds': 8000000 },
+    'request to a kubernetes.io signer for over a day': {
+      'spec.signerName': 'kubernetes.io/x',
+      'spec.maxExpirationSeconds': 100000,
+    },
     'request for a bad pod': { 'spec.podName': 'P_', 'spec.podUID': '' },
     'request with a weak key': { 'spec.stubPKCS10Request': weakStub },
     'request with broken bytes': { 'spec.stubPKCS10Request': 'AAAA' },
@@ -161,8 +164,8 @@ const rule = { spec: { deviceSelector: { driver: 'd.io' }, taint: { key: 'k', va
 const ruleCases = [
   rules.create('rule', rule),
   ...rules.creates(rule, {
-    'rule for all': { 'spec.deviceSelector': undefined },
-    'rule of nothing': { spec: {} },
+    'rule without a deviceSelector': { 'spec.deviceSelector': undefined },
+    'rule with an empty spec': { spec: {} },
     'rule with an unknown effect': { 'spec.taint.effect': 'Odd' },
     'rule for bad devices': { 'spec.deviceSelector': { driver: 'D_', pool: 'P_', device: 'X_' } },
   }),
@@ -184,7 +187,7 @@ const migrationCases = [
   migrations.create('migration', migration),
   ...migrations.creates(migration, {
     'migration of the core group': { 'spec.resource': { group: '', resource: 'pods' } },
-    'migration of nothing': { spec: {} },
+    'migration with an empty spec': { spec: {} },
     'migration of a bad resource': { 'spec.resource': { group: 'A_', resource: 'B_' } },
   }),
   patch(migrations, 'migration changes', 'migration', { 'spec.resource.resource': 'daemonsets' }),

@@ -20,7 +20,7 @@ const claim = {
 const mistakes = {
   'no selector': { 'spec.selector': undefined },
   'empty selector': { 'spec.selector': {} },
-  'selector of others': { 'spec.selector.matchLabels': { app: 'b' } },
+  'selector does not match': { 'spec.selector.matchLabels': { app: 'b' } },
   'bad operator': { 'spec.selector.matchExpressions': [{ key: 'a', operator: 'Is' }] },
   'In without values': { 'spec.selector.matchExpressions': [{ key: 'a', operator: 'In' }] },
   'bad label': { 'spec.template.metadata.labels': { app: 'a', 'b c': 'd' } },
@@ -31,7 +31,7 @@ const mistakes = {
   'negative replicas': { 'spec.replicas': -1 },
   'negative minReadySeconds': { 'spec.minReadySeconds': -1 },
   'negative history': { 'spec.revisionHistoryLimit': -1 },
-  'a text for a number': { 'spec.replicas': 'two' },
+  'a string for a number': { 'spec.replicas': 'two' },
 };
 const of = <T extends object>(kind: string, rows: Record<string, T>): Record<string, T> =>
   Object.fromEntries(Object.entries(rows).map(([title, changes]) => [`${kind}: ${title}`, changes]));
@@ -54,7 +54,7 @@ const statuses = {
   'status fine': { 'status.replicas': 2, 'status.readyReplicas': 2, 'status.observedGeneration': 1 },
   'a status update ignores the spec': { 'spec.replicas': 7, 'status.replicas': 1 },
   collisions: { 'status.collisionCount': 4 },
-  'fewer collisions': { 'status.collisionCount': 3 },
+  'collisionCount decreases': { 'status.collisionCount': 3 },
 };
 
 export const workloadGroup: KindGroup = {
@@ -66,10 +66,10 @@ export const workloadGroup: KindGroup = {
       'deployment: Recreate': { 'spec.strategy': { type: 'Recreate' } },
       'deployment: Recreate with rolling': { 'spec.strategy': { type: 'Recreate', rollingUpdate: { maxSurge: 1 } } },
       'deployment: unknown strategy': { 'spec.strategy': { type: 'Rolling' } },
-      'deployment: surge is no percentage': { 'spec.strategy': { rollingUpdate: { maxSurge: 'some' } } },
-      'deployment: unavailable above all': { 'spec.strategy': { rollingUpdate: { maxUnavailable: '101%' } } },
+      'deployment: maxSurge is not a percentage': { 'spec.strategy': { rollingUpdate: { maxSurge: 'some' } } },
+      'deployment: maxUnavailable above 100%': { 'spec.strategy': { rollingUpdate: { maxUnavailable: '101%' } } },
       'deployment: negative surge': { 'spec.strategy': { rollingUpdate: { maxSurge: -1 } } },
-      'deployment: deadline below ready': { 'spec.minReadySeconds': 20, 'spec.progressDeadlineSeconds': 20 },
+      'deployment: progress deadline equals minReadySeconds': { 'spec.minReadySeconds': 20, 'spec.progressDeadlineSeconds': 20 },
       'deployment: paused, all set': {
         'spec.paused': true, 'spec.replicas': 0, 'spec.revisionHistoryLimit': 0, 'spec.minReadySeconds': 1,
         'spec.strategy': { type: 'RollingUpdate', rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } },
@@ -95,12 +95,12 @@ export const workloadGroup: KindGroup = {
       'statefulset: OnDelete with rolling': { 'spec.updateStrategy': { type: 'OnDelete', rollingUpdate: {} } },
       'statefulset: unknown strategy': { 'spec.updateStrategy': { type: 'X' } },
       'statefulset: negative partition': { 'spec.updateStrategy': { rollingUpdate: { partition: -1 } } },
-      'statefulset: unknown management': { 'spec.podManagementPolicy': 'X' },
+      'statefulset: unknown podManagementPolicy': { 'spec.podManagementPolicy': 'X' },
       'statefulset: unknown retention': { 'spec.persistentVolumeClaimRetentionPolicy': { whenDeleted: 'X' } },
       'statefulset: bad service name': { 'spec.serviceName': 'A.b' },
       'statefulset: negative ordinals': { 'spec.ordinals': { start: -1 } },
       'statefulset: claim without size': { 'spec.volumeClaimTemplates': [{ metadata: { name: 'd' }, spec: {} }] },
-      'statefulset: name is no label': { 'metadata.name': 'a.b' },
+      'statefulset: name with a dot': { 'metadata.name': 'a.b' },
     }),
     ...statefulSets.puts('statefulset', {
       ...of('statefulset', updates),
@@ -116,29 +116,35 @@ export const workloadGroup: KindGroup = {
       ...of('daemonset', {
         ...mistakes,
         'negative replicas': {},
-        'a text for a number': { 'spec.minReadySeconds': 'x' },
+        'a string for a number': { 'spec.minReadySeconds': 'x' },
       }),
-      'daemonset: both': { 'spec.updateStrategy': { rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } } },
-      'daemonset: neither': { 'spec.updateStrategy': { rollingUpdate: { maxSurge: 0, maxUnavailable: 0 } } },
-      'daemonset: surge above all': {
+      'daemonset: maxSurge and maxUnavailable both 1': {
+        'spec.updateStrategy': { rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } },
+      },
+      'daemonset: maxSurge and maxUnavailable both 0': {
+        'spec.updateStrategy': { rollingUpdate: { maxSurge: 0, maxUnavailable: 0 } },
+      },
+      'daemonset: maxSurge above 100%': {
         'spec.updateStrategy': { rollingUpdate: { maxSurge: '150%', maxUnavailable: 0 } },
       },
       'daemonset: unknown strategy': { 'spec.updateStrategy': { type: 'X' } },
       'daemonset: OnDelete': { 'spec.updateStrategy': { type: 'OnDelete' } },
-      'daemonset: generation is taken': { 'metadata.annotations': { 'deprecated.daemonset.template.generation': '7' } },
+      'daemonset: template generation annotation': {
+        'metadata.annotations': { 'deprecated.daemonset.template.generation': '7' },
+      },
     }),
     ...daemonSets.puts('daemonset', of('daemonset', updates)),
     ...daemonSets.puts('daemonset', {
       'daemonset: status negative': { 'status.numberReady': -1 },
       'daemonset: status fine': { 'status.numberReady': 1, 'status.desiredNumberScheduled': 1 },
       'daemonset: collisions': { 'status.collisionCount': 4 },
-      'daemonset: fewer collisions': { 'status.collisionCount': 3 },
+      'daemonset: collisionCount decreases': { 'status.collisionCount': 3 },
     }, 'status'), // prettier-ignore
     daemonSets.table('daemonsets as a table'),
     revisions.create('revision', { data: { a: 1 }, revision: 1 }),
     ...revisions.creates({ data: { a: 1 }, revision: 1 }, {
       'revision: no data': { data: undefined },
-      'revision: data is a text': { data: 'x' },
+      'revision: data is a string': { data: 'x' },
       'revision: negative': { revision: -1 },
     }), // prettier-ignore
     ...revisions.puts('revision', {
@@ -150,11 +156,11 @@ export const workloadGroup: KindGroup = {
     ...controllers.creates({ spec: { template } }, {
       'controller: no template': { 'spec.template': undefined },
       'controller: no labels': { 'spec.template.metadata': undefined },
-      'controller: selector of others': { 'spec.selector': { app: 'b' } },
+      'controller: selector does not match': { 'spec.selector': { app: 'b' } },
       'controller: negative replicas': { 'spec.replicas': -1 },
       'controller: restart Never': { 'spec.template.spec.restartPolicy': 'Never' },
-      'controller: negative ready': { 'spec.minReadySeconds': -1 },
-      'controller: long name': { 'metadata.name': 'a.b' },
+      'controller: negative minReadySeconds': { 'spec.minReadySeconds': -1 },
+      'controller: name with a dot': { 'metadata.name': 'a.b' },
     }), // prettier-ignore
     ...controllers.puts('controller', {
       'controller: selector changes': { 'spec.selector': { app: 'a', b: 'c' }, 'spec.template.metadata.labels.b': 'c' },
@@ -162,14 +168,14 @@ export const workloadGroup: KindGroup = {
     }),
     ...controllers.puts(
       'controller',
-      of('controller', { ...statuses, collisions: {}, 'fewer collisions': {} }),
+      of('controller', { ...statuses, collisions: {}, 'collisionCount decreases': {} }),
       'status',
     ),
     controllers.get('controller scale', 'controller/scale'),
     controllers.patch('controller scales', 'controller', { spec: { replicas: 4 } }, 'scale'),
     controllers.table('controllers as a table'),
     controllers.delete('controller is deleted', 'controller'),
-    controllers.delete('controller is deleted with background propagation', 'controller-long-name', {
+    controllers.delete('controller is deleted with background propagation', 'controller-name-with-a-dot', {
       propagationPolicy: 'Background',
     }),
     templates.create('template', { template }),
