@@ -133,7 +133,7 @@ const maintenance = group('maintenance', [
     { since: '3.6', differs: '`HashKV` at the revision of a compaction' },
   ],
   [
-    'hash of everything',
+    'hash of the whole database',
     async (s) => {
       await s.call('Maintenance/Hash', {});
     },

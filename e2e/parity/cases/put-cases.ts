@@ -44,7 +44,7 @@ const put = group('put', [
   ],
 ]);
 
-const ignoring = group('put, ignoring', [
+const ignoring = group('put, ignoreValue and ignoreLease', [
   [
     'the value',
     async (s) => {

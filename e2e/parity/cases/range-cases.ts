@@ -48,12 +48,12 @@ const onFiveKeys = (subject: string, written: readonly OnFiveKeys[]): ParityCase
     ]),
   );
 
-const ends = onFiveKeys('range, ends', [
+const ends = onFiveKeys('range, bounds', [
   ['one key', { key: 'b' }],
   ['one key that is not there', { key: 'bb' }],
   ['from b to d', { key: 'b', rangeEnd: 'd' }],
   ['bounds that lie between existing keys', { key: 'aa', rangeEnd: 'cc' }],
-  ['from b on', { key: 'b', rangeEnd: '\0' }],
+  ['all keys from b', { key: 'b', rangeEnd: '\0' }],
   ['everything', { key: '\0', rangeEnd: '\0' }],
   ['a range end of 0xff', { key: 'b', rangeEnd: '\xff' }],
   ['a reversed range', { key: 'd', rangeEnd: 'b' }],
@@ -87,7 +87,7 @@ const limits = onFiveKeys('range, limit', [
   ['serializable', { key: 'a', rangeEnd: 'z', limit: 3, serializable: true }],
 ]);
 
-const parts = onFiveKeys('range, parts', [
+const parts = onFiveKeys('range, keysOnly and countOnly', [
   ['keys only', { key: 'a', rangeEnd: 'z', keysOnly: true }],
   ['keys only of one key', { key: 'a', keysOnly: true }],
   ['count only', { key: 'a', rangeEnd: 'z', countOnly: true }],

@@ -15,7 +15,7 @@ export const nestedTxnCases = group('txn, nested', [
       }),
   ],
   [
-    'three deep',
+    'three levels of nesting',
     (s) =>
       s.txn({
         success: [op.txn({ success: [op.txn({ success: [op.put('deep', '1'), op.range({ key: 'deep' })] })] })],

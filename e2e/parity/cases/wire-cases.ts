@@ -59,7 +59,7 @@ const calls = group('wire, calls', [
   ],
 ]);
 
-const oddCalls = group('wire, odd calls', [
+const oddCalls = group('wire, invalid calls', [
   ['a method that is not there', (s) => odd(s, 'KV/Nothing', { path: '/etcdserverpb.KV/Nothing' })],
   ['a service that is not there', (s) => odd(s, 'Nothing/Put', { path: '/etcdserverpb.Nothing/Put' })],
   ['a path of one part', (s) => odd(s, '/Put', { path: '/Put' }), { since: '3.6' }],
@@ -82,7 +82,7 @@ const compressed = group('wire, compression', [
     { since: '3.6' },
   ],
   [
-    'gzip announced and not used',
+    'grpc-encoding gzip with an uncompressed message',
     async (s) => {
       await odd(s, 'plain', { headers: { 'grpc-encoding': 'gzip' } });
       await s.range({ key: 'a' });
