@@ -9,7 +9,7 @@ import { readAuditPolicy } from './audit/audit-policy.ts';
 import type { AuditSink } from './audit/audit-record.ts';
 import { BatchingSink, type BatchSettings } from './audit/batching-sink.ts';
 
-/** `setting` is the flag or key that names the file. */
+/** Reads an audit policy. `setting` is the flag or configuration key that named the file; error messages quote it. */
 export function readPolicyFile(setting: string, path: string, log: Log): ReturnType<typeof readAuditPolicy> {
   try {
     const document = readYamlFile(yamlText(readFileSync(path)));
@@ -20,7 +20,7 @@ export function readPolicyFile(setting: string, path: string, log: Log): ReturnT
   }
 }
 
-/** Writes to `file` in batches, and closes it after the last one. */
+/** Returns a sink that writes to `file` in batches. Closing the sink writes the last batch and then closes `file`. */
 export function inBatches(file: AuditSink, settings: BatchSettings, log: Log): AuditSink {
   const batches = new BatchingSink({
     ...settings,

@@ -19,13 +19,13 @@ const readyTimeoutMs = 10_000;
 export interface CachedAddressesOptions {
   readonly storages: { of(entry: ResourceEntry): Storage };
   readonly serviceRanges: ServiceRanges;
-  /** the range of all pods, if it is known */
+  /** the cluster's pod CIDR, if it is known */
   readonly podCidr?: string | undefined;
 }
 
 /**
- * Looks up the cluster's addresses in this server's watch caches. It indexes nodes and pods only after the first call
- * of `ready`.
+ * Looks up the IP addresses of nodes, pods and Services in this server's watch caches. It indexes nodes and pods only
+ * after the first call of `ready`.
  */
 export class CachedAddresses implements KnownAddresses {
   readonly #options: CachedAddressesOptions;

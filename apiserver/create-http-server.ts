@@ -46,7 +46,7 @@ export interface Routing {
   readonly log: Log;
 }
 
-/** Answers an error with a Status. The server's own errors also go to the log. */
+/** Sends the error to the client as a Status. Internal errors are also logged. */
 function refuse(ctx: RequestContext, error: unknown, log: Log): void {
   const status = statusErrorOf(error);
   if (status.reason === 'InternalError') {

@@ -23,11 +23,11 @@ export interface DispatchOptions {
   readonly computed?: readonly ComputedResource[];
   readonly services: EndpointServices;
   readonly catalog: ResourceCatalog;
-  /** answers for metrics.k8s.io */
+  /** serves the API group metrics.k8s.io */
   readonly metrics?: Pick<MetricsApi, 'infoFor' | 'handle'>;
   /** passes requests on to extension API servers */
   readonly aggregator?: Pick<Aggregator, 'remoteFor' | 'handle'>;
-  /** returns false for a disabled resource, which is answered as if it did not exist */
+  /** returns false for a disabled resource, which the server then treats as if it did not exist */
   readonly enables?: (group: string, version: string, resource: string) => boolean;
 }
 
@@ -35,7 +35,7 @@ const collectionVerbs: ReadonlySet<string> = new Set(['list', 'watch', 'deleteco
 const writeVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete']);
 /** Spreads bursts of writes over several event loop turns. All servers of this process share it. */
 const writeTurns = new SharedTurns();
-/** kube-apiserver's message. */
+/** The text is copied from kube-apiserver. */
 const notInstalled = 'the request has been made before all known HTTP paths have been installed, please try again';
 const readMethods: readonly string[] = ['GET', 'HEAD'];
 
@@ -81,7 +81,7 @@ export function dispatcher(options: DispatchOptions): (ctx: RequestContext) => P
   };
   const answer = async (ctx: RequestContext): Promise<void> => {
     await route(ctx);
-    // a response takes memory until the client has read it, so the request is in flight until then
+    // a response occupies memory until the client has read it, so the request counts as in flight until then
     if (ctx.reply.sent) await ctx.reply.taken;
   };
   return (ctx) => {
@@ -106,11 +106,11 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 }
 
 /**
- * True for a request for a Namespace object.
- * A request for `/api/v1/namespaces/x` has both the name and the namespace x, so that administrators of x may send it.
- * The result must be false for `…/x/namespaces/y` and for the list `…/x/namespaces`, which would expose other
- * namespaces. The field selector `metadata.name=x` would give that list the name x too, so the result is also false for
- * any request with a field selector.
+ * True if the request addresses the Namespace object of its own namespace. `/api/v1/namespaces/x` is parsed as name x
+ * in namespace x, so that administrators of x are authorized for it. The result must be false for `…/x/namespaces/y`
+ * and for the list `…/x/namespaces`, because they would expose other namespaces. With the field selector
+ * `metadata.name=x`, that list request would be parsed as name x too, so the result is also false for any request with
+ * a field selector.
  */
 const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && name === namespace && fieldSelector === undefined;
@@ -143,8 +143,8 @@ async function answerResource(options: DispatchOptions, ctx: RequestContext): Pr
 }
 
 /**
- * Waits until all CRDs are loaded, or throws 503. Answering before that could yield a 404 for an owner that exists, and
- * garbage collectors would delete its dependents.
+ * Waits until all CRDs are loaded, or throws 503. An earlier response could be a 404 for a custom object that exists,
+ * and the garbage collector would then delete that object's dependents.
  */
 export async function catchUp(catalog: ResourceCatalog): Promise<void> {
   if (!(await catalog.synced())) throw unavailable(notInstalled);

@@ -1,6 +1,6 @@
 /**
  * Replays requests that were recorded against a real 1.32 server, in order.
- * Our responses must match the recorded ones, in which errors show values as 1.37 prints them.
+ * Our responses must match the recorded ones, whose error messages were updated to print values as 1.37 does.
  */
 import t from 'tap';
 import { isObject } from '../api/meta/clone.ts';
@@ -33,7 +33,7 @@ const tokenVolume = /^kube-api-access-/;
 /** Pods have had a generation since 1.33, and StatefulSets a default `maxUnavailable` since 1.37. */
 const newerKeys = new Set(['generation', 'maxUnavailable']);
 
-/** Copies each `*` from the expected value, drops ignored keys and replaces server-specific values. */
+/** Drops ignored keys and replaces server-specific values. A `*` in the expected value matches anything. */
 function comparable(value: unknown, expected: unknown): unknown {
   if (expected === '*') return '*';
   if (typeof value === 'string') return normal(value);

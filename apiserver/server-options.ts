@@ -16,12 +16,10 @@ import type { AuthSettings } from './authorization/auth-settings.ts';
 export interface ApiServerOptions extends AuthSettings, ServedApi {
   /** the URLs of the store, beginning with this server's own member */
   readonly etcdServers: readonly string[];
-  /** returns the store's current URLs when the member in use fails. Set it if the store's members can change */
+  /** returns the store's current URLs, for failover to another member. Set it if the store's members can change */
   readonly currentEtcdServers?: () => readonly string[];
   readonly etcdTls?: ClientPem;
-  /**
-   * the transport to the first of `etcdServers` if that member runs in this process; default: gRPC, as for the others
-   */
+  /** returns an in-process transport to the first of `etcdServers`; by default all members are reached by gRPC */
   readonly ownMember?: () => EtcdTransport;
   /** default `/registry` */
   readonly etcdPrefix?: string;
@@ -46,17 +44,17 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly tls: ServingTls;
   /** the client certificate that makes extension API servers trust the user identity in a proxied request */
   readonly proxyClient?: ClientPem;
-  /** one range, or one for each family with a comma between them; default 10.96.0.0/16 */
+  /** one CIDR, or one for each IP family, separated by a comma; default 10.96.0.0/16 */
   readonly serviceClusterIpRange?: string;
   /** the cluster's range of pod addresses; by default the server uses each Node's `spec.podCIDRs` */
   readonly podCidr?: string;
-  /** an existing Egress, if other code has to open connections before the server is created */
+  /** opens the outgoing connections. Pass one if other code needs it before the server is created */
   readonly egress?: Egress;
   /** both ends included; default 30000 to 32767 */
   readonly serviceNodePorts?: { readonly first: number; readonly last: number };
   /** changes to the default admission plugins, and settings for some of them */
   readonly admission?: PluginChoice & Pick<AdmissionServices, 'podSecurity' | 'tolerationSeconds' | 'manifests'>;
-  /** the limits of simultaneous requests; by default priority and fairness with 400 + 200 seats */
+  /** the limits on requests in flight; by default API Priority and Fairness with 400 + 200 seats */
   readonly limits?: {
     readonly readsMax: number;
     readonly changesMax: number;
@@ -69,7 +67,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly watchSecondsMin?: number;
   /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect; default 0 */
   readonly goawayChance?: number;
-  /** how long to serve after the signal to stop, while /readyz fails; default 0 */
+  /** how long to keep serving after the signal to stop; /readyz fails during that time; default 0 */
   readonly shutdownDelayMs?: number;
   /** how long events live; default an hour */
   readonly eventTtlSeconds?: number;

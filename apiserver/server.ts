@@ -102,7 +102,7 @@ function createCatalog(storages: Storages, objects: () => ObjectStore, egress: E
   return new ResourceCatalog(source);
 }
 
-/** Returns the Node authorizer's data: pods, volumes, attachments and slices from this server's caches. */
+/** Returns the Node authorizer's data from the watch caches: pods, PVs, VolumeAttachments and ResourceSlices. */
 const cachedNodePaths = (storages: Storages): NodePaths =>
   new CachedNodePaths((resource) => {
     const entry = entries.find((each) => each.info.resource === resource && isStoredVersion(each));
@@ -188,9 +188,7 @@ function createPresence(parts: PresenceParts, host: string, port: number): Prese
   };
 }
 
-/**
- * Starts the server without waiting for the store. Until the store answers, /readyz reports it, and requests get 503.
- */
+/** Starts the server without waiting for the store. Until the store answers, /readyz fails and requests get 503. */
 export async function startApiServer(options: ApiServerOptions): Promise<ApiServer> {
   const log = options.log ?? createLog('apiserver');
   const host = options.bindAddress ?? '127.0.0.1';
@@ -243,7 +241,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   log.info({ host, port: server.port }, 'serving the Kubernetes API');
 
   const stop = async (graceMs: number): Promise<void> => {
-    // /readyz fails from now on, so load balancers have this time to notice it
+    // /readyz fails from now on. Give load balancers time to notice that
     await sleep(options.shutdownDelayMs ?? 0);
     hooks.stop();
     fairness.stop();

@@ -30,7 +30,7 @@ const objectVerbs: Readonly<Record<string, VerbHandler>> = {
   deletecollection: deleteCollection,
 };
 
-/** The handlers for the subresource actions that the kind records refer to. */
+/** The handler for each action that a kind in api/kinds can name in its `subresourceActions`. */
 const subresourceHandlers: Readonly<Record<SubresourceAction, VerbHandler>> = {
   attach: podAttach,
   bind,

@@ -20,7 +20,7 @@ export interface Clock {
   soon(action: () => void): void;
   /** the machine's wall clock, which `advanceWallClock` leaves alone; see machineTimeMs */
   machineMs?(): number;
-  /** the total of all calls of `advanceWallClock`; see elapsedMs */
+  /** the total time that `advanceWallClock` has added; see elapsedMs */
   advancedMs?(): number;
   /**
    * Calls `action` after each `advanceWallClock`. Also calls `action(0)` shortly after the machine's clock jumps.
@@ -31,14 +31,14 @@ export interface Clock {
 
 /**
  * The time for certificates and tokens.
- * It ignores `advanceWallClock`, because other programs check their validity against the machine's clock.
+ * It ignores `advanceWallClock`, because other programs validate certificates and tokens against the machine's clock.
  */
 export const machineTimeMs = (clock: Pick<Clock, 'nowMs' | 'machineMs'>): number =>
   clock.machineMs?.() ?? clock.nowMs();
 
 /**
- * The monotonic clock plus the time that a test has skipped.
- * For the durations of workloads, such as back-offs and grace periods.
+ * The monotonic clock plus the time that a test has skipped with `advanceWallClock`. Use it for delays that apply to
+ * workloads, such as back-offs and grace periods.
  */
 export const elapsedMs = (clock: Pick<Clock, 'monotonicMs' | 'advancedMs'>): number =>
   clock.monotonicMs() + (clock.advancedMs?.() ?? 0);
@@ -48,7 +48,7 @@ export const elapsedMs = (clock: Pick<Clock, 'monotonicMs' | 'advancedMs'>): num
  */
 export const wallOffsetMs = (clock: Clock): number => clock.nowMs() - elapsedMs(clock);
 
-/** A smaller change of the offset is only noise from reading two clocks one after the other. */
+/** Changes of `wallOffsetMs` below this are not jumps, but noise from reading two clocks one after the other. */
 const jumpMsMin = 1000;
 
 /** Returns how far the wall clock jumped between two readings of `wallOffsetMs`; 0 for less than `jumpMsMin`. */
@@ -112,8 +112,8 @@ function checkForJumps(): () => void {
 const delayMsMax = 2 ** 31 - 1;
 
 /**
- * Node.js runs timers before it reads sockets, so after a stall a timeout would overtake a response that has already
- * arrived. This timer lets the response go first. With `holds`, it keeps the process alive.
+ * Node.js runs timers before it reads sockets, so after a stall a timeout could fire although the response has already
+ * arrived. This timer runs `action` after pending I/O. If `holds` is true, it keeps the process alive.
  */
 export function startTimer(delayMs: number, action: () => void, holds = true): () => void {
   let due: NodeJS.Immediate | undefined;
@@ -202,7 +202,7 @@ export function sleep(delayMs: number, clock: Clock = systemClock, signal?: Abor
 
 /**
  * Resolves at the next run of `clock.every(periodMs)` at which `isDue` returns true, or as soon as the signal aborts.
- * Unlike `sleep`, it does not wake an idle process separately.
+ * Unlike `sleep`, it shares the timer of other periodic work, so it causes no extra wake-up of an idle process.
  */
 export function nextRound(periodMs: number, clock: Clock, signal: AbortSignal, isDue = () => true): Promise<void> {
   return new Promise((resolve) => {

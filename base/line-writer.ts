@@ -38,7 +38,7 @@ export class LineWriter {
   }
 
   /**
-   * Writes all lines at process exit, when nothing can run in the background.
+   * Writes all lines synchronously, for use at process exit.
    * Gives up if writing is impossible.
    */
   flushSync(): void {

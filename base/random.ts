@@ -27,7 +27,7 @@ export function seededRandom(seed: number): Random {
   return { next, below: (bound) => Math.floor(next() * bound) };
 }
 
-/** Ids must be unique, so with `systemRandom` they come from the kernel. */
+/** Ids must be unique, so for `systemRandom` this uses node:crypto instead of Math.random. */
 const id64From = (random: Random): bigint =>
   random === systemRandom
     ? randomBytes(8).readBigUInt64BE()
@@ -48,7 +48,7 @@ export function randomSecret(length: number, alphabet: string, random: Random = 
 
 const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
 
-/** Returns characters as in Kubernetes' generated names: no vowels, and none that look alike. */
+/** Returns a random suffix like those of Kubernetes' generated names: no vowels, and no look-alike characters. */
 export function nameSuffix(length: number, random: Random = systemRandom): string {
   let out = '';
   for (let i = 0; i < length; i++) out += suffixAlphabet[random.below(suffixAlphabet.length)];

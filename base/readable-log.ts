@@ -13,7 +13,7 @@ const levels: Readonly<Record<number, readonly [name: string, color: (text: stri
 };
 
 const isControl = /[\p{Cc}\p{Cf}\u2028\u2029]/gu;
-/** Escapes control characters, since clients' text in a log must not control the terminal. */
+/** Escapes control characters, so that logged text from clients cannot inject terminal escape sequences. */
 export const printable = (text: string): string =>
   text.replace(isControl, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
@@ -22,7 +22,7 @@ export function valueText(value: unknown): string {
   return /^[\w@%+:,./\-[\]()]+$/.test(value) ? value : printable(JSON.stringify(value));
 }
 
-/** Text with several lines, such as a stack trace, goes below the line. */
+/** A multi-line value, such as a stack trace, is printed below its log line. */
 const isLong = (value: unknown): value is string => typeof value === 'string' && value.includes('\n');
 
 /**

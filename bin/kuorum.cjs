@@ -37,7 +37,7 @@ function canWrite(folder) {
   }
 }
 
-/** Rebuilds a checkout, unless the build is read-only: in a copied checkout, sources may only look newer than it. */
+/** Rebuilds a checkout. A read-only dist/ is used as it is, because copying a checkout can make sources look newer. */
 async function buildCheckout() {
   const isBuilt = existsSync(wholeProgram);
   if (!canWrite(isBuilt ? dirname(wholeProgram) : root)) {
@@ -57,10 +57,10 @@ const whyNotBuilt = () =>
   existsSync(builder)
     ? `Run \`npm ci\` in ${root}`
     : 'The package was made without its build script, as happens with --ignore-scripts and with package managers that skip ' +
-      '`prepack`. Run `npm ci && npm pack` in a clone of Kuorum, and install the file that this writes';
+      '`prepack`. Run `npm ci && npm pack` in a clone of Kuorum, and install the resulting .tgz file';
 
 async function main() {
-  // the check for changes takes as long as a command, so callers that run many commands set KUORUM_NO_BUILD
+  // checking for changed sources takes as long as a command. Callers that run many commands set KUORUM_NO_BUILD
   if (process.env.KUORUM_NO_BUILD === undefined && existsSync(builder)) await buildCheckout();
   if (!existsSync(wholeProgram)) refuse(`${wholeProgram} is missing. ${whyNotBuilt()}`);
   await run();

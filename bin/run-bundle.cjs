@@ -18,13 +18,13 @@ const { isMainThread, workerData } = require('node:worker_threads');
 
 const dist = join(__dirname, '..', 'dist');
 const wholeProgram = join(dist, 'kuorum.cjs');
-/** Prints help texts and versions. It is a small part of the whole program. */
+/** A small bundle that only prints help texts and versions. */
 const helpProgram = join(dist, 'help.cjs');
-/** Smaller bundles for single commands, which save memory. envtest starts the first two for each suite. */
+/** Smaller bundles for single commands, to save memory. envtest starts etcd and apiserver for each test suite. */
 const etcdProgram = join(dist, 'etcd.cjs');
 const apiserverProgram = join(dist, 'apiserver.cjs');
 const controllersProgram = join(dist, 'controllers.cjs');
-/** `kuorum dashboard` has its own small bundle, because it runs for hours. */
+/** `kuorum dashboard` has its own small bundle to save memory, because it runs for hours. */
 const dashboardProgram = join(dist, 'dashboard.cjs');
 /** For a cluster's processes other than the replicas. They need less than half of the whole program. */
 const nodeProgram = join(dist, 'node.cjs');
@@ -41,21 +41,19 @@ const ownPrograms = {
   'component-nodes': nodeProgram,
   'try-node': nodeProgram,
 };
-/** Returns the command, and for a process of a cluster also its kind: `component-replica`. */
+/** Returns the command's name. For `component`, it adds the kind of component, as in `component-replica`. */
 const roleOf = ([, , command, name = '']) =>
   command === 'component' ? `${command}-${name.replace(/-\d+$/, '')}` : command;
-/** Only the whole program can serve fault points. */
+/** Returns the bundle to run. With GOFAIL_HTTP that is the whole program, since only it can serve fault points. */
 const programFor = (argv) => (!process.env.GOFAIL_HTTP && ownPrograms[roleOf(argv)]) || wholeProgram;
 
 const helpWords = ['--help', '-h', 'help', '--version', '-V', 'envtest'];
-/**
- * True if the command may only ask for help or the version. If it does not, `printHelp` returns false and does nothing.
- */
+/** True if the arguments might be a request for help or the version. `printHelp` decides, and returns false if not. */
 const mayWantHelp = ([, , ...args]) => args.length === 0 || args.some((arg) => helpWords.includes(arg));
 
 /**
- * These commands use the large code cache, because they load most of the program. Other commands and the balancer would
- * waste time reading cached code that they never run.
+ * These commands use the large code cache, because they load most of the program. Other commands and the balancer
+ * (`front`) would waste time reading cached code that they never run.
  */
 const componentCommands = [
   'host-cluster',
@@ -70,9 +68,9 @@ const componentCommands = [
 const codeFor = (argv) => (componentCommands.includes(argv[2]) && argv[3] !== 'front' ? 'components' : 'commands');
 
 /**
- * The build only loads modules, so its code cache lacks their functions, which V8 compiles at the first call.
- * tools/rehearse.mjs starts a cluster with this variable, and each role in `rehearsedRoles` then caches the code that
- * it has run.
+ * V8 compiles a function at its first call. The build only loads modules, so its code cache lacks their functions. To
+ * fill that gap, tools/rehearse.mjs starts a cluster with this variable set, and each role in `rehearsedRoles` then
+ * caches the code that it has run.
  */
 const isRehearsal = process.env.KUORUM_REHEARSAL !== undefined;
 const rehearsedRoles = [
@@ -88,16 +86,16 @@ const rehearsedRoles = [
 const firstLineMax = 200;
 
 /**
- * Returns the path of a bundle's code cache. `code` is 'components', 'commands' or a role. The name contains the build
- * id from the source's first line. It also contains the CPU architecture, which V8 does not check, and the V8 version,
- * because several versions of Node.js may run one package.
+ * Returns the path of a bundle's code cache. `code` is 'components', 'commands' or a role. The file name contains the
+ * build id from the source's first line. It also contains the CPU architecture, which V8 does not check, and the V8
+ * version, because several versions of Node.js may run one package.
  */
 const cacheFile = (bundle, source, code) => {
   const build = /\/\* build (\w+) /.exec(source.slice(0, firstLineMax))?.[1] ?? 'none';
   return `${bundle}.${build}.${process.arch}.${process.versions.v8}.${code}.cache`;
 };
 
-/** Without a cache, the code is compiled anew. */
+/** Reads the code cache. Returns undefined if there is none, and V8 then compiles the source. */
 function cachedCode(bundle, source, code) {
   try {
     return readFileSync(cacheFile(bundle, source, code));
@@ -126,7 +124,7 @@ function readAsFunction(bundle) {
   }
 }
 
-/** V8 accepts a code cache only with the flags that created it. These reset every flag that our processes change. */
+/** V8 accepts a code cache only under the flags it was created with. This list resets each flag that we change. */
 const flagsOfCaches = [
   '--flush-bytecode',
   '--memory-reducer',
@@ -141,7 +139,7 @@ const heapFlags = process.execArgv.filter((flag) =>
   /^--(no-memory-reducer|optimize-for-size|max-semi-space-size=)/.test(flag),
 );
 
-/** Flags apply to the whole process, so a worker thread does not set them. Its code cache uses a replica's flags. */
+/** Flags are process-wide, so worker threads do not set them. Their code caches are created under a replica's flags. */
 const setFlags = (flags) => isMainThread && flags.forEach((flag) => setFlagsFromString(flag));
 
 function compile(bundle, ...codes) {
@@ -170,7 +168,7 @@ function keepAtExit(bundle, compiled, code) {
     try {
       keep(bundle, compiled, code);
     } catch {
-      // the next start takes longer
+      // without the cache, the next start is just slower
     }
   });
 }

@@ -9,7 +9,7 @@ import { kuorum, startKuorum } from '../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-/** A light load. Clients pause for the long --period between calls, which must not delay the end of the run. */
+/** A light load: clients wait 60 s (--period) between calls. That wait must not delay the end of the run. */
 const light = ['--replicas', '1', '--period', '60s'];
 
 void t.test('kuorum chaos exits with 2 if a run is too short for a fault', async (t) => {
@@ -38,7 +38,7 @@ void t.test('kuorum chaos leaves no process behind when its terminal is gone', a
   );
 });
 
-void t.test('SIGKILL of kuorum chaos also ends its cluster and its command', async (t) => {
+void t.test('SIGKILL of kuorum chaos also ends its cluster and the command after --', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-chaos-killed-'));
   t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
   const flags = ['--scenario', 'pause', '--replicas', '1', '--data-dir', dataDir];

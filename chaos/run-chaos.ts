@@ -31,9 +31,9 @@ export interface ChaosOptions extends RunEnvironment {
   /** the scenario, reduced to the faults that the cluster supports */
   readonly scenario: Scenario;
   readonly seed: number;
-  /** the length of the run; Infinity to run until the command or the list of faults ends */
+  /** the length of the run; Infinity to run until the user's command exits or the last listed fault has ended */
   readonly durationMs: number;
-  /** the load: the user's command, or our own clients, or neither */
+  /** the user's command that generates load. The load may come from our own `clients` instead, or there may be none */
   readonly command: readonly string[];
   readonly clients?: ClientOptions;
   /** the command line that repeats the run */
@@ -47,7 +47,7 @@ export interface ChaosOutcome {
   readonly history?: History;
 }
 
-/** After an interruption, the user's cluster has this time to heal. */
+/** How long we wait for the user's cluster to recover after the run has been interrupted. */
 const healWithinMs = 5000;
 const stopWithinMs = 5000;
 const closeWithinMs = 2000;
@@ -102,7 +102,7 @@ class ChaosRun {
     const { scenario, clients, seed } = this.#options;
     const { cluster } = this.run;
     if (!(await this.run.untilServing())) throw new Error('the cluster is unhealthy even before the first fault');
-    // node faults need pods to hit, so deploy our own if the scenario has no set-up
+    // a node fault has no effect without pods, so deploy our own pods if the scenario has no set-up
     const needsPods = clients !== undefined && hasFaultOf(scenario, 'node') && scenario.setUp.length === 0;
     if (needsPods && cluster.nodeNames.length > 1 && cluster.layout.config.nodes.runtime === 'oci')
       this.web = await WebLoad.start(cluster.layout.kubeconfig);
@@ -149,8 +149,8 @@ class ChaosRun {
   }
 
   /**
-   * Waits for the end of the faults, and reports which components it waits for.
-   * Resolves with the problem if the cluster is still unhealthy.
+   * Waits until the faults have ended and the cluster serves again, and meanwhile prints which components are still
+   * down. Resolves with a message if the cluster stays unhealthy, and otherwise with an empty list.
    */
   async #heal(runner: FaultRunner, faults: Promise<void>): Promise<string[]> {
     const { cluster, sampler, progress, signal } = this.run;
@@ -187,8 +187,8 @@ async function recordingOf(options: ChaosOptions, { run, checks }: ChaosRun): Pr
 }
 
 /**
- * Runs a scenario, and heals all its faults. If chaos has started the cluster, it stops the cluster at the end, but
- * keeps its data.
+ * Runs a scenario, and heals all its faults. A cluster that `kuorum chaos` itself started is stopped at the end, but
+ * its data is kept.
  */
 export async function runChaos(options: ChaosOptions, cluster: ChaosCluster): Promise<ChaosOutcome> {
   const { scenario, seed, command, repeat, signal } = options;

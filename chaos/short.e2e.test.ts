@@ -23,7 +23,7 @@ async function shortRun(t: Test, duration: string): Promise<RunResult> {
     duration,
     '--seed',
     '1',
-    // the load, not the faults, takes most of the CPU time
+    // keep the load light, because it takes more CPU time than the faults do
     '--clients',
     '4',
     '--period',
@@ -45,7 +45,7 @@ async function shortRun(t: Test, duration: string): Promise<RunResult> {
   return JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')) as RunResult;
 }
 
-void t.test('kuorum chaos: kills, pauses and partitions violate no guarantee, and the report lists them', async (t) => {
+void t.test('kuorum chaos: kills, pauses and partitions appear in the report, and violate no guarantee', async (t) => {
   // each kill waits until the previous victim has recovered, so on a busy machine a short run has few faults
   let result = await shortRun(t, '22s');
   if (result.faults.length < 3) result = await shortRun(t, '150s');
@@ -57,7 +57,7 @@ void t.test('kuorum chaos: kills, pauses and partitions violate no guarantee, an
   t.strictSame(result.violations, []);
 });
 
-void t.test('kuorum chaos refuses a folder that is not empty with exit code 2', async (t) => {
+void t.test('kuorum chaos exits with code 2 if its data folder is not empty', async (t) => {
   const dir = join(folder, 'used');
   mkdirSync(dir);
   writeFileSync(join(dir, 'letter.txt'), 'mine');

@@ -15,7 +15,7 @@ export interface Placed {
   readonly writes: boolean;
 }
 
-/** The maximum number of unexplained revisions for which a report names the probable operation. */
+/** A report names the probable cause for at most this many unexplained revisions. */
 const explainedMax = 10;
 
 /** A possible cause of a revision: a client's unanswered operation, or a lease expiry. */
@@ -65,8 +65,8 @@ export function attribute(
 }
 
 /**
- * Returns, at index `i`, the time by which revision `first + i` must have existed: when it was applied, or when a
- * response first showed it or a later revision.
+ * Returns an array whose element `i` is the time by which revision `first + i` must have existed. That is the earliest
+ * time at which this revision or a later one was applied or appeared in a response.
  */
 export function seenAt(timeline: Timeline, placed: readonly Placed[]): number[] {
   const { first, last } = timeline;
@@ -145,7 +145,7 @@ class CandidateIndex {
     return [...found, ...this.#leaseEnds(timeline, revision).filter(({ earliest }) => earliest <= deadline)];
   }
 
-  /** Returns the expiry of the lease whose keys all disappear in this revision. */
+  /** If this revision deletes exactly the keys of one lease, returns that lease's expiries as candidates. */
   #leaseEnds(timeline: Timeline, revision: number): readonly Candidate[] {
     const events = timeline.events(revision);
     const [event] = events;

@@ -1,14 +1,14 @@
 /**
  * Checks linearizability by using the revisions as the order of operations. Every answer carries its revision, so each
  * answered operation has a known place in that order: a write makes revision r, and reads of revision r come between it
- * and r + 1. The check then compares each answer with the state at its place, and the places with real time. Only
- * unanswered writes need a search for their place (`attribute`).
+ * and r + 1. The check compares each answer with the state at its place, and verifies that this order agrees with real
+ * time. Only unanswered writes need a search for their place (`attribute`).
  *
  *     revision      1 ──────── 2 ──────── 3 ──────── 4
  *                  reads     put a=1     ?        put b=2
  *                            reads    an unanswered write that fits, called before anyone saw 3
  *
- * It takes n log n steps and reports the exact violation.
+ * The check takes n log n steps and reports the exact violation.
  * On small histories, the search in linearizability.ts confirms the result.
  */
 import { attribute, seenAt } from './attribution.ts';
@@ -42,7 +42,7 @@ export function placedOperations(operations: readonly Operation[]): Placed[] {
 
 /**
  * Derives the revisions from the acknowledged writes.
- * Returns false if some are missing: unanswered operations made them, and only the search can find out which.
+ * Returns false if there are gaps: only a search can tell which unanswered operations made the missing revisions.
  */
 export function deriveRevisions(timeline: Timeline, history: History): boolean {
   const writes = placedOperations(history.operations).filter(({ writes }) => writes);

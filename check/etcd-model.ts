@@ -7,12 +7,12 @@ import type { Event, History, Key, Kv, LeaseName, Operation, Request, Response }
 import { LeaseTimes } from './lease-times.ts';
 import type { Model, Timed } from './linearizability.ts';
 
-/** An operation of the history, or a lease expiry, which no client requested. */
+/** An operation of the history, or a lease expiry. The model adds expiries, because no client requests them. */
 export type ModelOperation = Operation | (Omit<Operation, 'request'> & { readonly request: LeaseEndRequest });
 
 type StateParts = Pick<EtcdState, 'revision' | 'compactRevision' | 'kvs' | 'leases' | 'trail' | 'before'>;
 
-/** Returns a hash of 52 bits, which fits a number. It combines two multiplicative hashes. */
+/** Returns a 52-bit hash, which is a safe integer. It combines two multiplicative hashes. */
 function hashText(text: string, seed = 0): number {
   let a = 0xdeadbeef ^ seed;
   let b = 0x41c6ce57 ^ seed;
@@ -26,7 +26,7 @@ function hashText(text: string, seed = 0): number {
   return (b & 0xfffff) * 2 ** 32 + (a >>> 0);
 }
 
-/** An immutable state; each write makes a new one. The same changes lead to the same hash. */
+/** An immutable state; each write makes a new one. States that result from the same changes have the same `hash`. */
 export class EtcdState implements View {
   readonly revision: number;
   readonly compactRevision: number;
@@ -255,7 +255,7 @@ export function timedOperations(
   return timed;
 }
 
-/** Returns a read after the last operation, so that the search must explain every revision. */
+/** Returns an artificial last read that sees `revision`. It forces the search to find a write for every revision. */
 const finalRead = (revision: number): ModelOperation => ({
   id: 0,
   client: -1,
@@ -275,7 +275,7 @@ export function describeModelOperation(op: ModelOperation): string {
   return op.request.kind === 'lease-end' ? describeRequest(op.request) : describeOperation(op as Operation);
 }
 
-/** Returns the state after operations in the order that the search found. */
+/** Applies the operations in the given order, which the search found, and returns the resulting state. */
 export function stateAfter(model: EtcdModel, operations: readonly ModelOperation[]): EtcdState {
   let state = model.init();
   for (const op of operations) state = model.step(state, op) ?? state;

@@ -11,15 +11,14 @@
  */
 
 /**
- * A point in one total order: a simulated step, or microseconds of one monotonic clock. `a` ended before `b` began
- * only if `a.return < b.call`. Equal times count as concurrent, so a simulator should use each number once.
+ * A simulation step, or microseconds on one monotonic clock for all clients. Operation `a` ended before `b`
+ * began only if `a.return < b.call`. Equal times count as concurrent, so a simulator should use each number once.
  */
 export type Time = number;
 
 /**
- * Keys and values, as strings whose order by code unit is the byte order (ASCII, or one char for each byte as in
- * `latin1`). A range is `[key, rangeEnd)`; no `rangeEnd` (or '') means the key alone, `'\0'` means from `key` on to the
- * end.
+ * Keys and values are strings with one character per byte (ASCII or `latin1`), so they sort like their bytes. A range
+ * is `[key, rangeEnd)`. If `rangeEnd` is absent or '', it is `key` alone; if `'\0'`, it is all keys from `key` on.
  */
 export type Key = string;
 
@@ -167,7 +166,7 @@ export type Result =
   | CompactResult;
 export type Response = Result & { readonly revision: number };
 
-/** Errors that depend on the store's state, and so reveal something about it. All others count as failed or unknown. */
+/** Errors that depend on the store's state, and so reveal some of it. Other errors are `failed` or `unknown`. */
 export type StateError =
   | 'compacted' // mvcc: required revision has been compacted
   | 'future-revision' // mvcc: required revision is a future revision
@@ -184,7 +183,7 @@ export type Outcome =
    * It reveals nothing about the state.
    */
   | { readonly status: 'failed'; readonly reason?: string }
-  /** There was no answer, or an error such as a time-out, after which the request may still be applied. */
+  /** The client got no answer, or an error such as a time-out. The request may still be applied. */
   | { readonly status: 'unknown'; readonly reason?: string };
 
 export interface Operation {
@@ -195,8 +194,8 @@ export interface Operation {
   /** the member that got the request */
   readonly member?: string;
   /**
-   * counts that member's restarts. Within one session, serializable reads must not go back in time.
-   * Not checked if absent
+   * a number that changes each time the member restarts. Within one session, serializable reads must not go back in
+   * time. If absent, that is not checked
    */
   readonly session?: number;
   /** When the client sent the request, and when it knew the outcome. `return` means nothing for an unknown outcome. */
@@ -219,7 +218,7 @@ export type WatchFilter = 'noput' | 'nodelete';
 export interface WatchRequest {
   readonly key: Key;
   readonly rangeEnd?: Key;
-  /** 0 or absent means from now on, that is after the header revision of `created` */
+  /** if 0 or absent, the watch starts after the header revision of its `created` response */
   readonly startRevision?: number;
   readonly filters?: readonly WatchFilter[];
   readonly prevKv?: boolean;
@@ -243,7 +242,7 @@ export interface WatchResponse {
 
 /**
  * One watch on one stream to one member.
- * If a client continues after a broken stream, that is a new Watch that `resumes` it.
+ * If the stream breaks and the client continues, that is a new Watch whose `resumes` is this one's id.
  */
 export interface Watch {
   /** unique in the history, unlike the id on the wire */
@@ -267,7 +266,7 @@ export interface RevisionRecord {
   readonly events: readonly Event[];
   /** when a member first applied it, if known */
   readonly time?: Time;
-  /** the lease whose expiry made this revision, if known */
+  /** the lease whose expiry or revocation made this revision, if known */
   readonly leaseEnd?: LeaseName;
 }
 
@@ -275,7 +274,7 @@ export interface MemberState {
   readonly member: string;
   readonly revision: number;
   readonly compactRevision: number;
-  /** a hash of the content that members with the same revision and compactRevision must share (HashKV, or more) */
+  /** a hash of at least what HashKV covers. It must be equal on members with the same revision and compactRevision */
   readonly hash: string;
   readonly appliedIndex?: number;
 }
@@ -285,8 +284,8 @@ export interface LockTaken {
   readonly name: string;
   readonly key: Key;
   /**
-   * the revision of the response, or a later one. At a later revision the key may already be deleted, so the check
-   * then needs `created`
+   * the revision of the response, or a later one. If it is a later one, set `created` too, because the key may already
+   * be deleted at that revision
    */
   readonly revision: number;
   /** the key's create revision */
@@ -299,7 +298,7 @@ export interface History {
   readonly unitsPerSecond?: number;
   /** the state before the first operation; the default is revision 1 without keys */
   readonly initial?: { readonly revision: number; readonly kvs: readonly Kv[]; readonly compactRevision?: number };
-  /** true if others, such as the servers, compact too. Then the checks accept gaps that such a compaction explains. */
+  /** true if some compactions, such as the servers' own, are not recorded. The checks accept gaps that they cause */
   readonly compactedByOthers?: boolean;
   readonly operations: readonly Operation[];
   readonly watches?: readonly Watch[];
@@ -310,7 +309,7 @@ export interface History {
    * operations.
    */
   readonly revisions?: readonly RevisionRecord[];
-  /** the members at the end, when they had time to catch up after the faults */
+  /** the final state of each member, after it has had time to catch up from the faults */
   readonly members?: readonly MemberState[];
   /** when the last fault ended, for the liveness check */
   readonly faultsEndedAt?: Time;

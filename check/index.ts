@@ -22,13 +22,13 @@ export type { Violation } from './report.ts';
 
 export interface CheckOptions {
   /**
-   * The maximum number of operations in a history for which the linearizability search also runs; 0 for never.
-   * If the revisions alone cannot decide, the limit is ten times as high.
+   * The linearizability search is skipped for histories with more operations than this; 0 disables it. The limit is ten
+   * times as high if the check by revisions is undecided.
    */
   readonly searchOperationsMax?: number;
-  /** the steps after which the search gives up */
+  /** the number of steps after which the search gives up */
   readonly searchStepsMax?: number;
-  /** not checked if absent */
+  /** liveness is checked only if this is set */
   readonly liveness?: LivenessLimits;
   readonly watches?: WatchOptions;
 }
@@ -57,9 +57,9 @@ export interface Report {
 }
 
 /**
- * Runs every check for which the history has the data. If `revisions` is absent, derives them from the acknowledged
- * writes. That fails if unanswered writes created some revisions. Then only the search and the checks that need no
- * revision records run, and `stats.byRevision` is `undecided`. Watches that show later revisions stay unchecked.
+ * Runs every check for which the history has the data. If `history.revisions` is absent, the revisions are derived from
+ * the acknowledged writes, and watches are skipped if any of them saw a later revision. Deriving fails if unanswered
+ * writes left gaps. In that case `stats.byRevision` is `undecided`, and the checks that need revisions are skipped.
  */
 export function checkHistory(history: History, options: CheckOptions = {}): Report {
   const findings = new Findings();

@@ -19,16 +19,16 @@ export interface Timed<O> {
 export interface Model<S, O> {
   init(): S;
   /**
-   * Returns the state after `op` with its outcome.
-   * Undefined if that is impossible or, for an unknown outcome, changes nothing.
+   * Returns the state after `op`. Returns undefined if the recorded outcome of `op` is impossible in `state`, or if
+   * the outcome is unknown and `op` would change nothing.
    */
   step(state: S, op: O): S | undefined;
   /** Returns an integer below 2^52, which is equal for equal states and almost always different for others. */
   hash(state: S): number;
   /**
-   * Returns the position right after `op`, if its outcome reveals it. A position is a number that never decreases, such
-   * as etcd's revision, and `at` returns a state's position. The search prunes states whose position is higher than
-   * that of a remaining operation.
+   * A position is a number that never decreases, such as etcd's revision. `position` returns its value right after
+   * `op`, if the outcome of `op` reveals it, and `at` returns its value in a state. The search prunes states whose
+   * position is higher than that of a remaining operation.
    */
   position?(op: O): number | undefined;
   at?(state: S): number;
@@ -190,7 +190,7 @@ class Search<S, O> {
     return next;
   }
 
-  /** Any operation that was called before the first return may come next. The search tries known outcomes first. */
+  /** Returns the first candidate: an operation called before the earliest remaining return. Known outcomes go first. */
   #first(): Entry | undefined {
     const first = this.#known.after;
     return first === undefined || first.isReturn ? this.#allowed(this.#unknown.after) : first;
@@ -299,7 +299,7 @@ function takeOut(entry: Entry): void {
   if (entry.after !== undefined) entry.after.before = entry.before;
 }
 
-/** Reinserts an entry. Entries must return in the reverse order of `takeOut`, which leaves their own links intact. */
+/** Reinserts an entry by its own links, which `takeOut` left intact. Reinsert in the reverse order of removal. */
 function putBack(entry: Entry): void {
   if (entry.before !== undefined) entry.before.after = entry;
   if (entry.after !== undefined) entry.after.before = entry;

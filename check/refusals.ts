@@ -5,9 +5,9 @@ import type { History, LeaseName, Operation, Request, StateError } from './histo
 import type { LeaseTimes } from './lease-times.ts';
 
 /**
- * Checks the responses that depend on compactions and leases, because the recorded revisions show neither. Each rule
- * reports only responses that no order of operations can explain, so there are no false positives. The linearizability
- * search applies the exact rules.
+ * Checks responses that depend on compactions or leases, which the revision-based checks cannot see. It reports only
+ * responses that no order of operations can explain, so it has no false positives but may miss violations. The
+ * linearizability search does the complete check.
  */
 export class Refusals {
   readonly #leases: LeaseTimes;
@@ -16,7 +16,7 @@ export class Refusals {
   readonly #revokes = new Map<LeaseName, Operation[]>();
   readonly #compactedBefore: number;
   readonly #compactedByOthers: boolean;
-  /** the leases in the state before the history */
+  /** the leases that keys were already attached to when the history began */
   readonly #old: ReadonlySet<LeaseName>;
   /**
    * for each response with a revision, in order of arrival: its time, and the highest revision in any response so far
@@ -78,7 +78,7 @@ export class Refusals {
         if (request.kind === 'range' && request.serializable === true) return undefined; // its member may lag behind
         const known = this.#knownAt(operation.call);
         return revisions.every((r) => r <= known)
-          ? `refused as a future revision, though revision ${known} had been answered before`
+          ? `refused as a future revision, though an earlier response already had revision ${known}`
           : undefined;
       }
       case 'lease-not-found': {

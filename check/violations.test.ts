@@ -125,7 +125,7 @@ const operationCases: Readonly<Record<string, Case>> = {
     says: /should have deleted 1, says 2/,
     corrupt: (story) => (answer<Mutable<DeleteResult>>(story, 5).deleted = 2),
   },
-  'delete that found nothing': {
+  'a delete removes a key but reports that it found nothing': {
     checker: 'Linearizable',
     says: /revision 5 .*delete b/,
     corrupt: (story) =>
@@ -186,7 +186,7 @@ const operationCases: Readonly<Record<string, Case>> = {
   },
   'a past revision said to be in the future': {
     checker: 'Linearizable',
-    says: /refused as a future revision, though revision 11/,
+    says: /refused as a future revision, though an earlier response already had revision 11/,
     corrupt: (story) => {
       Object.assign(operation(story, 18).request, { revision: 6 });
       operation(story, 18).outcome = { status: 'error', error: 'future-revision' };
@@ -272,7 +272,7 @@ const operationCases: Readonly<Record<string, Case>> = {
       operation(story, 21).outcome = { status: 'error', error: 'key-not-found' };
     },
   },
-  'stale read with an invented value': {
+  'serializable read of a value that was never written': {
     checker: 'Serializable',
     says: /wrong answer at revision 9: should have a=3/,
     corrupt: (story) => (answer<Range>(story, 12).kvs[0]!.value = 'x'),
@@ -282,7 +282,7 @@ const operationCases: Readonly<Record<string, Case>> = {
     says: /went back in time, from revision 9 to 7/,
     corrupt: (story) => (answer(story, 13).revision = 7),
   },
-  'stale read from the future': {
+  'serializable read from the future': {
     checker: 'Serializable',
     says: /revision 10 was made by #15, called later/,
     corrupt: (story) => (answer(story, 13).revision = 10),
@@ -329,14 +329,14 @@ const operationCases: Readonly<Record<string, Case>> = {
     corrupt: () => {},
     ends: { members: [member('m1', 11, 'aa'), member('m3', 9, 'cc')] },
   },
-  'no write after the faults': {
+  'no write is answered after the faults have ended': {
     checker: 'Live',
     says: /no write was answered between the end of the faults \(155\) and 255/,
     corrupt: () => {},
     options: { liveness: { recoveryMax: 100 } },
     ends: { faultsEndedAt: 155, endedAt: 1000 },
   },
-  'an operation hangs long after the faults': {
+  'an operation hangs long after the faults have ended': {
     checker: 'Live',
     says: /not answered within 50/,
     corrupt: () => {},
@@ -417,7 +417,7 @@ const watchCases: Readonly<Record<string, Case>> = {
     says: /put a at 4 came in a response of revision 3/,
     corrupt: (story) => (eventResponses(story, 1)[2]!.revision = 3),
   },
-  'old events on a watch from the future (etcd 20221)': {
+  'old events on a watch that starts at a future revision (etcd 20221)': {
     checker: 'Resumable',
     says: /put a at 2 came on a watch that starts at revision 100/,
     corrupt: (story) => Object.assign(story.watches[0]!.request, { startRevision: 100 }),
@@ -516,7 +516,7 @@ const watchCases: Readonly<Record<string, Case>> = {
 };
 
 for (const [subject, cases] of Object.entries({ operations: operationCases, watches: watchCases })) {
-  void t.test(`each of ${Object.keys(cases).length} seeded violations of ${subject} is found and named`, (t) => {
+  void t.test(`each of ${Object.keys(cases).length} injected violations in ${subject} is reported`, (t) => {
     for (const [name, { checker, says, more, corrupt, options, ends }] of Object.entries(cases)) {
       const good = buildStory(more);
       t.strictSame(

@@ -1,6 +1,6 @@
 /**
  * Checks the guarantees of etcd's watches (etcd.io/docs, "KV API guarantees", and the checks of etcd's robustness
- * suite), each under its own name. We add two checks: every delivered event really happened (`Genuine`), and a
+ * suite), under the names that etcd uses. We add two checks: every delivered event really happened (`Genuine`), and a
  * compaction cancels a watch only if the watch needs compacted revisions (`CompactCancel`).
  */
 import { describeEvent, describeKv } from './describe.ts';
@@ -79,7 +79,7 @@ function* bookmarkable(watched: Watched): Generator<string> {
   }
 }
 
-/** A watch from revision r on begins with the first event at or after r. */
+/** A watch with start revision r begins with the first event at or after r. */
 function* resumable(watched: Watched): Generator<string> {
   const { start, delivered } = watched;
   if (start === undefined) return;
@@ -107,7 +107,7 @@ function* isCreate({ delivered, truth: { timeline } }: Watched): Generator<strin
   }
 }
 
-/** No event is missing between the first and the last. */
+/** No event is missing between the first and the last delivered event. */
 function* reliable(watched: Watched): Generator<string> {
   const { delivered, start, lastComplete } = watched;
   if (start === undefined || delivered.length === 0) return;
@@ -122,7 +122,7 @@ function* missing(watched: Watched, from: number, to: number): Generator<string>
   }
 }
 
-/** The previous value is right. It is present if the watch requested it, unless it was compacted. */
+/** An event's prevKv is correct. It is present if the watch requested it, unless its revision was compacted. */
 function* prevKv({ watch, delivered, truth }: Watched): Generator<string> {
   for (const { event, time } of delivered) {
     const { key, modRevision } = event.kv;
@@ -195,7 +195,7 @@ export const watchChecks: Readonly<Record<string, Check>> = {
 };
 
 export interface WatchOptions {
-  /** True if the cluster was quiet long enough, so that open watches must have all events. */
+  /** True if the cluster was idle at the end for so long that open watches must have received all events. */
   readonly caughtUp?: boolean;
 }
 
@@ -223,7 +223,7 @@ export function checkWatches(
   }
 }
 
-/** A client that continues a watch must not skip unseen revisions. */
+/** A watch that resumes an earlier one must not skip events that the earlier one did not deliver. */
 function* resumeGap(before: Watched, after: Watched): Generator<string> {
   if (before.start === undefined || after.start === undefined) return;
   for (const event of before.expected(before.bookmark + 1, after.start - 1)) {
@@ -231,7 +231,7 @@ function* resumeGap(before: Watched, after: Watched): Generator<string> {
   }
 }
 
-/** Returns the operations whose revisions a message names, for the report. */
+/** Returns the ids of the operations that created the revisions mentioned in `text`, for the report. */
 function makersOf(text: string, claims: Claims): number[] {
   const ids = new Set<number>();
   for (const [, digits] of text.matchAll(/\bat (\d+)\b/g)) {

@@ -10,13 +10,13 @@ export interface Delivered {
   readonly batch: number;
 }
 
-/** The true events, with which every watch is compared. */
+/** The events that really happened. Every watch is compared with them. */
 export interface Truth {
   readonly timeline: Timeline;
   readonly claims: Claims;
-  /** true if compactions outside the history may explain missing events */
+  /** true if compactions that the history does not record may explain missing events */
   readonly compactedByOthers: boolean;
-  /** Returns the highest compaction revision that may have been applied by that time. */
+  /** Returns the highest compaction revision that may have been applied by `time`. */
   compactedAt(time: Time): number;
 }
 
@@ -73,7 +73,7 @@ export class Watched {
     }
   }
 
-  /** The revision up to which the watch is complete. A client may continue with the next one. */
+  /** The revision up to which the watch is complete. A client may resume from the next revision. */
   get bookmark(): number {
     let mark = this.lastComplete;
     for (const { kind, revision } of this.watch.responses) if (kind === 'progress') mark = Math.max(mark, revision);

@@ -17,7 +17,7 @@ export async function main(argv: readonly string[]): Promise<void> {
 // hide deprecation warnings, because users cannot fix the libraries that cause them
 process.noDeprecation = true;
 // Exit quietly if the reader closes the pipe, as in `kuorum logs front | head`. A command that must keep running
-// prevents this by adding its own listener.
+// prevents this exit by adding its own 'error' listener to stdout.
 process.stdout.on('error', () => {
   if (process.stdout.listenerCount('error') === 1) process.exit(0);
 });

@@ -45,7 +45,7 @@ void t.test('every command suggests the right flag after a typo', async (t) => {
   }
 });
 
-void t.test('--version prints the version of the command that it follows', async (t) => {
+void t.test('--version prints the version of Kuorum, or of etcd after `kuorum etcd`', async (t) => {
   t.equal(await printed('--version'), `kuorum ${version}\n`);
   t.match(await printed('etcd', '--version'), `etcd Version: ${etcdVersion}\n`);
 });
@@ -94,7 +94,7 @@ void t.test('the help of every command has a description and examples', (t) => {
     [...cluster, ...growth, ...habits, ...look, ...data, ...alone].sort(),
   );
   for (const command of [program, ...commands, ...commands.flatMap(shownBy)]) {
-    // the example of envtest begins with a variable
+    // the example of envtest begins by setting an environment variable
     const example = command.name() === 'envtest' ? /Examples:\n {2}\S/ : /Examples:\n {2}kuorum /;
     const help = helpOf(command);
     t.match(help, /^Usage: kuorum[^]*Options:/, command.name());

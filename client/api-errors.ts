@@ -5,7 +5,7 @@ const isCode = (error: unknown, code: number): error is ApiError => error instan
 
 export const isNotFound = (error: unknown): error is ApiError => isCode(error, 404);
 /**
- * True for a 404 that means that the server does not serve the resource type, or not yet. Such a 404 does not prove
+ * True for a 404 that the server returns because it does not (yet) serve the resource type. Such a 404 does not prove
  * that the object is gone.
  */
 export const isPathNotFound = (error: unknown): error is ApiError =>

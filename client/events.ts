@@ -24,8 +24,8 @@ export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
   /**
-   * Records an event. It never throws and never waits. `ref` is the object's resource, and `fieldPath` names a part of
-   * the object, such as a container.
+   * Records an event. It never throws and never waits. `ref` is the object's resource type, and `fieldPath` names a
+   * part of the object, such as a container.
    */
   event(
     ref: ResourceRef,

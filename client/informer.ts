@@ -39,7 +39,7 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
    */
   readonly mayBeUnknown?: boolean;
   /**
-   * Like `mayBeUnknown`, but a 403 also counts as empty.
+   * Like `mayBeUnknown`, but also treat the resource as empty after a 403.
    * For resources that clients may read only if the server has a certain feature.
    */
   readonly mayBeForbidden?: boolean;
@@ -86,7 +86,7 @@ export class InformerFactory {
     this.#environment = environment;
   }
 
-  /** True if an informer of the resource exists that has no filter and caches whole objects, not only metadata. */
+  /** True if the resource already has an unfiltered informer that caches whole objects, not only metadata. */
   has(ref: ResourceRef): boolean {
     return this.#informers.has(idOf(ref, {}));
   }
@@ -117,7 +117,7 @@ export class InformerFactory {
   }
 }
 
-/** Failures shorter than this are normal during a start or failover, and log no warning. */
+/** Warn only if list or watch keeps failing for this long. Shorter outages are normal during a start or failover. */
 const quietFailureMsMax = 60_000;
 
 /** Keeps the objects of a ListWatch in a cache, and notifies handlers of each change. */

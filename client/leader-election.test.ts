@@ -15,7 +15,7 @@ const timing = { leaseDurationMs: 2000, renewDeadlineMs: 1200, retryPeriodMs: 10
 /** times so long that the lease never expires, even on a busy machine */
 const longTimes = { leaseDurationMs: 600_000, renewDeadlineMs: 500_000, retryPeriodMs: 100 };
 
-/** Each candidate has a server of its own on one store, so that a test can cut off a single candidate. */
+/** Each candidate has its own API server, so that a test can cut off a single candidate. The servers share a store. */
 async function cluster(test: Test, identities: string[], times = timing) {
   const store = new FakeStore();
   const leading = new Set<string>();
@@ -51,7 +51,7 @@ void t.test('one of several candidates leads and keeps renewing', async (test) =
   const first = leader()?.identity;
   const renewTime = lease()?.renewTime;
   await eventually(
-    'renewals past the duration',
+    'the leader has renewed for longer than one lease duration',
     () => Date.parse(lease()?.renewTime ?? '') - Date.parse(renewTime ?? '') > 5200,
   );
   test.equal(leader()?.identity, first);

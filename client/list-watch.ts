@@ -86,7 +86,7 @@ export class ListWatch<T extends KubeObject> {
     return this.#isWatching ? Number(this.#resourceVersion) : Infinity;
   }
 
-  /** The time since the first of the consecutive failures. */
+  /** How long lists and watches have been failing without a success in between; 0 if they are not failing. */
   get failingMs(): number {
     return this.#failingSinceMs === undefined ? 0 : this.#clock.monotonicMs() - this.#failingSinceMs;
   }
@@ -109,7 +109,7 @@ export class ListWatch<T extends KubeObject> {
         if (isExpired(error)) this.#resourceVersion = '';
         this.#failingSinceMs ??= this.#clock.monotonicMs();
         waitMs = await this.#follower.failed?.(error);
-        // a follower that sets the delay expects the failure, as for a resource that is not served
+        // if the follower returns a delay, the error was expected (e.g. an unserved resource) and is not counted
         if (waitMs !== undefined) this.#failingSinceMs = undefined;
       }
       await sleep(waitMs ?? this.#backoff.nextMs(), this.#clock, signal).catch(() => {});
@@ -129,7 +129,7 @@ export class ListWatch<T extends KubeObject> {
         list = await this.#resource.list({ ...options, limit: this.#pageItems, continue: list.metadata.continue });
       } catch (error) {
         if (!isExpired(error)) throw error;
-        // The snapshot of a paged list expired between two pages. A list without pages cannot expire midway.
+        // The continue token has expired. List again without pagination, because such a list cannot expire midway.
         this.#follower.begin?.();
         list = await this.#resource.list(options);
       }

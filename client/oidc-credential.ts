@@ -6,7 +6,7 @@ import type { OidcSettings } from './oidc-refresh.ts';
 /** A token that expires within this margin is renewed, because it might expire before it reaches the server. */
 const marginMs = 10_000;
 
-/** The API server checks the signature, so this reads only the expiry. */
+/** True if the token is not about to expire. It does not check the signature, because the API server does. */
 function isValid(idToken: string): boolean {
   try {
     const { exp } = JSON.parse(Buffer.from(idToken.split('.')[1] ?? '', 'base64url').toString()) as { exp?: number };

@@ -42,7 +42,7 @@ async function askIssuer<T>(url: string, ca: string | undefined, init: RequestIn
     if (!ok) throw new Error(`answered ${status}: ${text.slice(0, 200)}`);
     return (JSON.parse(text) ?? {}) as Partial<T>;
   } catch (error) {
-    // fetch keeps the reason in the cause
+    // fetch puts the actual network error in `error.cause`
     throw new Error(`${url}: ${messageOf((error as Error).cause ?? error)}`, { cause: error });
   } finally {
     await dispatcher.destroy();
@@ -55,11 +55,11 @@ function issuerCaOf(settings: OidcSettings): string | undefined {
   return file ? readText(file, fileBytesMax) : undefined;
 }
 
-/** Gets new tokens for the refresh token (RFC 6749, section 6). */
+/** Exchanges the refresh token for new tokens (RFC 6749, section 6). */
 export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
   const { 'idp-issuer-url': issuer = '', 'client-id': id = '', 'client-secret': secret = '' } = settings;
   const refreshToken = settings['refresh-token'];
-  if (!refreshToken) throw new Error('it has no valid id-token, and no refresh-token. Log in again');
+  if (!refreshToken) throw new Error('the user has no valid id-token, and no refresh-token. Log in again');
   const ca = issuerCaOf(settings);
   const discovery = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
   const { token_endpoint: endpoint } = await askIssuer<{ token_endpoint: string }>(discovery, ca);

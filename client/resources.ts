@@ -1,13 +1,13 @@
 import type { ResourceRef } from './types.ts';
 
-/** Names of the built-in resources, each with the type of its objects: `pods`, `deployments`, … */
+/** A ResourceRef for each built-in resource, typed with the type of its objects: `pods`, `deployments`, … */
 export * from './resources.generated.ts';
 
 /** `apps/v1`, `v1` */
 export const apiVersionOf = (resource: ResourceRef): string =>
   resource.group === '' ? resource.version : `${resource.group}/${resource.version}`;
 
-/** The path of a group version, which lists its resources. */
+/** The path of an API group version. A GET on it lists the version's resources. */
 export const groupPath = (resource: Pick<ResourceRef, 'group' | 'version'>): string =>
   resource.group === '' ? `/api/${resource.version}` : `/apis/${resource.group}/${resource.version}`;
 

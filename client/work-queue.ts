@@ -39,7 +39,7 @@ export type Requeue = { readonly requeueAfterMs: number } | void;
 export type Reconcile = (key: string, signal: AbortSignal) => Promise<Requeue>;
 
 /**
- * Keys to process, each queued at most once and with at most one worker at a time.
+ * A queue of keys. A key is queued at most once, and only one worker processes it at a time.
  * If a key is added while a worker has it, it is processed again afterwards.
  * The queue needs no size limit, because it holds at most one key per object.
  *
@@ -173,7 +173,7 @@ export class WorkQueue {
 
   async #process(key: string, addedMs: number, reconcile: Reconcile): Promise<void> {
     const { metrics, name } = this.#options;
-    // Yield first, because event handlers call `add` and must not run reconcilers.
+    // Yield first, so that an event handler that calls `add` does not run the reconciler synchronously.
     await Promise.resolve();
     const startedMs = this.#clock.monotonicMs();
     metrics?.started?.(name, startedMs - addedMs);

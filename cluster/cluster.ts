@@ -1,6 +1,6 @@
 /**
  * Runs clusters on this machine.
- * A start is: wanted + observed ──plan──▶ steps ──run──▶ processes and objects (see plan/).
+ * To start one: wanted and observed state ──plan──▶ steps ──run──▶ processes and objects (see plan/).
  *
  * This is the main entry point. files.ts, process.ts and host.ts are separate entry points, because importing an entry
  * point loads all of its modules.

@@ -1,4 +1,4 @@
-/** Finds a cluster and reads its configuration. Every command loads this entry, so it must stay light. */
+/** Finds a cluster and reads its configuration. Every command imports this module, so it must load quickly. */
 export { parseClusterConfig } from './state/config/cluster-config.ts';
 export type { ClusterConfig } from './state/config/config-schema.ts';
 export { hasOwnStore, requireOwnStore } from './state/config/external-store.ts';

@@ -39,7 +39,7 @@ export interface Finding extends Named {
   readonly what: string;
   readonly why: string;
   readonly advice: string;
-  /** the field to look at, in this object */
+  /** the path of the field that the user should check in the named object */
   readonly field?: string;
   /** RFC 3339 */
   readonly since: string;
@@ -133,8 +133,8 @@ async function findingOf(
 }
 
 /**
- * True if `link` is the object with `uid`, an object that it owns, a Service of its pods, or an object with the same
- * name, such as its autoscaler.
+ * True if `link` is one of these: the object with `uid`, an object that it owns, a Service that selects its pods, or an
+ * object with the same name, such as its autoscaler.
  */
 function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean {
   const target = record.objects.get(uid);

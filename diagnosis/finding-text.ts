@@ -14,11 +14,11 @@ const marks = { broken: '✗', warning: '!', note: '·' } as const;
 const clean = (line: string): string =>
   printable(plainText(line.length > lineMax ? `${line.slice(0, lineMax)}…` : line));
 
-/** A heading with indented lines below it; nothing without lines. */
+/** Returns a heading with indented lines below it, or nothing if `lines` is empty. */
 export const section = (title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${clean(line)}`)];
 
-/** The latest events, the oldest first: `3s ago  Warning  FailedScheduling  no node fits`. */
+/** Formats the last `eventsMax` events in chronological order: `3s ago  Warning  FailedScheduling  no node fits`. */
 export const eventLines = (events: readonly EventNote[], nowMs: number): string[] =>
   events
     .toSorted((a, b) => a.lastAt.localeCompare(b.lastAt))

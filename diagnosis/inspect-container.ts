@@ -11,7 +11,7 @@ import type { Mistake, Source } from './model/mistakes/suspect.ts';
 
 const sourcesMax = 20;
 const timeoutMs = 5000;
-/** Shorter values are not redacted, because they occur inside too many words. */
+/** Secret values shorter than this are not redacted, because they would match parts of too many ordinary words. */
 const hiddenLengthMin = 4;
 
 const decoded = (data: Readonly<Record<string, string>> = {}): [string, string][] =>
@@ -42,7 +42,7 @@ function withoutSecrets(lines: readonly string[], sources: readonly Source[]): s
 }
 
 /**
- * Looks for the mistake behind a cause in the container's log, ConfigMaps and Secrets.
+ * Searches a failing container's log, ConfigMaps and Secrets for the mistake that explains a diagnosed `Cause`.
  * The Secrets' values do not leave this function: they are redacted from the log that it returns.
  */
 export async function inspectContainer(

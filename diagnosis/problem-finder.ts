@@ -17,7 +17,7 @@ const verdictMsMax = { young: 5000, old: 60_000 } as const;
 interface Verdict {
   /** undefined if the object works */
   readonly broken: Broken | undefined;
-  /** the kinds that the verdict depends on, and the uids whose events it depends on */
+  /** what the verdict depends on: kinds whose objects were read, and UIDs of objects whose Events were read */
   readonly read: readonly string[];
   readonly stamp: string;
   readonly atMs: number;
@@ -25,13 +25,13 @@ interface Verdict {
 
 export interface Findings {
   readonly problems: readonly Problem[];
-  /** how many objects there are */
+  /** the number of objects in the requested namespace, healthy or not */
   readonly objects: number;
 }
 
 /**
  * Finds the objects that do not work.
- * It judges an object again only after something that it depends on has changed, or time has passed.
+ * Each object's verdict is cached until one of its inputs changes or `verdictMsMax` has passed.
  */
 export class ProblemFinder {
   readonly #record: ClusterRecord;
@@ -44,8 +44,8 @@ export class ProblemFinder {
   }
 
   /**
-   * `namespace` is '' for all.
-   * A past `atMs` is slower, because each object that has changed since then must be unpacked.
+   * `namespace` is '' for all namespaces. With `atMs`, finds the problems at that past time. That is slower, because
+   * the old version of each object that has changed since then must be unpacked.
    */
   async find(namespace: string, nowMs: number, atMs = Infinity): Promise<Findings> {
     const broken: Broken[] = [];

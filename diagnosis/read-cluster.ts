@@ -20,7 +20,7 @@ const listsAtOnceMax = 8;
  */
 const metadataOnlyKinds = new Set(['secrets', 'controllerrevisions.apps']);
 
-/** A cluster, read once. */
+/** A one-time snapshot of a cluster's objects. */
 export interface Reading {
   readonly record: ClusterRecord;
   readonly knows: HasAllObjects;
@@ -73,7 +73,7 @@ export async function readCluster(client: KubeClient, namespace: string): Promis
         isForbidden(error) && ref.namespaced ? read(namespace) : Promise.reject(error as Error),
       )
       .catch((error: unknown) => {
-        // without a login nothing can be read
+        // if authentication fails, no other kind can be read either, so give up
         if (error instanceof ApiError && error.code === 401) throw error;
         unread.push({ kind: id, reason: messageOf(error) });
       });

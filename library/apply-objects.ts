@@ -9,7 +9,7 @@ import type { KubeClient, KubeObject, ResourceRef } from '../client/types.ts';
 import type { FoundObject } from './read-manifests.ts';
 import { differences } from './testkit/differences.ts';
 
-/** A new CRD is served a moment after its creation. */
+/** How long to wait for the API to serve a new CRD, which does not happen at once. */
 const servedWithinMs = 10_000;
 const pollMs = 25;
 
@@ -48,7 +48,7 @@ async function resourceOf(client: KubeClient, { object }: FoundObject, mayAppear
   }
 }
 
-/** Removes the metadata that the API has added, so that the object can be applied even if the original has changed. */
+/** Removes the server-set metadata from a copy of a stored object, so that it applies even if the original changed. */
 const withoutIdentity = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, uid: undefined, resourceVersion: undefined, managedFields: undefined },
@@ -68,7 +68,7 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
   const resource = client.resource(ref);
   const { name, uid, resourceVersion, managedFields } = given.metadata;
   const namespace = ref.namespaced ? given.metadata.namespace || 'default' : '';
-  // as in kubectl, a uid or version in a manifest is a precondition only for an object that exists
+  // as in kubectl, a uid or resourceVersion in a manifest is a precondition only if the object exists
   const isCopy =
     managedFields !== undefined ||
     ((uid ?? resourceVersion) !== undefined && !(await ifFound(resource.get(name, namespace))));
@@ -81,7 +81,7 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
     if (/not declared|expected/.test(error.message) || !error.message.includes('duplicate entries for key'))
       throw new ApiError(400, 'BadRequest', error.message);
   }
-  // server-side apply refuses a list with a duplicate key, such as a name in `env`.
+  // server-side apply refuses a list with a duplicate key, such as the same name twice in `env`.
   // Client-side `kubectl apply` accepts that, so fall back to a merge patch
   return resource.patch(name, 'merge', object, namespace).catch((error: unknown) => {
     if (!isNotFound(error)) throw error;
@@ -110,7 +110,7 @@ export async function applyObjects(
       const ref = known.get(id) ?? (await resourceOf(client, found, hasDefinitions));
       known.set(id, ref);
       const stored = await applyOne(client, found, ref);
-      // warn only about objects written in code: files and copies (with a uid) often contain an unintended status
+      // warn only about objects defined in code: files, and objects read from the API, often have a leftover status
       if (found.source === '' && metadata.uid === undefined && lacksStatus(stored, found.object))
         warn(`${title}: ${statusAdvice}`);
     }

@@ -42,7 +42,7 @@ async function configOf(options: HostOptions): Promise<ClusterConfig> {
   return onReservedPorts(config);
 }
 
-/** The cluster of a program that uses the library. It ends with that program. */
+/** The cluster that this process hosts for a program that uses the library. It stops when that program exits. */
 class HostedCluster implements HostCalls {
   #layout: Layout | undefined;
   /** undefined if the whole cluster runs in this process */
@@ -53,7 +53,7 @@ class HostedCluster implements HostCalls {
   #opened: Snapshots | undefined;
   readonly #taken = new Map<number, StoredState>();
   #lastSnapshot = 0;
-  /** as in `--controllers` */
+  /** the controllers to run, in the format of `--controllers` */
   #controllers: readonly string[] = [];
 
   readonly #readFlags: FlagReader;
@@ -126,7 +126,7 @@ class HostedCluster implements HostCalls {
   }
 
   advanceClock(duration: unknown): Promise<void> {
-    if (this.#processes !== undefined) throw new UserError('only a cluster in a single process has a clock of its own');
+    if (this.#processes !== undefined) throw new UserError('only a cluster in a single process has a clock to advance');
     const ms = typeof duration === 'string' ? ownDurationMs(duration) : undefined;
     const given = JSON.stringify(duration);
     if (ms === undefined) throw new UserError(`${given} is not a duration such as 90s, 1h30m or 720h`);
@@ -263,7 +263,7 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
   }
 }
 
-/** Serves the requests of the process that started this one, until it disconnects or ends. */
+/** Serves the requests of the parent process, until the parent disconnects or exits. */
 export function hostCluster(readFlags: FlagReader): Promise<never> {
   process.title = 'kuorum cluster';
   exitOnUncaughtError(createLog('cluster'));

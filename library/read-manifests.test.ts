@@ -64,7 +64,7 @@ void t.test('readManifests names the file that it refuses', async (t) => {
     'item.yaml': /item\.yaml: item 1: apiVersion is missing$/,
     'broken.yaml': /broken\.yaml: yaml: line 5: /,
     'pasted.yaml': /pasted\.yaml: yaml: line 1: .* \(the file has non-breaking spaces\)$/,
-    'name.yaml': /name\.yaml: Pod: metadata\.name means false; put it in quotes$/,
+    'name.yaml': /name\.yaml: Pod: metadata\.name is parsed as false; quote it$/,
     'base.yaml': /base\.yaml: a Kustomization is built only from a file named kustomization\.yaml$/,
   };
   for (const [name, message] of Object.entries(cases)) await t.rejects(namesOf(join(dir, name)), { message }, name);

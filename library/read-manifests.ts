@@ -10,7 +10,7 @@ import type { Manifest } from './types.ts';
 
 export interface FoundObject {
   readonly object: KubeObject & ManifestObject & { readonly metadata: { readonly name: string } };
-  /** `deploy/web.yaml: `, for errors; '' if the caller passed an object */
+  /** a prefix for error messages, such as `deploy/web.yaml: `; '' if the caller passed an object */
   readonly source: string;
 }
 
@@ -31,7 +31,7 @@ async function buildKustomization(folder: string): Promise<string> {
       if (code !== 'ENOENT') throw new UserError(`${program} ${verb} ${folder}: ${stderr.trim() || messageOf(error)}`);
     }
   }
-  throw new UserError(`${folder} is a kustomization. Install kustomize or kubectl to build it, or name its files`);
+  throw new UserError(`${folder} is a kustomization. Install kustomize or kubectl to build it, or pass its files`);
 }
 
 /**
@@ -62,7 +62,7 @@ function checked(object: ManifestObject, source: string): FoundObject {
   const name: unknown = object.metadata?.name ?? '';
   if (name === '') throw new UserError(`${source}${object.kind}: metadata.name is missing`);
   if (typeof name !== 'string') {
-    throw new UserError(`${source}${object.kind}: metadata.name means ${JSON.stringify(name)}; put it in quotes`);
+    throw new UserError(`${source}${object.kind}: metadata.name is parsed as ${JSON.stringify(name)}; quote it`);
   }
   return { object: object as FoundObject['object'], source };
 }

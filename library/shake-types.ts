@@ -1,12 +1,15 @@
 /** Options for `shake()`, matching the flags of `kuorum shake`. Times are strings such as `30s` or `5m`. */
 export interface ShakeOptions {
-  /** The folder with the steps. */
+  /** The folder that contains the steps of the test scenario. */
   readonly steps: string;
   /** The operator's program and its arguments. */
   readonly command: readonly string[];
   /** Environment variables for the operator, in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Ends the run within this time, unless the first run without faults takes longer. Default: all plans run. */
+  /**
+   * Ends the run within this time, unless the first run without faults takes longer. Default: no limit, so all fault
+   * plans run.
+   */
   readonly time?: string;
   /** Runs only these plans: ids, or prefixes such as `crash` or `crash:2`. */
   readonly plans?: readonly string[];
@@ -14,7 +17,10 @@ export interface ShakeOptions {
   readonly jobs?: number;
   /** A file that lists the fields to leave out of the comparison. */
   readonly ignore?: string;
-  /** `NAMESPACE/NAME` of the operator's ServiceAccount, or `none` for all rights. Default: the one in the steps. */
+  /**
+   * `NAMESPACE/NAME` of the operator's ServiceAccount, or `none` to give the operator full permissions. Default: the
+   * ServiceAccount that the steps define.
+   */
   readonly serviceAccount?: string;
   /** The built-in controllers that the cluster runs, such as `*,-job`. */
   readonly controllers?: string;
@@ -26,7 +32,7 @@ export interface ShakeOptions {
   readonly recordings?: string;
   /** A file for results in JUnit XML format. */
   readonly junit?: string;
-  /** Ends the run, with the results so far. */
+  /** Aborting this signal ends the run, and `shake()` returns the results so far. */
   readonly signal?: AbortSignal;
 }
 
@@ -48,14 +54,20 @@ export interface ShakeFinding {
 export interface ShakePlan {
   readonly id: string;
   readonly text: string;
-  /** `not reached`: the operator did not make the write this time. `not run`: the time limit was reached. */
+  /**
+   * `not reached`: in this run, the operator did not make the write that triggers the fault. `not run`: the time limit
+   * was reached.
+   */
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
   /**
    * The duration of the plan's first run, split among the plans that shared that run.
    * Several plans can share one run, if their faults are in different steps.
    */
   readonly durationMs: number;
-  /** Only with `not run`: a difference that appeared once, when no time was left to confirm it by a second run. */
+  /**
+   * A difference that appeared in the plan's first run, if no time was left to confirm it with a second run. Set only
+   * if the outcome is `not run`.
+   */
   readonly unconfirmed?: string;
 }
 
@@ -68,14 +80,14 @@ export interface ShakeResult {
    */
   readonly warnings: readonly string[];
   readonly findings: readonly ShakeFinding[];
-  /** In the order in which they began. */
+  /** The plans, in the order in which they began. */
   readonly plans: readonly ShakePlan[];
   readonly durationMs: number;
 }
 
 /**
  * Runs an operator with one fault at a time, and compares the results with those of clean runs.
- * Rejects with the reason if it cannot run.
+ * If the test cannot be run at all, it rejects with an error that says why.
  * @example
  * const { findings } = await shake({ steps: 'test/scenario', command: ['node', 'operator.js'] });
  * assert.deepEqual(findings, []);

@@ -133,7 +133,7 @@ function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unk
 }
 
 /**
- * Starts a cluster; types.ts documents it. The cluster's code runs in another process, so that the test loads little
+ * Starts a cluster; see types.ts for the API. The cluster's code runs in another process, so that the test loads little
  * code and its event loop stays free.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {

@@ -23,13 +23,13 @@ export interface EtcdProcesses {
 }
 
 export interface EtcdProcessesOptions {
-  /** a real etcd's path, or `kuorum` */
+  /** the path of a real etcd binary, or `kuorum` */
   readonly program: string;
   readonly count?: number;
   readonly flags?: readonly string[];
   /** etcd's TLS flags; if they are given, all URLs use https */
   readonly tls?: readonly string[];
-  /** a single member's existing data, with its name and peer URL; `stop` keeps that data */
+  /** starts a single member with this existing data directory, name and peer URL; `stop` keeps the data */
   readonly existing?: Omit<MemberSpec, 'url'>;
 }
 

@@ -14,7 +14,7 @@ function isProgram(path: string): boolean {
 }
 
 /**
- * Returns the path of a real program for comparisons, from PATH or from the folder of `npm run peers`
+ * Returns the path of an upstream program that tests compare with, from PATH or from the folder of `npm run peers`
  * (tools/install-peers.sh). `etcd` and `etcdctl` are the system's own, and names like `etcd-3.7` select a release line.
  * Undefined if it is missing; tests that need it are then skipped (see `skipUnlessInstalled`).
  */

@@ -15,7 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const lockName = 'build.lock';
 const renewMs = 2000;
-/** A lock that is not renewed for this long is abandoned, even if its pid is alive: pids get reused. */
+/** A lock that is not renewed for this long counts as abandoned, even if its pid is alive: pids get reused. */
 const staleMs = 30_000;
 const retryMs = 100;
 
@@ -37,7 +37,7 @@ export function writeWhole(path, contents) {
 
 /**
  * Writes `files`, and then removes all other files in the folder.
- * It skips the top-level entries for whose name `isKept` is true.
+ * A top-level entry stays if `isKept(name)` is true.
  */
 export function replaceFiles(folder, files, isKept) {
   for (const { path, contents } of files) writeWhole(path, contents);
@@ -53,7 +53,7 @@ export function replaceFiles(folder, files, isKept) {
 function isAbandoned(lock) {
   try {
     if (Date.now() - statSync(lock).mtimeMs > staleMs) return true;
-    // a lock file that was just created is still empty. That reads as pid 0, so the lock counts as held
+    // a lock file that was just created is still empty. That gives pid 0, for which `kill` succeeds: the lock is held
     process.kill(Number(readFileSync(lock, 'utf8')), 0);
     return false;
   } catch (error) {

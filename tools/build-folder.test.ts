@@ -6,7 +6,7 @@ import t from 'tap';
 // @ts-expect-error the build's scripts have no types
 import { filesIn, replaceFiles, withBuildLock } from './build-folder.mjs';
 
-void t.test('replaceFiles leaves the new files and the kept ones, and no leftovers', async (t) => {
+void t.test('replaceFiles writes the new files, and deletes all others except those it is told to keep', async (t) => {
   const folder = t.testdir({
     'main.cjs': 'old',
     'main.cjs.123': 'interrupted',

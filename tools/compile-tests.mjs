@@ -64,7 +64,7 @@ function removeLeftovers(dist) {
 }
 
 /**
- * Unlinks the source maps of chunks that contain only packages.
+ * Removes the `sourceMappingURL` comment from chunks that contain only npm packages.
  * Node.js reads the map of each file that it loads, and these maps are the largest.
  */
 function dropMapsOfPackages(root, { outputs }) {

@@ -1,7 +1,8 @@
 /**
  * Generates apiserver/authorization/bootstrap-objects.generated.ts from api/data/kubernetes-bootstrap.json: the roles,
- * bindings, priority classes and flow schemas of a new Kubernetes cluster. Aggregated roles get the rules of the roles
- * that they select, which a controller would fill in later. Run: npx tsx tools/generate-bootstrap-policy.ts
+ * bindings, priority classes and flow schemas of a new Kubernetes cluster. Each aggregated role already gets the rules
+ * of the roles that it selects. In Kubernetes, a controller fills in these rules later.
+ * Run: npx tsx tools/generate-bootstrap-policy.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 

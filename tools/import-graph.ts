@@ -12,7 +12,7 @@ export interface Import {
   readonly isLazy: boolean;
 }
 
-/** True for tests and test helpers, which may import any of the parts that they test together. */
+/** True for tests and test helpers. They may import from any part of the project, to test several parts together. */
 export const isTestFile = (file: string): boolean => /\.test\.ts$|(^|\/)test(ing|data)\/|\/test-[^/]+$/.test(file);
 
 export function* sources(folder: string): Generator<string> {
@@ -79,8 +79,8 @@ export function fileCycles(imports: readonly Import[]): string[][] {
 }
 
 /**
- * Import cycles between sibling folders, by parent folder: an import of `a/y/2.ts` by `a/x/1.ts` is an edge from x to y
- * under a.
+ * Import cycles between sibling folders, keyed by their parent. If `a/x/1.ts` imports `a/y/2.ts`, the graph of `a` has
+ * an edge from `x` to `y`.
  */
 export function folderCycles(imports: readonly Import[]): Map<string, string[][]> {
   const graphs = new Map<string, Map<string, Set<string>>>();

@@ -1,6 +1,6 @@
 /**
- * Writes the lists derived from the files in api/kinds: the records for the API server, and typed names of the
- * resources for clients. Run it after you add or rename a kind: npm run kinds
+ * Generates two files from the kind definitions ("records") in api/kinds: the list of all kinds for the API server, and
+ * typed resource constants for clients. Run it after you add or rename a kind: npm run kinds
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,7 +36,7 @@ function readRecord(root: string, path: string): RecordFile[] {
   const info = resourceFor(group, version, plural);
   if (info === undefined) throw new Error(`${path}: the type table has no ${plural}.${version}.${group}`);
   const expected = recordPathOf(info);
-  // only the prefix must match, because the file name of a second version ends with that version
+  // compare only the prefix, because the file for an additional API version of a kind has that version as a suffix
   if (!`${folder}/${path}`.startsWith(expected)) throw new Error(`${folder}/${path}: should be ${expected}.ts`);
   return [{ path, name, info, isForClients: !servedElsewhere.test(text) }];
 }
@@ -50,7 +50,7 @@ function recordFiles(root: string): RecordFile[] {
     .flatMap((path) => readRecord(root, path));
 }
 
-/** Kinds of different groups may share a name. The later one is then prefixed with its folder's name. */
+/** Returns the source of the list of kinds. If two share a name, the second is prefixed with its folder's name. */
 function listText(records: readonly RecordFile[]): string {
   const taken = new Set<string>();
   const imports: string[] = [];

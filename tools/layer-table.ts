@@ -1,8 +1,8 @@
-/** The order of the project's folders. docs/internals/folders.md shows the same tables: change both together. */
+/** The import rules between folders. docs/internals/folders.md shows the same tables: change both together. */
 
 /**
  * The folders that each folder may import, besides itself and base/.
- * A file follows the entry with the longest matching path.
+ * For each file, the entry with the longest matching path applies.
  */
 export const mayImport: Readonly<Record<string, readonly string[]>> = {
   base: [],
@@ -125,13 +125,13 @@ export const mayImport: Readonly<Record<string, readonly string[]>> = {
   tools: ['api'],
 };
 
-/** Not part of the package. These may import everything, and only they and tests may import them. */
+/** Folders that the npm package omits. They may import anything. Only tests and these folders may import them. */
 export const unshipped: readonly string[] = ['bench/compare', 'e2e', 'testing'];
 
 /**
  * The only files of cluster/ that cli/, library/ and chaos/ may import.
  * The four entry points come first.
- * The rest are modules that few commands need, and that would slow down the startup of other commands.
+ * The rest are needed by few commands; exporting them from an entry point would slow the startup of all other commands.
  */
 export const clusterEntries: readonly string[] = [
   'cluster.ts',

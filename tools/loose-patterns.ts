@@ -5,7 +5,7 @@
 
 /** Matches the start of an assertion whose second argument is a pattern. */
 const call = /\b(?:t|test)\.(?:match|has|hasStrict|rejects|throws|resolveMatch)\(/g;
-/** A comment, a string, a regular expression, an empty pair of brackets, a bracket or a comma. */
+/** Matches a comment, a string, a regular expression, an empty pair of brackets, a bracket or a comma. */
 const token =
   /\/\/.*|(['"`])(?:\\[^]|(?!\1)[^\\])*\1|(?<=[(,:[]\s*)\/(?:\\.|\[(?:\\.|[^\]\\])*\]|[^/\\\n])+\/|(?<=[,:[]\s*)(?:\[\]|\{\})|[()[\]{},]/g;
 

@@ -16,7 +16,7 @@ const sourcesIn = (root: string): string[] =>
       .map((file) => join(folder, file)),
   );
 
-void t.test('a new kind needs one source file, and is served', async (t) => {
+void t.test('adding a kind changes only one source file, and the API server then serves the kind', async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'new-kind-'));
   t.teardown(() => rmSync(root, { recursive: true }));
   for (const folder of folders) cpSync(folder, join(root, folder), { recursive: true });

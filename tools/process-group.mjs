@@ -47,7 +47,7 @@ function tryKill(pid) {
   }
 }
 
-/** Kills until the cgroup is empty, because a process may fork before it is killed. */
+/** Kills the cgroup's processes repeatedly until none is left, because a process may fork before it is killed. */
 function killAll(folder) {
   for (let round = 0; round < 100; round++) {
     const pids = readFileSync(join(folder, 'cgroup.procs'), 'utf8').trim();

@@ -16,7 +16,7 @@ void t.test('suiteOf puts new end-to-end tests in the long suite, and new unit t
   for (const [file, suite] of Object.entries(suites)) t.equal(suiteOf(file), suite, file);
 });
 
-void t.test('the lists name only files and folders that exist', async (t) => {
+void t.test('quickEndToEnd, longUnits and linuxOnly name only files and folders that exist', async (t) => {
   const entries = [...quickEndToEnd, ...longUnits, ...linuxOnly] as string[];
   t.strictSame(
     entries.filter((entry) => !existsSync(entry.endsWith('/') ? entry : `${entry}.test.ts`)),

@@ -2,8 +2,8 @@
 //
 //     node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [--like-macos] [path ...]
 //
-// test-suites.mjs defines the suites. Without `--suite`, a folder argument selects the quick and the long tests in that
-// folder. Many files mostly wait for a cluster, an election or a timeout, so the runner starts more files while the
+// test-suites.mjs defines the suites. Without `--suite`, a folder argument runs that folder's `quick` and `long`
+// suites. Many files mostly wait for a cluster, an election or a timeout, so the runner starts more files while the
 // CPUs are partly idle.
 import { spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
@@ -32,7 +32,7 @@ const jobsMax = 8;
 // another job starts if the CPUs were idle for at least `idleShareMin` of the last `idleForMs`
 const idleShareMin = 0.15;
 const idleForMs = 200;
-// measure for longer before cluster tests, because a starting cluster takes a while to use its full CPU share
+// measure idleness for longer before starting a cluster test, because a new cluster takes a while to load the CPUs
 const idleForClusterMs = 700;
 
 function* testFiles(folder, suites) {
@@ -48,7 +48,7 @@ function* testFiles(folder, suites) {
 const environment = { TAP_BAIL: '0', NODE_ENV: 'test', GOGC: '400' };
 
 // NODE_EXTRA_CA_CERTS makes each start of Node.js three times slower, so we unset it.
-// Only the suite `peers` may need it, to reach registries.
+// It stays set for the suite `peers`, which may need it to reach registries.
 const extraCaEnvironment = (files) =>
   files.some((file) => suiteOf(file) === 'peers') ? {} : { NODE_EXTRA_CA_CERTS: undefined };
 
@@ -131,7 +131,7 @@ async function cpusIdle(forMs) {
 
 /**
  * Runs `jobs` processes at a time.
- * Without `jobs`, it runs one more than the number of CPUs, and adds further ones while the CPUs are idle.
+ * Without `jobs`, it runs one process per CPU plus one, and adds more while the CPUs are idle.
  */
 async function runAll(groups, jobs, start) {
   const jobsAtLeast = jobs ?? Math.min(availableParallelism() + 1, jobsMax);
@@ -186,7 +186,7 @@ function report(result) {
 }
 
 if (files.some(startsClusters)) {
-  // build once here, because the check for changed sources would double the time of a short `kuorum` command
+  // build once here, so that `kuorum` can skip its check for changed sources, which doubles a short command's time
   await build();
   environment.KUORUM_NO_BUILD = '1';
 }

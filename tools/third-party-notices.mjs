@@ -17,7 +17,7 @@ const nativeLicences = {
 /** `node_modules/a/node_modules/@b/c/index.js` → `node_modules/a/node_modules/@b/c` */
 const packageFolder = (file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0];
 
-/** Takes SPDX expressions such as `(Apache-2.0 AND BSD-3-Clause)`. Every licence that they name must be known. */
+/** True if `knownLicences` has every licence in an SPDX expression, such as `(Apache-2.0 AND BSD-3-Clause)`. */
 const isKnown = (licence) =>
   typeof licence === 'string' &&
   licence
@@ -42,8 +42,8 @@ function noticeOf(folder) {
 }
 
 /**
- * Returns the text for the bundled `files`, whose paths are relative to `root`. Throws if a package has an unknown
- * licence.
+ * Returns the licence notices for the bundled `files`, whose paths are relative to `root`. Throws if a package has an
+ * unknown licence.
  */
 export function thirdPartyNotices(root, files) {
   const folders = new Set(files.map(packageFolder).filter((folder) => folder !== undefined));

@@ -19,7 +19,7 @@ const isTest = (file: string): boolean => file.endsWith('.test.ts') || /(^|\/)te
 const outsideProduct = (file: string): boolean =>
   isTest(file) || /^(base|tools|bench|e2e|sim|check|chaos)\//.test(file);
 const isShipped = (file: string): boolean => !isTest(file) && !/^(tools|e2e|sim|bench\/compare)\//.test(file);
-/** The browser's only access to its clock, like base/clock.ts for Node.js. */
+/** The only browser file that may read the clock, like base/clock.ts for Node.js. */
 const browserClock = 'dashboard/page/now.ts';
 
 /** These files may open connections, because they check the destination with `Egress` first. */
@@ -43,7 +43,7 @@ const rules: readonly Rule[] = [
   },
   {
     pattern: /\bAbortSignal\.any\(/,
-    what: 'leaves a reference on a long-lived signal for each call; use linkedAbort',
+    what: 'each call leaks a reference on a long-lived signal; use linkedAbort',
     except: (file) => !isShipped(file),
   },
   { pattern: /\bMath\.random\(/, what: 'uses random numbers outside base/', except: outsideProduct },
@@ -60,7 +60,7 @@ const rules: readonly Rule[] = [
   },
   {
     pattern: /\b(const|let) \[[^=]*\] = \[(?!\.\.\.)(?!.*\]\.\w+\().*\];/,
-    what: 'hides which value belongs to which name; write one declaration a line',
+    what: 'hides which value belongs to which name; write one declaration per line',
     except: () => false,
   },
   {
@@ -111,7 +111,7 @@ for (const file of files) {
   }
   for (const line of file.startsWith('tools/') ? [] : loosePatterns(text))
     problems.push(
-      `${file}:${line}: this pattern accepts too much; use strictSame or hasStrict, or in match: /^Name$/, { length: 0 }, Object`,
+      `${file}:${line}: this pattern accepts too much; use strictSame or hasStrict, or write /^Name$/ for 'Name', { length: 0 } for [], and Object for {}`,
     );
   if (isTest(file) || !/\.tsx?$/.test(file)) continue;
   for (const { name, line, length } of functionLengths(text)) {
@@ -122,7 +122,7 @@ for (const file of files) {
 }
 for (const [path, text] of generatedFiles()) {
   if (!existsSync(path) || readFileSync(path, 'utf8') !== text)
-    problems.push(`${path}: is not current; run: npm run kinds`);
+    problems.push(`${path}: is out of date; run: npm run kinds`);
 }
 for (const problem of problems) console.error(problem);
 console.log(`tidy: ${files.length} files, ${problems.length} problems`);

@@ -1,6 +1,6 @@
 /**
- * Durations come from the monotonic clock (docs/internals/time.md). Any file may write the wall clock into a timestamp.
- * Only the files and folders here may use it in other ways.
+ * Durations come from the monotonic clock (docs/internals/time.md). Any file may read the wall clock for a timestamp.
+ * Other uses are allowed only in the files and folders listed here.
  */
 
 /** These files only store or display the time, or use it in a name. */
@@ -40,8 +40,8 @@ const stamps = [
 ];
 
 /**
- * These files compare the wall clock with dates: schedules, the validity of tokens and certificates, and ages for
- * clean-ups that may run late.
+ * These files compare the wall clock with dates: for schedules, for the validity of tokens and certificates, and for
+ * clean-ups by age, where a delay does no harm.
  */
 const dates = [
   'apiserver/audit/file-sink.ts',
@@ -101,7 +101,7 @@ const corrected = [
   'node/simulator/container-times.ts',
 ];
 
-/** These files align periodic work with that of other processes, and never wait much longer than a period. */
+/** These files align periodic work across processes. A clock jump cannot make them wait much longer than one period. */
 const phases = ['client/lease-witness.ts', 'node/kubelet/node/node-agent.ts'];
 
 /** These files compute a date for other code or another process. */
@@ -133,7 +133,7 @@ export function wallClockProblem(file: string, line: string): string | undefined
   const rest = line.replace(timestamp, '');
   if (file === 'base/clock.ts' || !anyReading.test(rest)) return undefined;
   if (duration.test(rest) && !isAmong(makeDates, file))
-    return 'makes a duration from the wall clock; use monotonicMs or elapsedMs';
+    return 'measures a duration with the wall clock; use monotonicMs or elapsedMs';
   if (isAmong(readers, file)) return undefined;
   return 'reads the wall clock, which may jump; use monotonicMs, elapsedMs or StoredTimes, or list the file in tools/wall-clock-uses.ts';
 }

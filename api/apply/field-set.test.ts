@@ -19,7 +19,7 @@ void t.test('path elements are normalized, printed and ordered as in Kubernetes'
   t.equal(keyElement([['name', 'a<b']]), 'k:{"name":"a\\u003cb"}', 'HTML is escaped as Go escapes it');
   t.equal(valueElement('\b'), 'v:"\\u0008"');
   t.equal(canonicalElement('k:{ "b": 1, "a": "x" }'), 'k:{"a":"x","b":1}', 'keys are sorted, spaces dropped');
-  t.equal(canonicalElement('x:whatever'), undefined, 'unknown kinds are skipped');
+  t.equal(canonicalElement('x:whatever'), undefined, 'elements with an unknown prefix are skipped');
   t.throws(() => canonicalElement('f'), { message: 'key must be 2 characters long:' });
   t.throws(() => canonicalElement('nocolon'), { message: 'missing colon: nocolon' });
   t.throws(() => canonicalElement('i:x'), { message: 'strconv.Atoi: parsing "x": invalid syntax' });
@@ -70,7 +70,7 @@ void t.test('FieldSet operations treat a path and the paths below it as separate
   t.strictSame(intersection(a, setOf([spec, 'f:template'])), {});
   t.strictSame(union(setOf([spec, 'f:x']), setOf([spec])), { 'f:spec': { '.': {}, 'f:x': {} } });
   t.strictSame(union(setOf([spec]), setOf([spec, 'f:x'])), { 'f:spec': { '.': {}, 'f:x': {} } });
-  t.strictSame(difference(setOf([spec, 'f:x']), setOf([spec, 'f:x'])), {}, 'no node is left empty');
+  t.strictSame(difference(setOf([spec, 'f:x']), setOf([spec, 'f:x'])), {}, 'empty parents are pruned');
   t.equal(difference(a, setOf(['f:status'])), a, 'an unchanged set is reused');
   t.end();
 });

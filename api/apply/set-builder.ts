@@ -27,13 +27,13 @@ export class SetBuilder {
         parent[element] = made;
         this.#nodes.push(made);
       } else {
-        // a leaf that gets children needs its own "." to stay a member
+        // a leaf that gets children stays in the set only if it has a "." entry
         if (d < depth && isEmptySet(known)) known[self] = {};
         this.#nodes.push(known);
       }
     }
     const node = this.#nodes[depth] as GrowingFieldSet;
-    this.leave(depth); // so that adding a child visits this node again, and marks it
+    this.leave(depth); // so that the loop above gives this node its "." when a child is added
     if (!isEmptySet(node) && !Object.hasOwn(node, self)) node[self] = {};
   }
 

@@ -1,4 +1,4 @@
-/** Typed schemas of built-in types, from the type table. */
+/** Converts the table of built-in API types to the schemas that server-side apply uses. */
 import { schemaOf, structOf, type GroupVersionKind, type SchemaField, type TypeNode } from '../schema/schema.ts';
 import type { FieldFact } from '../schema/table.ts';
 import { atomicSchema, deducedSchema, type ListSchema, type MapSchema, type TypedSchema } from './typed-schema.ts';
@@ -45,8 +45,8 @@ function structMap(typeName: string, atomic: boolean): MapSchema {
 const zeros: Partial<Record<TypeNode['kind'], unknown>> = { string: '', int32: 0, int64: 0, float64: 0, bool: false };
 
 /**
- * Returns the default of a list item's key field. Without a declared default, a field that Go always writes defaults to
- * its zero value.
+ * Returns the default of a list item's key field. Without a declared default, it is the zero value, unless Go may omit
+ * the field (omitempty or a pointer).
  */
 function keyDefault({ node, fact }: SchemaField): unknown {
   if (fact.default !== undefined && !fact.default.startsWith('ref(')) return JSON.parse(fact.default) as unknown;
@@ -55,7 +55,7 @@ function keyDefault({ node, fact }: SchemaField): unknown {
 
 const atomic = new Map<string, TypedSchema>();
 
-/** Returns a struct's schema for a field that overrides whether the struct is atomic. */
+/** Returns a struct's schema with `atomic` set to `isAtomic`, for fields that override the struct's own setting. */
 function structAs(typeName: string, isAtomic: boolean): TypedSchema {
   const own = tableSchema(typeName);
   if (own.map?.atomic === isAtomic) return own;
@@ -122,7 +122,7 @@ function schemaOfNode(node: TypeNode, fact?: FieldFact): TypedSchema {
   }
 }
 
-/** Uses the field's list type, or else its strategic merge patch strategy. */
+/** Builds a list's schema from the field's `listType`, or else from its `patchStrategy`. */
 function listSchema(element: TypeNode, fact: FieldFact | undefined): ListSchema {
   const merged = fact?.patchStrategy?.split(',').includes('merge') ?? false;
   const keys = fact?.listMapKeys ?? (fact?.listType === undefined && merged ? keysOf(fact?.patchMergeKey) : []);

@@ -2,7 +2,7 @@
 import type * as V1 from '../types/autoscaling-v1.ts';
 import type * as V2 from '../types/autoscaling-v2.ts';
 
-/** Drops undefined fields. List the fields in the order of Go's struct, because the annotation's JSON keeps it. */
+/** Drops undefined fields. Pass the fields in the order of Go's struct: the annotation's JSON keeps their order. */
 function withoutUndefined<T extends object>(fields: { [K in keyof T]: T[K] | undefined }): T {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) as T;
 }
@@ -65,7 +65,7 @@ const identifier = (name: string, selector: V2.MetricIdentifier['selector']): V2
 
 function objectTarget({ averageValue, targetValue }: V1.ObjectMetricSource): V2.MetricTarget {
   if (averageValue === undefined) return { type: 'Value', value: targetValue ?? zero };
-  // v1 cannot omit the value, so 0 stands for a missing one
+  // `targetValue` is required in v1, so 0 means that it is not set
   return withoutUndefined({ type: 'AverageValue', value: isZero(targetValue) ? undefined : targetValue, averageValue });
 }
 

@@ -187,7 +187,7 @@ void t.test('evaluate stops expressions that take too long', async (t) => {
   const dear = evaluate(compiled('sets.contains(object, object.map(x, x)) || true'), { object: long });
   t.ok('error' in dear, 'a call that would exceed the cost limit does not start');
   const refund = compiled('(object.flatten(-1000000) == [] || true) && object.all(a, a >= 0)');
-  t.ok('error' in evaluate(refund, { object: fromJson(list) }, 100), 'a negative depth does not lower the cost');
+  t.ok('error' in evaluate(refund, { object: fromJson(list) }, 100), 'a negative flatten depth does not refund cost');
 });
 
 void t.test('flatten handles an inner list of 200,000 items', async (t) => {

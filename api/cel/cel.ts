@@ -7,7 +7,7 @@
  *     if ('error' in outcome) …             "no such key: max"
  *
  * We have our own implementation, because JavaScript libraries lack parts of the language that Kubernetes uses. They
- * also lack the checks, costs and messages of cel-go.
+ * also lack cel-go's type checking, cost accounting and error messages.
  */
 import { check, type Checked } from './checking/checker.ts';
 import type { Environment } from './environment.ts';
@@ -22,7 +22,7 @@ import type { Expr } from './syntax/ast.ts';
 import type { CelType } from './types.ts';
 import type { CelValue } from './values.ts';
 
-/** The cost limit of one expression, in cel-go's units: about a tenth of a second. */
+/** The cost limit of one expression, in cel-go's units. It equals about a tenth of a second of evaluation. */
 export const perCallCostMax = 1_000_000;
 
 export interface Program {
@@ -35,7 +35,8 @@ export interface Program {
 }
 
 /**
- * Why an expression cannot run: a compile error (`ERROR: <input>:1:1: …`), or an invalid literal that planning finds.
+ * Why an expression cannot run: a compile error (`ERROR: <input>:1:1: …`), or an invalid literal that is found later,
+ * when the program is built.
  */
 export interface Refusal {
   readonly error: string;
@@ -46,7 +47,7 @@ export type Compiled = Program | Refusal;
 
 export type Outcome = ({ readonly value: CelValue } | { readonly error: Error }) & { readonly cost: number };
 
-/** Parses, checks and plans an expression. */
+/** Parses and type-checks an expression, and builds a program that can be evaluated. */
 export const compile = (expression: string, environment: Environment): Compiled => {
   const source = new Source(expression);
   const issues: Issue[] = [];
@@ -64,7 +65,7 @@ export const compile = (expression: string, environment: Environment): Compiled 
   }
 };
 
-/** Formats a compile error as Kubernetes does for all expressions except a `messageExpression`. */
+/** Formats a compile error as Kubernetes does. Kubernetes uses a different format only for a `messageExpression`. */
 export const refusalText = ({ error, stage }: Refusal): string =>
   `${stage === 'compilation' ? 'compilation' : 'program instantiation'} failed: ${error}`;
 

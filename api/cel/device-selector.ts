@@ -85,7 +85,7 @@ function attributeValue({ bool, int, string, version, bools, ints, strings, vers
   return fromJson(bool ?? int ?? string);
 }
 
-/** `gpu.example.com/model` names its domain; a bare `model` belongs to the driver's domain. */
+/** Groups values by the domain in their name, as in `gpu.example.com/model`. A bare `model` has the driver's domain. */
 function byDomain<T>(
   named: Readonly<Record<string, T>> | undefined,
   driver: string,

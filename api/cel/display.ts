@@ -49,7 +49,7 @@ const doubleText = (value: number, exponentMin: number): string => {
 /** Formats a double for `string()`. Exponent notation starts at 1e6: `string(1234567.5)` is `1.2345675e+06`. */
 export const formatDouble = (value: number): string => doubleText(value, 6);
 
-/** A value inside an error message. */
+/** Formats a value for an error message. */
 export const displayValue = (value: CelValue): string => {
   if (value === null) return 'null';
   if (typeof value === 'number') return doubleText(value, 21);

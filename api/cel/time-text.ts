@@ -83,7 +83,9 @@ export const parseTimestamp = (text: string): CelTimestamp | undefined => {
   return checkedTimestamp(BigInt(date.getTime() / 1000 - offset) * nanosPerSecond + nanos, offset);
 };
 
-/** Returns how many seconds a zone is ahead of UTC at a moment. The zone is an offset (`-08:00`) or an IANA name. */
+/**
+ * Returns how many seconds a time zone is ahead of UTC at `epochMs`. The zone is an offset (`-08:00`) or an IANA name.
+ */
 const zoneOffset = (zone: string, epochMs: number): number => {
   const fixed = /^([+-]?)(\d{2}):(\d{2})$/.exec(zone);
   if (fixed !== null) {
@@ -114,7 +116,7 @@ const zoneOffset = (zone: string, epochMs: number): number => {
   }
 };
 
-/** Returns the local time of the zone in the UTC fields of a Date. */
+/** Returns a Date that is shifted so that its UTC getters, such as getUTCHours, give the local time in `zone`. */
 export const localDate = ({ nanos }: CelTimestamp, zone = ''): Date => {
   const ms = Number(nanos / 1_000_000n - (nanos % 1_000_000n < 0n ? 1n : 0n));
   return new Date(ms + zoneOffset(zone, ms) * 1000);

@@ -60,7 +60,7 @@ void t.test('fieldValidation decides what happens to unknown fields', (t) => {
   t.end();
 });
 
-void t.test('null in a map of bytes becomes empty, and a required field of bytes stays null', (t) => {
+void t.test('null becomes an empty string in a map of []byte, but stays null in a required []byte field', (t) => {
   const secret = encode('{"data":{"password":null,"user":"YQ=="}}');
   const { object } = decodeBody(secret, 'application/json', { ...pod, kind: 'Secret' }, 'Strict');
   t.strictSame(object['data'], { password: '', user: 'YQ==' });
@@ -155,7 +155,7 @@ void t.test('keys such as __proto__ are plain data in maps, and unknown fields i
   t.end();
 });
 
-void t.test('YAML bodies decode like JSON, and duplicates are strict errors with their line', (t) => {
+void t.test('YAML bodies decode like JSON; a duplicate key is a strict decoding error with a line number', (t) => {
   const yaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: x\ndata:\n  a: "1"\n  a: "2"\n';
   const { object, warnings } = decodeBody(encode(yaml), 'application/yaml', configMap);
   // CR line endings, as old Mac editors write them

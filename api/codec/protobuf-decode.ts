@@ -13,7 +13,7 @@ import { emptyMessage, jsonSchemaType, structOf } from '../schema/schema.ts';
 import { fieldValue, finishStruct, omitted, writableInteger } from './go-values.ts';
 import { nestingMax, parseJson } from './json-scanner.ts';
 
-/** The bytes are not a valid message. */
+/** Thrown if the bytes are not a valid protobuf message. */
 export class ProtobufError extends Error {
   override name = 'ProtobufError';
 }
@@ -22,7 +22,7 @@ type Json = Record<string, unknown>;
 /** Decodes the raw bytes of an embedded object (a RawExtension or FieldsV1), which are JSON or protobuf. */
 export type DecodeEmbedded = (bytes: Uint8Array) => unknown;
 
-// a string may begin with a byte order mark, for example a file in a ConfigMap
+// keep a leading byte order mark, because it is part of the value, for example of a file in a ConfigMap
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** Throws ProtobufError. */
@@ -52,7 +52,7 @@ function readStruct(reader: Reader, schema: StructSchema, end: number, embedded:
   return finishStruct(schema, object);
 }
 
-/** Reads fields up to `end` into `raw`. Embedded structs go there too, because JSON inlines them. */
+/** Reads fields up to `end` into `raw`. The fields of embedded Go structs go there too, because JSON inlines them. */
 function readFields(
   reader: Reader,
   schema: StructSchema,
@@ -190,7 +190,7 @@ function readSpecial(node: SpecialNode, bytes: Uint8Array, embedded: DecodeEmbed
   }
 }
 
-/** Reads a value that is a JSON schema or `node.other`. Fields 1 and 2 are (schema, list), or (bool, schema). */
+/** Reads a union of a JSON schema and a list or a bool. Its fields 1 and 2 are (schema, list) or (bool, schema). */
 function readSchemaOr(
   node: TypeNode & { kind: 'schemaOr' },
   bytes: Uint8Array,

@@ -31,7 +31,7 @@ interface Context {
   readonly strictErrors: Set<string>;
 }
 
-/** The location of a value: the last step of its path. Only errors need the whole path. */
+/** The location of a value: its parent and the last step of its path. The whole path is built only for errors. */
 interface Place {
   readonly parent: Place | undefined;
   /** the name of a field, the key of a map, or the index of an item */
@@ -79,7 +79,7 @@ export function goJsonType(value: unknown): string {
 }
 
 function wrongType(value: unknown, node: TypeNode, place: Place, what = goJsonType(value)): DecodeError {
-  // Go names only fields here, without indexes and keys
+  // the path in Go's message has only field names, without list indexes and map keys
   const fields = stepsTo(place).filter(({ struct }) => struct !== undefined);
   const path = fields.map(({ step }) => step).join('.');
   const into = fields.length === 0 ? 'Go value' : `Go struct field ${fields.at(-1)?.struct?.goName}.${path}`;
@@ -167,7 +167,7 @@ function decodeMap(value: unknown, node: TypeNode & { kind: 'map' }, place: Plac
     if (duplicates?.has(key)) strict(context, 'duplicate', place, key);
     const at = node.element.kind === 'struct' ? below(place, key) : place;
     const decoded = decodeNode(value[key], node.element, at, context);
-    // Kubernetes stores protobuf, whose maps of bytes cannot contain null
+    // null becomes '' in a map of bytes, because Kubernetes stores objects as protobuf, which has no null there
     const zero = node.element.kind === 'bytes' ? '' : zeroOf(node.element);
     setOwn(map, key, decoded === undefined ? zero : decoded);
   }

@@ -2,10 +2,7 @@ import type { TableRowCondition } from '../types/meta-v1.ts';
 
 export type Cell = string | number | boolean | null;
 
-/**
- * The description of a column: a string, or the API type and field whose description it reuses (`['core.v1.PodSpec',
- * 'nodeName']`).
- */
+/** A column's description: a string, or the API field to copy it from, such as `['core.v1.PodSpec', 'nodeName']`. */
 export type ColumnText = string | readonly [type: string, field: string];
 
 /** The cells that `kubectl get` shows for a kind. The type table has the names and types of the columns. */

@@ -6,7 +6,7 @@ const m = 60 * s;
 const h = 60 * m;
 const d = 24 * h;
 
-// The boundaries of k8s.io/apimachinery/pkg/util/duration.
+// The durations at which k8s.io/apimachinery/pkg/util/duration changes its format.
 const cases: [number, string][] = [
   [-2 * s, '<invalid>'],
   [-1 * s, '0s'],
@@ -38,7 +38,7 @@ void t.test('humanDuration is precise for short durations and coarse for long on
   for (const [ms, text] of cases) t.equal(humanDuration(ms), text, `${ms} ms`);
 });
 
-void t.test('since returns <unknown> without a time', async (t) => {
+void t.test('since() returns <unknown> for a missing or invalid time', async (t) => {
   const now = Date.parse('2026-01-01T00:00:10Z');
   t.equal(since('2026-01-01T00:00:05Z', now), '5s');
   t.equal(since(undefined, now), '<unknown>');

@@ -2,7 +2,7 @@ import type { Scale } from '../types/autoscaling-v1.ts';
 import { age, nameOf } from './cell-text.ts';
 import type { Columns } from './columns.ts';
 
-/** The columns of the Scale that `/scale` returns. Scale is only a subresource, so it has no kind record. */
+/** The table columns for `/scale`. They are defined here because Scale, a subresource, has no record in api/kinds. */
 export const scaleColumns: Columns<Scale> = {
   cells: (object, nowMs) => [
     nameOf(object),

@@ -2,7 +2,7 @@ import { deepEqual } from '../meta/deep-equal.ts';
 import { getOwn, isObject } from '../meta/clone.ts';
 import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
-/** The value that the old object had at the same path. If it had none, callers pass undefined, not an OldValue. */
+/** The value at the same path in the object before the update. If there was none, callers pass undefined instead. */
 export interface OldValue {
   readonly value: unknown;
 }

@@ -23,7 +23,7 @@ function warningsWithin(definition: CustomResourceDefinition): string[] {
   return [...formats, ...[...new Set(sets)].sort()];
 }
 
-/** Returns warnings about settings that have no effect. Omits warnings that the old definition also causes. */
+/** Returns warnings about settings that have no effect. On an update, returns only new warnings. */
 export function definitionWarnings(
   definition: CustomResourceDefinition,
   old: CustomResourceDefinition | undefined,

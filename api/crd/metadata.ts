@@ -28,8 +28,8 @@ export function decodeMetadata(value: unknown, path = 'metadata'): DecodedMetada
 const join = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);
 
 /**
- * Converts the metadata of embedded objects to Go's form, and lists dropped fields.
- * Throws DecodeError for invalid metadata. Changes `value`. The caller handles the root.
+ * Converts the metadata of embedded objects to Go's form in place, and adds the paths of dropped fields to `unknown`.
+ * Throws DecodeError for invalid metadata. The caller converts the top-level object's metadata.
  */
 export function coerceEmbedded(value: unknown, schema: SchemaProps | undefined, unknown: string[], path = ''): void {
   if (schema === undefined) return;

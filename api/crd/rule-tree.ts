@@ -10,13 +10,13 @@ import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.t
 import { isUnchanged, oldItems, type OldValue } from './correlation.ts';
 import { additionalOf, embedded, itemsOf, validations, type SchemaProps } from './schema-props.ts';
 
-/** the total cost limit for all rules on one object, about a second */
+/** the total cost limit for all rules on one object; about one second of evaluation */
 const objectCostMax = 10_000_000;
 const messageBytesMax = 5 * 1024;
 
 interface NodeRule {
   readonly compiled: CompiledRule;
-  /** the shape of the rule's schema */
+  /** the shape (CEL type) of the schema that the rule belongs to */
   readonly shape: Shape;
 }
 

@@ -19,7 +19,7 @@ export function valueAtPath(object: unknown, path: string): unknown {
   return at;
 }
 
-/** Sets the value at a path and creates missing objects. Changes `object`. */
+/** Sets the value at a path in `object`, in place. Creates missing parent objects. */
 export function setAtPath(object: Record<string, unknown>, path: string, value: unknown): void {
   const parts = partsOf(path);
   const last = parts.pop() as string;

@@ -65,7 +65,7 @@ export const listMapKeys = 'x-kubernetes-list-map-keys';
 export const mapType = 'x-kubernetes-map-type';
 export const validations = 'x-kubernetes-validations';
 
-/** The schema of a list's items. Lists of schemas are not structural, so they are ignored. */
+/** The schema of a list's items. Undefined if `items` is an array, which structural schemas do not allow. */
 export const itemsOf = (schema: SchemaProps | undefined): SchemaProps | undefined =>
   Array.isArray(schema?.items) ? undefined : schema?.items;
 

@@ -5,13 +5,13 @@ import { validateClientConfig, validateReviewVersions } from '../validation/webh
 const strategies: readonly string[] = ['None', 'Webhook'];
 
 export interface ConversionRules {
-  /** true if the definition must name a review version that this server supports */
+  /** true if the CRD must list a ConversionReview version that this server supports */
   readonly needsKnownReview: boolean;
   /** true if the CA bundle must be valid: the definition is established, and its old bundle was valid or empty */
   readonly checksCaBundle: boolean;
 }
 
-/** Validates `spec.conversion`, with the field names of Kubernetes' internal form. */
+/** Validates `spec.conversion`. Error paths use the field names of Kubernetes' internal type, not those of v1. */
 export function validateConversion(
   conversion: CustomResourceConversion | undefined,
   path: string,

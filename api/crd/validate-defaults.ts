@@ -9,7 +9,7 @@ import { validateValue } from './value-validation.ts';
 
 const head = { apiVersion: 'validation/v1', kind: 'Validation' };
 
-/** Wraps a default in its enclosing objects, because parts of metadata cannot be checked alone. */
+/** Wraps a default value in its enclosing objects, because a metadata field can be validated only in a whole object. */
 type Surround = (value: unknown) => unknown;
 
 /** Checks that defaults match the schema and have no unknown fields. */

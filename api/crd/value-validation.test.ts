@@ -128,7 +128,7 @@ void t.test('validating an update reads each old list item only a few times', (t
   t.end();
 });
 
-void t.test('an update may reorder an invalid list only if its type is map, and never edit it', async (t) => {
+void t.test('an update of an invalid list is refused, unless it only reorders a list of type map', async (t) => {
   const random = seededRandom(1);
   for (let round = 0; round < 40; round++) {
     const type = random.below(2) === 0 ? 'map' : 'atomic';

@@ -17,7 +17,7 @@ import { additionalOf, intOrString, itemsOf, type SchemaProps } from './schema-p
 export interface ValueValidation {
   /** a prefix for the paths of errors: `status`, `spec.versions[0].…default` */
   readonly root?: string;
-  /** the old object, if errors in unchanged parts are ignored */
+  /** the old object; if given, errors in unchanged parts are ignored */
   readonly old?: OldValue;
 }
 

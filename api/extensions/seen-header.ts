@@ -1,5 +1,5 @@
 /**
- * Kuorum's own clients send this header with writes.
- * It holds the resource version that their slowest informer has reached.
+ * Kuorum's own clients send this header with writes. It holds the lowest resource version among their informers, so
+ * that the server can detect writes that are based on a cache from before a restore.
  */
 export const seenVersionHeader = 'kuorum-seen';

@@ -178,7 +178,7 @@ const cases: [apiVersion: string, kind: string, object: KubeObject, errors: stri
   ],
 ];
 
-void t.test('errors of cluster-wide kinds equal those of a real server', (t) => {
+void t.test('validation errors of cluster-scoped kinds equal those of a real server', (t) => {
   for (const [apiVersion, kind, object, errors] of cases) {
     const gvk = gvkOf(apiVersion, kind);
     const whole = applyDefaults({ metadata: { name: 'x' }, ...structuredClone(object) }, gvk);
@@ -211,7 +211,7 @@ void t.test('updates cannot change immutable fields', (t) => {
 
 const pem = '-----BEGIN CERTIFICATE-----\nMAA=\n-----END CERTIFICATE-----\n';
 
-void t.test('CertificateSigningRequest: /approval approves, /status issues', (t) => {
+void t.test('CertificateSigningRequest: only /approval may approve, and only /status may set the certificate', (t) => {
   const gvk = gvkOf(csr, 'CertificateSigningRequest');
   const condition = (type: string) => ({ type, status: 'True' });
   const old = { metadata, spec: request({}), status: {} };
@@ -240,7 +240,7 @@ void t.test('CertificateSigningRequest: /approval approves, /status issues', (t)
   t.end();
 });
 
-void t.test('/status checks the status only', (t) => {
+void t.test('an update of /status validates only the status', (t) => {
   const conditions = [{ type: 'a' }, { type: 'a' }];
   const object = { metadata, status: { conditions } };
   t.strictSame(validateStatusUpdate(gvkOf(flow, 'FlowSchema'), object, { metadata }).map(errorText), [

@@ -1,6 +1,6 @@
 /**
  * Sets defaults for omitted fields, as a real server does on every decode. Defaults come from the type table and from
- * the functions in the kind records. Both apply wherever a type appears, parents before children.
+ * each kind's `defaults` and `partDefaults` functions. Both apply wherever a type appears, parents before children.
  */
 import { isObject } from '../meta/clone.ts';
 import { formatQuantity, milliQuantityOf, millisOf, parseQuantity } from '../meta/quantity.ts';

@@ -29,7 +29,7 @@ void t.test('kind records refer only to nested types, columns and fields that ex
   t.end();
 });
 
-void t.test('subresources that are neither the object nor its scale have an action', (t) => {
+void t.test('each subresource has an action, unless its kind is Scale or the kind of its parent', (t) => {
   for (const { info, subresourceActions = {} } of kinds) {
     for (const { name, kind } of info.subresources) {
       const isPlain = kind === info.kind || kind === 'Scale';

@@ -6,7 +6,7 @@ const keyOf = ({ group, version, kind }: GroupVersionKind): string => `${group}/
 
 const byKind = new Map(allKinds.map((each) => [keyOf(each.info), each]));
 
-/** The record of a built-in kind. */
+/** Returns the definition of a built-in kind; undefined for any other kind. */
 export const kindOf = (gvk: GroupVersionKind): Kind | undefined => byKind.get(keyOf(gvk));
 
 export const builtInGroups: ReadonlySet<string> = new Set(allKinds.map(({ info }) => info.group));

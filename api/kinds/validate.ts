@@ -1,4 +1,4 @@
-/** The validation of built-in kinds, as their records define it. */
+/** Validates objects of built-in kinds by calling the validators in each kind's `Kind` record. */
 import { newErrors, type FieldError } from '../meta/field-error.ts';
 import type { KubeObject } from '../meta/kube-object.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';
@@ -13,7 +13,7 @@ function recordOf(gvk: GroupVersionKind): Kind {
   return record;
 }
 
-/** These groups accept finalizers without a slash, as custom resources do. */
+/** These API groups accept finalizer names without a domain prefix, as custom resources do. */
 const withAnyFinalizers = new Set(
   ['admissionregistration', 'apiextensions', 'apiregistration', 'node'].map((name) => `${name}.k8s.io`),
 ).add('policy');
@@ -40,7 +40,7 @@ function withMetadataErrors(object: KubeObject, old: KubeObject, own: FieldError
   return [...errors, ...newErrors(own, errors)];
 }
 
-/** `object` has the old resourceVersion, uid and creationTimestamp if the client omitted them. */
+/** If the client omitted resourceVersion, uid or creationTimestamp, the caller must first copy them from `old`. */
 export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] => [
   ...withMetadataErrors(object, old, recordOf(gvk).validateUpdate?.(object, old)),
   ...validateNewFinalizers(gvk, object, old),

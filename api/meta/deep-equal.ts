@@ -27,7 +27,7 @@ function equalIgnoring(isAbsent: (value: unknown) => boolean, a: unknown, b: unk
   return true;
 }
 
-/** Compares JSON values. Missing fields, empty lists and empty objects are equal. */
+/** Compares JSON values. A missing field, an empty list and an empty object all equal each other. */
 export const semanticEqual = (a: unknown, b: unknown): boolean => equalIgnoring(isEmpty, a, b);
 
 /**

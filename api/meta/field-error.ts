@@ -118,7 +118,7 @@ export function errorBody(error: FieldError): string {
 
 export const errorText = (error: FieldError): string => `${error.field}: ${errorBody(error)}`;
 
-/** Returns the errors that are not among `known`, such as those that an object did not have before an update. */
+/** Returns the errors that are not in `known`. Use it to find the errors that an update has introduced. */
 export function newErrors(errors: FieldError[], known: readonly FieldError[]): FieldError[] {
   if (known.length === 0) return errors;
   const texts = new Set(known.map(errorText));

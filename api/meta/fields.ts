@@ -13,7 +13,7 @@ export interface FieldMatcher {
   matches(object: unknown): boolean;
   readonly requirements: readonly FieldRequirement[];
   readonly empty: boolean;
-  /** the only value that the selector allows for `field`, for example for `metadata.name=x` */
+  /** the value that the selector requires `field` to have, such as `x` for `metadata.name=x` */
   exact(field: string): string | undefined;
   toString(): string;
 }
@@ -58,7 +58,7 @@ export const fieldPaths = (...paths: string[]): FieldLabels =>
 /** The field labels that selectors support by default. */
 export const metadataLabels = fieldPaths('metadata.name', 'metadata.namespace');
 
-/** Splits a selector. Values can contain `,` and `=` after a backslash. */
+/** Splits a selector at its commas. A value can contain `,` and `=` if they are escaped with a backslash. */
 function splitTerms(selector: string): string[] {
   return (selector.match(/(?:\\[^]|[^\\,])+\\?|\\/g) ?? []).filter((term) => term !== '');
 }
@@ -80,7 +80,7 @@ function unescapeValue(text: string): string {
   return value;
 }
 
-/** Parses the terms of a selector, for any kind. An object must match all terms. Throws SelectorError. */
+/** Parses a selector into terms that must all match. Does not check the field names. Throws SelectorError. */
 export function fieldRequirements(selector: string): FieldRequirement[] {
   return splitTerms(selector)
     .sort()
@@ -122,7 +122,7 @@ function readerOf(labels: FieldLabels | undefined, field: string): FieldReader {
 
 export const escapeValue = (value: string): string => value.replaceAll(/[\\,=]/g, (c) => `\\${c}`);
 
-/** Parses `fieldSelector=` for a kind with these labels. Throws SelectorError with Kubernetes' message. */
+/** Parses `fieldSelector=` for a kind whose fields are in `labels`. Throws SelectorError with Kubernetes' message. */
 export function parseFieldSelector(selector: string, labels?: FieldLabels): FieldMatcher {
   const parsed = fieldRequirements(selector).map((requirement) => ({
     requirement,

@@ -1,5 +1,5 @@
 /**
- * Keeps the digits of int64 values above 2^53 in content without a Go type: custom resources and embedded objects.
+ * Keeps int64 values above 2^53 exact in custom resources and embedded objects, whose content has no Go type.
  *
  * JSON.stringify cannot write a bigint, so in memory such a value is a string with a mark: `"\udc009007199254740993"`.
  * The mark is half a surrogate pair, which no valid Unicode string contains. Copies, patches and comparisons need no
@@ -10,7 +10,7 @@
 const mark = '\udc00';
 const marked = /^\udc00-?[1-9]\d{15,18}$/;
 
-/** Returns the JSON value of an integer. Like Go, it treats values beyond int64 as floats. */
+/** Returns a marked string for an int64 above 2^53, and otherwise a number. As in Go, larger values become floats. */
 export function integerValue(exact: bigint): number | string {
   const rounded = Number(exact);
   return Number.isSafeInteger(rounded) || BigInt.asIntN(64, exact) !== exact ? rounded : `${mark}${exact}`;

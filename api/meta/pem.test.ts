@@ -16,7 +16,7 @@ void t.test('pemBlocks finds blocks with matching BEGIN and END lines', (t) => {
   t.end();
 });
 
-void t.test('certificateRequestIn accepts only a request as the first block', (t) => {
+void t.test('certificateRequestIn requires the first PEM block to be a well-formed certificate request', (t) => {
   const request = block('CERTIFICATE REQUEST', '\nAA\nBB\n');
   t.equal(certificateRequestIn(request), 'AABB');
   t.equal(certificateRequestIn(block('CERTIFICATE REQUEST', '\nX: y\n\nAA\n') + request), undefined);

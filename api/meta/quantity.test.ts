@@ -13,7 +13,7 @@ import {
 } from './quantity.ts';
 
 void t.test('quantities are read like in apimachinery', (t) => {
-  // pairs made with k8s.io/apimachinery 0.36
+  // pairs of input and expected output, generated with k8s.io/apimachinery 0.36
   const wrong = readTestdata<[string, string][]>('../testdata/quantities.json').filter(([text, want]) => {
     try {
       return canonicalQuantity(text) !== want;

@@ -1,6 +1,6 @@
 /**
  * Exact resource quantities: `100m`, `1.5Gi`, `12e6`. An amount is a bigint of nano-units, the smallest that Kubernetes
- * supports (smaller parts are rounded away from zero).
+ * supports (finer fractions round away from zero).
  *
  *     1.5Gi → 1610612736000000000n nano, BinarySI → shown as 1536Mi
  */

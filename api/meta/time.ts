@@ -45,7 +45,7 @@ export class TimeError extends Error {
   override name = 'TimeError';
 }
 
-/** the parts of Go's layout with their patterns */
+/** the elements of Go's time layout (2006-01-02T15:04:05), each with the pattern that the input must match */
 const pieces: [layout: string, pattern: RegExp][] = [
   ['2006', /^\d{4}/],
   ['-', /^-/],
@@ -76,7 +76,7 @@ function numberAt(text: string, from: number, to: number): number {
 }
 
 /**
- * True for times that `formatTime` (or `formatMicroTime`) would write identically.
+ * True if the string is already in the exact form that `formatTime` (or `formatMicroTime`) writes.
  * Nearly all times have this form, and this check is much faster than parsing.
  */
 export function isNormalTime(text: string, isMicro = false): boolean {

@@ -34,7 +34,7 @@ export function orderMerged(
   const result: unknown[] = [];
   let next = 0;
   for (const item of others) {
-    // a new item of `order` has no position in `live`, so it goes before `item`
+    // take items from `named` until one comes after `item` in `live`; those that are not in `live` go before `item`
     while (next < named.length) {
       const itemIndex = placeIn(livePositions, item);
       const place = placeIn(livePositions, named[next]);

@@ -1,4 +1,4 @@
-/** Reads AppArmor profiles from annotations, which were used before there was a field. */
+/** Reads AppArmor profiles from annotations, which Kubernetes used before it had the `appArmorProfile` field. */
 import type { AppArmorProfile } from '../types/core-v1.ts';
 
 export const appArmorAnnotation = 'container.apparmor.security.beta.kubernetes.io/';

@@ -41,8 +41,8 @@ export const statusesByName = ({ status }: Pod) =>
   );
 
 /**
- * Returns the highest of three peaks, which differ during a resize: that of the spec, of the allocated resources, and
- * of the actual ones. The spec does not count if the node has found the resize infeasible.
+ * Computes `peakOf` for the desired, the allocated and the actual resources, and returns the maximum. The three differ
+ * during a resize. The desired resources are ignored if the node has found the resize infeasible.
  */
 export function heldPeakOf<T>(pod: Pod, arithmetic: Arithmetic<T>, field: ResourceField): T {
   const statuses = statusesByName(pod);

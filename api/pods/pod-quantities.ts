@@ -19,7 +19,7 @@ const exact: Arithmetic<Map<string, Quantity>> = {
 export const isPodLevelResource = (name: string): boolean =>
   name === 'cpu' || name === 'memory' || name.startsWith('hugepages-');
 
-/** Returns the peak of the containers alone, without pod-level resources and overhead. */
+/** Returns the containers' peak requests or limits, without pod-level resources and overhead. */
 export const aggregateResources = (spec: PodSpec | undefined, which: ResourceField): Map<string, Quantity> =>
   peakOf({ spec }, exact, ({ resources }) => resources?.[which]);
 

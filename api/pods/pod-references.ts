@@ -1,4 +1,4 @@
-/** Finds the objects that a pod's containers and volumes need, which its kubelet must read. */
+/** Finds the API objects that a pod refers to, such as Secrets and claims. The pod's kubelet must read them. */
 import type { EnvFromSource, EnvVar, Pod, Volume } from '../types/core-v1.ts';
 import { allContainers, containerLists } from './containers.ts';
 
@@ -117,8 +117,8 @@ export function referencedKind(pod: Pod): string {
 }
 
 /**
- * Returns how events refer to a container, such as `spec.initContainers{setup}`.
- * Undefined if the pod has none of that name.
+ * Returns the field path by which events refer to a container, such as `spec.initContainers{setup}`. Undefined if the
+ * pod has no such container.
  */
 export function containerFieldPath({ spec }: Pod, name: string | undefined): string | undefined {
   const list = containerLists.find((each) => spec?.[each]?.some((container) => container.name === name));

@@ -30,7 +30,7 @@ const maxOf = (a: Amounts, b: Amounts): Record<string, number> => combine(a, b, 
 
 const numbers: Arithmetic<Record<string, number>> = { zero: () => ({}), parse: amountsOf, sum: sumOf, max: maxOf };
 
-/** Returns a pod's peak requests. */
+/** Returns a pod's effective requests: its pod-level requests or else the peak of its containers, plus overhead. */
 export function podRequests(pod: Pod, arithmetic = numbers): Record<string, number> {
   const ofContainers = peakOf(pod, arithmetic, ({ resources }) => resources?.requests);
   return sumOf({ ...ofContainers, ...amountsOf(pod.spec?.resources?.requests) }, amountsOf(pod.spec?.overhead));
@@ -64,7 +64,7 @@ export function heldRequests(pod: Pod, arithmetic = numbers): Record<string, num
   return isInfeasible ? held : maxOf(asked, held);
 }
 
-/** Returns the limits of a whole pod, for resources that the pod or all of its containers limit. */
+/** Returns a pod's total limits. A resource is included only if the pod, or every container, has a limit for it. */
 export function podLimits(pod: Pod): Record<string, number> {
   const { containers = [], initContainers = [], resources, overhead } = pod.spec ?? {};
   const limits = peakOf(pod, numbers, (container) => container.resources?.limits);

@@ -30,7 +30,7 @@ void t.test('podRequests returns the most that the pod’s containers request at
       { cpu: 3000, memory: 1024 },
     ],
     [
-      'a sidecar adds to every container that starts after it',
+      'a sidecar’s request is added to that of each later init container',
       {
         initContainers: [{ ...container('s', { cpu: '1' }), restartPolicy: 'Always' }, container('i', { cpu: '3' })],
         containers: [container('a', { cpu: '1' })],

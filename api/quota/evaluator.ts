@@ -9,7 +9,7 @@ export interface QuotaOperation {
   readonly subresource: string;
 }
 
-/** Computes the quota usage of one resource's objects. Pure: it gets `nowMs` as a parameter. */
+/** Computes the quota usage of the objects of one API resource. It reads no clock: the caller passes `nowMs`. */
 export interface Evaluator<T = unknown> {
   readonly group: string;
   readonly resource: string;
@@ -18,9 +18,9 @@ export interface Evaluator<T = unknown> {
   /** returns those of a quota's resource names, such as `requests.cpu`, that this evaluator counts */
   matching(names: Iterable<string>): string[];
   usage(object: T, nowMs: number): QuantityList;
-  /** why a quota that limits `names` refuses the object, such as a missing request; '' if it is accepted */
+  /** why a quota that limits `names` refuses the object, such as a missing CPU request; '' if it is accepted */
   problem(names: readonly string[], object: T): string;
-  /** true if the object is in the scope. Most kinds have no scopes */
+  /** true if the object matches a quota scope, such as BestEffort. Most kinds match none */
   isInScope(scope: ScopedResourceSelectorRequirement, object: T): boolean;
 }
 
@@ -30,7 +30,7 @@ export const one: Quantity = quantityOf(1n);
 export const countName = (group: string, resource: string): string =>
   `count/${group === '' ? resource : `${resource}.${group}`}`;
 
-/** Older names for the counts of some kinds. */
+/** Older quota names for object counts, such as `secrets` for `count/secrets`. */
 const aliases: Readonly<Record<string, string>> = {
   '/configmaps': 'configmaps',
   '/resourcequotas': 'resourcequotas',

@@ -16,7 +16,7 @@ export const specialEvaluators: readonly Evaluator<never>[] = [
 const ignored: ReadonlySet<string> = new Set(['/bindings', '/events', 'events.k8s.io/events']);
 
 const known = new Map<string, Evaluator>(specialEvaluators.map((own) => [`${own.group}/${own.resource}`, own]));
-/** the size of the cache of evaluators */
+/** the maximum number of cached evaluators */
 const knownMax = 4_096;
 
 /** Returns the evaluator of a resource; undefined if it has no quotas. */

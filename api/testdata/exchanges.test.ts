@@ -47,8 +47,8 @@ function expectedKind(exchange: Exchange): GroupVersionKind {
 }
 
 /**
- * Exchanges that the test of defaults skips. Reviews are never stored and have no name.
- * The server adds a selector to Jobs and a finalizer to claims.
+ * Titles of the exchanges that the defaults test skips: self-subject reviews, which have no name and are never stored,
+ * and Jobs and PersistentVolumeClaims, to which the server adds a selector and a finalizer respectively.
  */
 const reviews = /^selfsubject|^job |^persistentvolumeclaim/;
 
@@ -90,7 +90,7 @@ function withoutServerParts(answer: JsonObject): JsonObject {
   // StatefulSets have this default since 1.37
   const strategy = object['kind'] === 'StatefulSet' ? spec['updateStrategy'] : undefined;
   if (isObject(strategy)) drop(strategy['rollingUpdate'], 'maxUnavailable');
-  // 1.32 wrote null here, newer versions write nothing
+  // Kubernetes 1.32 wrote `creationTimestamp: null` in templates; newer versions omit the field
   const template = spec['template'];
   if (isObject(template)) drop(template['metadata'], 'creationTimestamp');
   return object;

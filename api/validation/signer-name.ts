@@ -27,7 +27,7 @@ function firstWrong(
   return [];
 }
 
-/** `example.com/signer-name` */
+/** Validates a name of the form `example.com/signer-name`. */
 export function validateSignerName(path: string, name: string | undefined): FieldError[] {
   if (!name) return [required(path)];
   const segments = name.split('/');

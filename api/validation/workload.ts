@@ -1,4 +1,4 @@
-/** Validates the selector of a workload and its match with the template. */
+/** Validation that workload kinds share: selector, pod template and replica counts. */
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { matcherOfSelector, validateLabelSelector } from '../meta/labels.ts';

@@ -25,7 +25,7 @@ const folderName = /^pvc-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 export const volumeNameOf = (claimUid: string): string => `pvc-${claimUid}`;
 export const removalAnnotation = (volume: string): string => `${removalPrefix}${volume}`;
 
-/** Returns the volumes whose removal is in this state. */
+/** Returns the names of the volumes whose removal annotation has the value `at`. */
 export const removalsOf = (annotations: Readonly<Record<string, string>> = {}, at: Removal): string[] =>
   Object.entries(annotations)
     .filter(([key, value]) => key.startsWith(removalPrefix) && value === at)

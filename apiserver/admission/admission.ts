@@ -13,7 +13,7 @@ export const isFor = ({ entry }: AdmissionRequest, group: string, resource: stri
 export const isNewPod = (request: AdmissionRequest): boolean =>
   request.operation === 'CREATE' && request.subresource === '' && isFor(request, '', 'pods');
 
-/** Creates a plugin's 403 error, with the object's name or generateName. */
+/** Creates the 403 error with which a plugin denies a request. It shows the object's name or generateName. */
 export function refusal(request: AdmissionRequest, why: string): StatusError {
   const { name, generateName } = request.object?.metadata ?? {};
   const shown = request.name || name || generateName || 'Unknown';

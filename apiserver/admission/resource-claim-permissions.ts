@@ -1,4 +1,4 @@
-/** Permissions for parts of ResourceClaims. Kubernetes checks them during validation, so no flag turns them off. */
+/** Checks who may set certain fields of ResourceClaims. No flag turns this off: Kubernetes does it in validation. */
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import { forbidden, type FieldError } from '../../api/meta/field-error.ts';
 import { newInvalid } from '../../api/meta/status.ts';
@@ -46,7 +46,7 @@ function changedDrivers({ devices: now = [] }: ResourceClaimStatus, { devices: b
   return [...new Set([...lacking(now, before), ...lacking(before, now)].map(({ driver }) => driver))].sort();
 }
 
-/** True for the service account of a pod on the one node that has the claim's devices. */
+/** True if the claim is allocated on exactly one node, and the user is the service account of a pod on that node. */
 function isOnAllocatedNode({ name, extra }: User, { allocation }: ResourceClaimStatus): boolean {
   const values = extra?.['authentication.kubernetes.io/node-name'];
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values }] }];

@@ -5,7 +5,7 @@ import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { namespaceOf } from './matching.ts';
 
-/** The kinds of subresources whose bodies differ from the resource's kind. */
+/** The kind of the request body, for subresources whose body is not of the parent resource's kind. */
 const subresourceKinds = lookupTable<readonly [group: string, version: string, kind: string]>({
   scale: ['autoscaling', 'v1', 'Scale'],
   eviction: ['policy', 'v1', 'Eviction'],

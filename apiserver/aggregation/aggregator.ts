@@ -24,7 +24,7 @@ import { endpointOf, NoEndpoint } from './service-endpoint.ts';
 
 const group = 'apiregistration.k8s.io';
 const resource = 'apiservices';
-/** the interval of polling for local changes. Other servers' discovery is read again every `recheckMs` */
+/** how often to poll for local changes. The discovery of extension API servers is fetched again every `recheckMs` */
 const pollMs = 500;
 const recheckMs = 10_000;
 const requestTimeoutMs = 5_000;
@@ -39,14 +39,14 @@ const tooLong = (bytesMax: number): Error => new Error(`the response is longer t
 
 export interface AggregatorOptions {
   readonly services: LiveObjects<APIService>;
-  /** counts the changes to Services and endpoints */
+  /** returns a counter that grows with each change to a Service or its endpoints */
   readonly endpointChanges: () => number;
   readonly store: InternalObjectStore;
   readonly egress: Egress;
   /** deletes the APIService of an API that this server no longer has */
   readonly remove: (name: string) => Promise<void>;
   readonly identity: ClientPem | undefined;
-  /** the resources of this server */
+  /** the API resources that this server serves itself */
   readonly local: () => readonly ResourceInfo[];
   /** resolves with false while `local()` may still lack some of this server's resources */
   readonly isLocalKnown: () => Promise<boolean>;
@@ -238,7 +238,7 @@ export class Aggregator {
     });
   }
 
-  /** Returns the OpenAPI v3 paths of other servers' group versions. */
+  /** Returns the OpenAPI v3 paths of the group versions that available extension API servers serve. */
   openApiPaths(): Record<string, { serverRelativeURL: string }> {
     const shown = this.#remotes.all().filter(({ available }) => available);
     return Object.fromEntries(

@@ -23,7 +23,7 @@ void t.test('requestHeaders drops hop-by-hop, credential and identity headers, a
   t.end();
 });
 
-void t.test('userHeaders turns any key of extra into a valid header name that decodes to the key', (t) => {
+void t.test('userHeaders encodes any key of user.extra as a valid header name, reversibly', (t) => {
   const key = `${String.fromCharCode(...Array(256).keys()).toLowerCase()}😀`;
   const name = Object.keys(userHeaders({ name: 'a', groups: [], extra: { [key]: ['v'] } })).at(-1)!;
   t.doesNotThrow(() => validateHeaderName(name));
@@ -31,7 +31,7 @@ void t.test('userHeaders turns any key of extra into a valid header name that de
   t.end();
 });
 
-void t.test('forwardResponse does not join cookies, and aborts the response if the other server does', async (t) => {
+void t.test('forwardResponse keeps cookies separate, and aborts the response if the backend aborts', async (t) => {
   const seen: unknown[] = [];
   const stream = () => ({ write: (chunk: Buffer) => seen.push(String(chunk)), end: () => seen.push('end') });
   const reply = { header: (_: string, value: unknown) => seen.push(value), stream, cut: () => seen.push('cut') };

@@ -30,7 +30,7 @@ const ownHeaders: ReadonlySet<string> = new Set([
 /** the timeout for the response to an upgrade request */
 const answerTimeoutMs = 30_000;
 
-/** Returns the client's headers without those that could name another user. */
+/** Returns the headers to forward. It drops those that the client could use to impersonate another user. */
 export function requestHeaders(ctx: RequestContext): Record<string, string | string[]> {
   const headers: Record<string, string | string[]> = {};
   const ofConnection = (ctx.headers.connection ?? '').toLowerCase().split(/[\s,]+/);
@@ -62,7 +62,7 @@ function unavailable(ctx: RequestContext, why: string): void {
   ctx.reply.send(503, 'text/plain; charset=utf-8', `${why}\n`);
 }
 
-/** Forwards requests with the user's identity to another API server, and returns its responses. */
+/** Forwards requests to another API server on behalf of the user, and relays that server's responses. */
 export class ApiProxy {
   readonly #options: ApiProxyOptions;
 

@@ -18,7 +18,7 @@ interface CachedAgent {
 const connectionsMax = 10_000;
 const connectTimeoutMs = 5_000;
 
-/** Returns the headers that name the user. The other server trusts them because of our certificate. */
+/** Returns the headers that identify the user. The aggregated server trusts them because of our client certificate. */
 export function userHeaders({ name, uid, groups, extra = {} }: User): Record<string, string | string[]> {
   return {
     'x-remote-user': headerBytes(name),
@@ -33,7 +33,7 @@ export function userHeaders({ name, uid, groups, extra = {} }: User): Record<str
   };
 }
 
-/** Connections to other API servers with the front proxy's certificate. */
+/** Connections to aggregated API servers. They authenticate with the front-proxy client certificate. */
 export class RemoteConnections {
   readonly #identity: ClientPem;
   readonly #egress: Egress;

@@ -1,4 +1,4 @@
-/** The APIs of other servers, from the stored APIServices. */
+/** The aggregated APIs, which extension API servers serve. They are read from the stored APIServices. */
 import type { APIService } from '../../api/types/apiregistration-v1.ts';
 import type { LiveObjects } from '../flowcontrol/flow-controller.ts';
 
@@ -15,7 +15,7 @@ export interface RemoteService {
   readonly available: boolean;
   /** its priority in discovery; higher ones come first */
   readonly priority: readonly [group: number, version: number];
-  /** changes if the settings of its connections change */
+  /** a fingerprint of the connection settings: Service, port, CA and `insecure` */
   readonly identity: string;
 }
 

@@ -11,7 +11,7 @@ export interface AuditOptions {
   readonly nowMs: () => number;
 }
 
-/** Wraps authentication, and records requests that fail it. Their events have no user. */
+/** Wraps authentication, and audits the requests that fail it. Their audit events have no user. */
 export const failedAuthenticationAudit =
   ({ policy, sink, nowMs }: AuditOptions): Stage =>
   async (ctx, next) => {

@@ -38,7 +38,7 @@ export class FileSink implements AuditSink {
   readonly #clock: Clock;
   #fd: number;
   #bytes = 0;
-  /** true if a failed write has left part of a line */
+  /** true if a failed write has left an incomplete line at the end of the file */
   #isInsideLine = false;
   #compressing: Promise<void> = Promise.resolve();
 
@@ -75,7 +75,7 @@ export class FileSink implements AuditSink {
     }
   }
 
-  /** After a failure the old file stays open, and the next write tries again. */
+  /** If the rotation fails, the old file stays open, and the next write tries to rotate again. */
   #rotate(): void {
     const { path, compress } = this.#options;
     const extension = extname(path);
@@ -96,7 +96,7 @@ export class FileSink implements AuditSink {
     const folder = dirname(path);
     const begin = `${basename(path, extension)}-`;
     const stamped = /^(\d{4}-\d\d-\d\dT)(\d\d)-(\d\d)-(\d\d\.\d{3})/;
-    // during its compression, a backup has two files
+    // count a backup once, although it exists both with and without `.gz` while it is being compressed
     const backups = new Set(readdirSync(folder).map((name) => name.replace(/\.gz$/, '')));
     const old = [...backups]
       .filter((name) => name.startsWith(begin) && stamped.test(name.slice(begin.length)))

@@ -28,7 +28,7 @@ async function identify(authenticators: readonly Authenticator[], ctx: RequestCo
   return undefined;
 }
 
-/** True if one of the credentials is valid. `authenticationStage` reuses the result from `ctx.identified`. */
+/** True if the request has a valid credential. `authenticationStage` reuses the result from `ctx.identified`. */
 export const isKnown = async (authenticators: readonly Authenticator[], ctx: RequestContext): Promise<boolean> => {
   ctx.identified = identify(authenticators, ctx);
   return (await ctx.identified.catch(() => undefined)) !== undefined;

@@ -19,8 +19,8 @@ const same = (a: string, b: string): boolean =>
   a.length === b.length && timingSafeEqual(Buffer.from(a), Buffer.from(b));
 
 /**
- * Returns the token's sorted groups; undefined if one is not allowed for bootstrap tokens, which makes the token
- * invalid.
+ * Returns the token's user groups, sorted. Returns undefined if any group is not allowed for bootstrap tokens; such a
+ * token is invalid.
  */
 function groupsOf(secret: KubeObject): string[] | undefined {
   const extra = textOf(secret, 'auth-extra-groups');
@@ -31,7 +31,7 @@ function groupsOf(secret: KubeObject): string[] | undefined {
 
 /**
  * Checks bootstrap tokens (`abcdef.0123456789abcdef`), with which new nodes request a certificate.
- * Each is a Secret in kube-system.
+ * Each token is stored as a Secret in kube-system.
  */
 export class BootstrapTokenAuthenticator implements TokenAuthenticator {
   readonly #store: ObjectStore;

@@ -1,7 +1,7 @@
 import { addToGroup } from '../../base/grouped.ts';
 import type { RequestContext } from '../request/request-context.ts';
 
-/** Decodes UTF-8, because Node returns each byte as a character. */
+/** Decodes a header value as UTF-8, because Node.js decodes it as Latin-1. */
 function decoded(value: string): string {
   if (/^[\x20-\x7e]*$/.test(value)) return value;
   const text = Buffer.from(value, 'latin1').toString('utf8');
@@ -24,8 +24,8 @@ function linesByName(rawHeaders: readonly string[]): Map<string, string[]> {
 }
 
 /**
- * Returns the values of a header, one per line if the transport provides raw headers. Values can
- * contain commas, so joined lines would be ambiguous. `name` must be lower case.
+ * Returns a header's values. If the transport provides raw headers, each header line is one value, even if it contains
+ * commas. Otherwise the header is split at commas. `name` must be lower case.
  */
 export function headerValues({ headers, rawHeaders }: RequestContext, name: string): string[] {
   if (rawHeaders !== undefined) return (linesByName(rawHeaders).get(name) ?? []).map(decoded);

@@ -54,13 +54,13 @@ export function stripIdentityHeaders(settings: RequestHeaderSettings): Stage | u
   };
 }
 
-/** Reads the user from headers, if the proxy has opened the connection. */
+/** Reads the user from headers, if the connection has the front proxy's client certificate. */
 export class RequestHeaderAuthenticator implements Authenticator {
   readonly #authorities: readonly X509Certificate[];
   readonly #allowed: ReadonlySet<string>;
   readonly #names: Record<'user' | 'uid' | 'group' | 'extra', readonly string[]>;
   readonly #nowMs: () => number;
-  /** whether each certificate is the proxy's; an entry is freed with its connection */
+  /** caches whether each client certificate belongs to the proxy; an entry is freed with its connection */
   readonly #trusted = new WeakMap<DetailedPeerCertificate, boolean>();
 
   constructor(settings: RequestHeaderSettings, nowMs: () => number) {

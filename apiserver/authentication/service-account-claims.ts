@@ -7,8 +7,8 @@ import type { User } from '../../api/meta/user.ts';
 import { markTokenUsed } from './legacy-token-tracking.ts';
 
 /**
- * A token stays valid for this long after its object's deletion timestamp, because programs may still need the token
- * during shutdown.
+ * A token stays valid for this long after the deletion timestamp of its service account or bound object, because
+ * programs may still need the token during shutdown.
  */
 export const leewayMs = 60_000;
 
@@ -24,7 +24,7 @@ export interface PrivateClaims {
   readonly pod?: NamedReference;
   readonly secret?: NamedReference;
   readonly node?: NamedReference;
-  /** seconds since 1970; programs that use the token after this have not reloaded it */
+  /** if the token's lifetime was extended: the requested expiry, in seconds since 1970 */
   readonly warnafter?: number;
 }
 
@@ -79,7 +79,7 @@ function sameToken(stored: unknown, token: string): boolean {
 }
 
 /**
- * Checks a token that never expires. It is valid while its Secret contains exactly this token, and its account exists.
+ * Checks a legacy token, which has no expiry. Its Secret must still contain it, and its service account must exist.
  */
 export async function legacyAccount(
   claims: Record<string, unknown>,

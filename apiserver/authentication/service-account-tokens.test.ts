@@ -36,7 +36,7 @@ for (const [name, key] of [
   ['RSA', rsa],
   ['EC', ec],
 ] as const) {
-  void t.test(`a token signed with ${name} names its account until it expires`, async (t) => {
+  void t.test(`a token signed with ${name} authenticates its account until expiry`, async (t) => {
     const { tokens, clock } = await setup(key);
     const request = await tokens.mint({ kind: 'TokenRequest', spec: { expirationSeconds: 600 } }, 'n', 's');
     t.hasStrict(request, { status: { expirationTimestamp: '2026-01-01T00:10:00Z' } });
@@ -142,7 +142,7 @@ void t.test(
   },
 );
 
-void t.test('mint reads null as absent, because kubectl sends it', async (t) => {
+void t.test('mint treats null fields, which kubectl sends, as absent', async (t) => {
   const { tokens } = await setup(ec);
   const request = await tokens.mint(
     { spec: { audiences: null, expirationSeconds: null, boundObjectRef: null } },
@@ -195,7 +195,7 @@ void t.test('a pod’s token stays valid for a minute after its deletionTimestam
   t.equal(await tokens.authenticateToken(token), undefined);
 });
 
-void t.test('`extends` prolongs only tokens with the 3607 s lifetime that admission requests', async (t) => {
+void t.test('`extends` prolongs only tokens of 3607 s, the lifetime that admission sets', async (t) => {
   const { store, clock } = await setup(ec);
   const tokens = new ServiceAccountTokens({ store, nowMs: () => clock.now, signingKey: ec, extends: true });
   const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name: 'p' };

@@ -2,7 +2,7 @@ import * as crypto from 'node:crypto';
 
 /**
  * Uses the one-shot `crypto.hash` if it exists (since Node.js 20.12).
- * It is three times as fast, and each request with a token needs a hash.
+ * It is three times as fast as `createHash`, which matters because the token of every request is hashed.
  */
 const hash = (crypto as Partial<typeof crypto>).hash;
 

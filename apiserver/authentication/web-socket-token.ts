@@ -6,13 +6,13 @@ const base64Url = /^[\w-]+$/;
 
 export interface WebSocketToken {
   readonly token: string;
-  /** the header without the token */
+  /** the Sec-WebSocket-Protocol header without the token */
   readonly otherProtocols: string;
 }
 
 /**
- * Browsers cannot set headers for a WebSocket, so they send the token as one of the subprotocols. There must be another
- * protocol that the server can choose. Throws 401 for an invalid token; returns undefined without one.
+ * Browsers cannot set headers for a WebSocket, so they send the token as a subprotocol. They must also offer a real one
+ * for the server to choose. Throws 401 if the token is malformed; returns undefined if there is no token.
  */
 export function webSocketToken(headers: IncomingHttpHeaders): WebSocketToken | undefined {
   const offered = headers['sec-websocket-protocol'];

@@ -34,7 +34,7 @@ export class WebhookTokenAuthenticator implements TokenAuthenticator {
   readonly #audiences: readonly string[];
   readonly #cache: ExpiringCache<Answer>;
 
-  /** `audiences` are those of this server */
+  /** `audiences` are this API server's own token audiences */
   constructor(settings: TokenWebhookSettings, audiences: readonly string[], nowMs: () => number, egress: Egress) {
     this.#settings = settings;
     this.#client = new WebhookClient(egress);

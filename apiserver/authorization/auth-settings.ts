@@ -10,22 +10,22 @@ import type { AuditSink } from '../audit/audit-record.ts';
 
 /** An API server's options for authentication and authorization. Keys and certificates are PEM. */
 export interface AuthSettings {
-  /** the CA of client certificates; without it, certificates identify no users */
+  /** the CA that verifies client certificates; without it, certificate authentication is off */
   readonly clientCa?: string;
   /** a front proxy that authenticates users; without it, identity headers such as X-Remote-User are ignored */
   readonly requestHeader?: RequestHeaderSettings;
   /**
-   * the connection to kubelets, for logs and similar requests; default: no certificate, and the address in the node's
-   * status
+   * how to connect to kubelets, for logs and similar requests; by default, the API server uses the address in the
+   * node's status and sends no client certificate
    */
   readonly kubeletClient?: KubeletClientSettings;
-  /** default: anonymous requests can read only health and version */
+  /** default: anonymous requests can read only the health and version endpoints */
   readonly anonymous?: AnonymousSettings;
   /** the content of a token file, as in --token-auth-file */
   readonly tokenFile?: { readonly text: string; readonly name: string };
   /** the keys for service account tokens; without them, such tokens are neither issued nor accepted */
   readonly serviceAccounts?: ServiceAccountKeys;
-  /** the audiences of this server; default: the issuer of service account tokens */
+  /** the token audiences that this server accepts; default: the issuer of service account tokens */
   readonly audiences?: readonly string[];
   /** returns the external JWT issuers; it must return a new array whenever they change */
   readonly jwt?: () => readonly JwtSettings[];

@@ -74,8 +74,8 @@ async function firstAllowedMode(
 const rememberedUsersMax = 10_000;
 
 /**
- * Handles `kubectl --as=…`: the request runs as another user, if the real one may impersonate each part of that
- * identity.
+ * Handles `kubectl --as=…`: the request runs as another user, if the authenticated user may impersonate each part of
+ * that identity (name, uid, groups and extra).
  */
 export function impersonationStage(authorizer: Authorizer, hasConstrained = true): Stage {
   /**

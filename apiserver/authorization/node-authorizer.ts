@@ -11,7 +11,7 @@ import type { NodePaths } from './node-paths.ts';
 import { ruleAllows } from './rbac-rules.ts';
 
 const yes: Decision = { allowed: true, reason: '' };
-/** This is not a final denial, because a role may still allow the request. */
+/** Means "no opinion", not a final denial: RBAC may still allow the request. */
 const no = (reason = ''): Decision => ({ allowed: false, reason });
 const leaseNamespace = 'kube-node-lease';
 

@@ -15,7 +15,7 @@ export interface PolicyReader {
   roleRules(namespace: string, name: string): Promise<readonly PolicyRule[] | undefined>;
 }
 
-/** Returns the current policy for one decision. */
+/** Provides a new reader of the current policy for each authorization decision. */
 export interface PolicySource {
   current(): PolicyReader;
 }
@@ -40,7 +40,7 @@ function rulesOf(role: ClusterRole, all: Iterable<ClusterRole>): PolicyRule[] {
   return [...own, ...selected.flatMap((other) => other.rules ?? [])];
 }
 
-/** Reads each list at most once. It is created for one decision. */
+/** Serves one authorization decision, and caches each list of roles or bindings that it reads. */
 class StoredPolicy implements PolicyReader {
   readonly #read: (resource: string, kind: string, namespace?: string) => Promise<readonly unknown[]>;
   readonly #lists = new Map<string, Promise<readonly unknown[]>>();

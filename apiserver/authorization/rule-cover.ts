@@ -2,7 +2,7 @@
 import type { PolicyRule } from '../../api/types/rbac-v1.ts';
 import { pathMatches } from './rbac-rules.ts';
 
-/** A single permission: a verb for a resource, for one object, or for a path. */
+/** A single permission: one verb on a resource, on a named object, or on a non-resource URL. */
 type Right =
   | { readonly verb: string; readonly group: string; readonly resource: string; readonly name: string | undefined }
   | { readonly verb: string; readonly url: string };
@@ -49,13 +49,13 @@ const asRule = (right: Right): PolicyRule =>
         ...(right.name === undefined ? {} : { resourceNames: [right.name] }),
       };
 
-/** The maximum number of missing permissions in the message. */
+/** The maximum number of missing permissions that the error message lists. */
 const missingMax = 16;
 const checkedMax = 10_000;
 
 /**
- * Groups the values by the held rules that match them, and returns one value per group.
- * All values in a group give the same result.
+ * Values that match exactly the same rules in `held` are equivalent for the permission check. Returns one value from
+ * each set of equivalent values.
  */
 function representatives(values: readonly string[], held: readonly PolicyRule[], ruleMatches: RuleMatcher): string[] {
   const found = new Map<string, string>();
@@ -68,7 +68,7 @@ function representatives(values: readonly string[], held: readonly PolicyRule[],
 type RuleMatcher = (rule: PolicyRule, value: string) => boolean;
 
 /**
- * Reduces a rule to representative values. A rule with a thousand verbs, groups and resources has a billion
+ * Reduces a rule to representative values. A rule with 1,000 verbs, 1,000 API groups and 1,000 resources has a billion
  * permissions, and checking each would block the server.
  */
 const condensed = (rule: PolicyRule, held: readonly PolicyRule[]): PolicyRule => ({

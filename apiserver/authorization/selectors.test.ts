@@ -21,7 +21,7 @@ void t.test('webhooks get the selectors of a request as requirements', async (t)
   t.strictSame(reviewSelectors({ fieldSelector: 'broken', labelSelector: '((' }), {});
 });
 
-void t.test('a requirement of a review cannot add terms to the selector', async (t) => {
+void t.test('the key or value of a requirement cannot inject extra terms into the field selector', async (t) => {
   const requirements = [
     { key: 'spec.nodeName=one,a', operator: 'In', values: ['1'] },
     { key: 'b', operator: 'In', values: ['1,spec.nodeName=one'] },

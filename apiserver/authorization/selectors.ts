@@ -22,7 +22,10 @@ const fieldOperators = new Map([
   ['NotIn', '!='],
 ]);
 
-/** Leaves out an invalid selector. That is safe: the user then needs permission for more objects, not fewer. */
+/**
+ * Returns no requirements if the selector is invalid. That is safe: without a selector, the user needs permission for
+ * more objects, not fewer.
+ */
 function valid<T>(read: () => readonly T[]): readonly T[] {
   try {
     return read();
@@ -53,7 +56,7 @@ export function reviewSelectors({ fieldSelector = '', labelSelector = '' }: Requ
 export function requestSelectors({ fieldSelector, labelSelector }: ReviewSelectors): RequestSelectors {
   const fields = fieldSelector?.requirements?.flatMap(({ key, operator, values = [] }) => {
     const sign = fieldOperators.get(operator);
-    // skip keys with selector syntax, which could inject further terms
+    // skip keys that contain selector syntax, because such a key could inject further requirements
     if (sign === undefined || values.length !== 1 || /[\\,=!]/.test(key)) return [];
     return [`${key}${sign}${escapeValue(values[0] ?? '')}`];
   });

@@ -7,7 +7,7 @@ import { kubernetesEndpoints, type ServerAddress } from './kubernetes-service.ts
  *     ours              10.0.0.1:6443, or 10.0.0.1:6443/ID    JSON with the port
  *     kube-apiserver    10.0.0.2                              protobuf or JSON, without a port
  *
- * The key alone is ambiguous, because `fd00::1:6443` is also an IPv6 address, so we check the value.
+ * Only the value shows whether the key has a port, because a key such as `fd00::1:6443` is also a valid IPv6 address.
  */
 export interface Announcement {
   /** the key below `masterleases/` */
@@ -27,7 +27,7 @@ function parse({ name, value }: Announcement): { host: string; port?: number } {
 
 /**
  * Returns the servers' addresses. A kube-apiserver announces no port, because it assumes that all servers use the same
- * one. We give it the first announced port, so that all our servers agree, or `ownPort` if there is none.
+ * one. For its port we use the first announced one, so that all our servers agree. The fallback is `ownPort`.
  */
 export function announcedServers(announcements: readonly Announcement[], ownPort: number): ServerAddress[] {
   const servers = announcements.map(parse);

@@ -52,7 +52,7 @@ void t.test('the compactor drops the whole history of a full store in its next r
 });
 
 void t.test(
-  'a restricted etcd user compacts without the marker key, or warns once that compaction is denied',
+  'the compactor works without access to its marker key, and warns only once if etcd denies compaction',
   async (t) => {
     const clock = new TestClock();
     const client = new MemoryEtcd().client();

@@ -35,7 +35,7 @@ export const kubernetesService = (clusterIp: string, targetPort: number): KubeOb
   return service as unknown as KubeObject;
 };
 
-/** Groups the addresses by port, both sorted. Servers on one machine differ only in their ports. */
+/** Groups the addresses by port, and sorts ports and addresses. Servers on one machine differ only in their ports. */
 function byPort(servers: readonly ServerAddress[]): [port: number, hosts: string[]][] {
   const hosts = new Map<number, Set<string>>();
   for (const { host, port } of servers) hosts.set(port, (hosts.get(port) ?? new Set()).add(host));

@@ -7,7 +7,7 @@ import type { ObjectStore } from '../objects/object-store.ts';
 export interface PostStartHook {
   /** shown as `poststarthook/<name>` under /livez and /readyz */
   readonly name: string;
-  /** other kube-apiserver health checks that this hook covers; clients request them by name */
+  /** other kube-apiserver health check names that report this hook's status, because clients request them by name */
   readonly otherChecks?: readonly string[];
   run(store: ObjectStore, signal: AbortSignal): Promise<void>;
 }

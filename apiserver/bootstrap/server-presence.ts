@@ -21,13 +21,13 @@ import {
 const leaseSeconds = 15;
 const periodMs = 5_000;
 /**
- * Each renewal is a write, which wakes all members of the store.
- * To wake them less often, all servers renew at the same multiples of this period.
+ * Each lease renewal is a write, which wakes all members of the store. To wake them less often, all servers renew at
+ * the same moments: when the clock reaches a multiple of this period.
  */
 const renewEveryMs = 10_000;
 /**
- * Returns the number of the renewal period. A time shortly before the start of a period counts as part of it, because
- * timers may fire early.
+ * Returns the index of the renewal period that contains `nowMs`. A time shortly before a period starts counts as part
+ * of that period, because timers may fire early.
  */
 const renewalOf = (nowMs: number): number => Math.floor((nowMs + periodMs / 2) / renewEveryMs);
 
@@ -38,7 +38,7 @@ export interface PresenceOptions {
   /** `/registry/` */
   readonly prefix: string;
   readonly self: ServerAddress;
-  /** distinguishes servers that share one address; not needed if each has its own */
+  /** distinguishes servers that advertise the same address; not needed otherwise */
   readonly id?: string;
   readonly clusterIp: string;
   readonly objects: ObjectStore;
@@ -54,7 +54,7 @@ export interface PresenceOptions {
 export class ServerPresence {
   readonly #options: PresenceOptions;
   #lease: string | undefined;
-  /** the number of the renewal period in which the lease was last renewed */
+  /** the index of the renewal period in which the lease was last renewed */
   #renewal = -Infinity;
   #cancel: (() => void) | undefined;
   #running: Promise<void> = Promise.resolve();
@@ -68,7 +68,7 @@ export class ServerPresence {
     await this.#round();
     this.#cancel ??= systemClock.every(periodMs, () => {
       this.#running = this.#round().catch((error: unknown) =>
-        this.#options.log.warn({ err: error }, 'could not renew the Lease of this API server; trying again'),
+        this.#options.log.warn({ err: error }, 'could not renew the etcd lease of this API server; trying again'),
       );
     });
   }
@@ -132,7 +132,7 @@ export class ServerPresence {
     const { kvs } = await client.range({ key: prefix, rangeEnd: prefixEnd(prefix), serializable: true });
     const announcements = kvs.map(({ key, value }) => ({ name: key.slice(prefix.length), value }));
     const servers = announcedServers(announcements, self.port);
-    // Pods cannot reach loopback addresses, so omit them unless this server has one too.
+    // Pods cannot reach loopback addresses, so omit them unless this server's own address is loopback.
     return isLoopback(self.host) ? servers : servers.filter(({ host }) => !isLoopback(host));
   }
 

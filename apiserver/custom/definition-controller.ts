@@ -1,6 +1,6 @@
 /**
- * Manages the lifecycle of definitions: accepts their names, establishes them, and on deletion removes their objects
- * first.
+ * Manages the lifecycle of CRDs: accepts a new CRD's names, and marks the CRD as Established. When a CRD is being
+ * deleted, deletes its objects first.
  */
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -24,7 +24,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 const group = 'apiextensions.k8s.io';
 const resource = 'customresourcedefinitions';
 const readyPollMs = 1_000;
-/** the interval of checks for objects that wait for finalizers */
+/** how often to check whether the objects of a deleted definition still wait for finalizers */
 const cleanupPollMs = 1_000;
 /** the limit of concurrent deletes */
 const parallelDeletes = 8;
@@ -121,7 +121,7 @@ export class DefinitionController {
     const now = rfc3339(this.#options.clock.nowMs());
     const named = areNamesAccepted(definition) ? undefined : withNames(definition, othersOfGroup(definition, all), now);
     if (named !== undefined) {
-      // Later definitions of this pass must see these names as taken, even if another server writes them first.
+      // The rest of this pass must see these names as taken, even if our write conflicts with another server's.
       all[all.indexOf(definition)] = { ...definition, status: named };
       await this.#writeStatus(definition, named);
       return false;

@@ -9,7 +9,7 @@ export interface VersionConverter {
   convert(objects: KubeObject[], apiVersion: string): KubeObject[] | Promise<KubeObject[]>;
 }
 
-/** The strategy `None`: versions differ only in their names. */
+/** The conversion strategy `None`, which changes only `apiVersion`. */
 export const nameConverter: VersionConverter = {
   convert(objects, apiVersion) {
     for (const object of objects) object.apiVersion = apiVersion;
@@ -23,7 +23,7 @@ export interface StoredFormOptions {
   readonly version: string;
   /** the version in the store */
   readonly storage: string;
-  /** the kinds of all versions */
+  /** the kind, with its schema, for each version of the CRD */
   readonly kinds: ReadonlyMap<string, CustomKind>;
   readonly converter: VersionConverter;
   /** converts a large object on another thread; absent if the definition has a conversion webhook */

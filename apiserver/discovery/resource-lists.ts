@@ -1,4 +1,4 @@
-/** The plain discovery documents: APIVersions, APIGroupList, APIGroup, APIResourceList. */
+/** The unaggregated discovery documents: APIVersions, APIGroupList, APIGroup, APIResourceList. */
 import { createHash } from 'node:crypto';
 import { kindOf } from '../../api/kinds/lookup.ts';
 import { apiVersionOf, parseGroupVersion } from '../../api/schema/schema.ts';
@@ -8,7 +8,7 @@ import { storedVersionOf } from '../registry/resource-entry.ts';
 
 export type Served = readonly ResourceInfo[];
 
-/** Identifies the version in which objects are stored. Clients treat a change of the hash as a migration. */
+/** Identifies the version in which objects are stored. A changed hash tells clients to migrate the stored objects. */
 function storageVersionHash(info: ResourceInfo): string {
   const stored = kindOf(info) ?? { info };
   const { group, version } = parseGroupVersion(storedVersionOf(stored));
@@ -25,7 +25,7 @@ export function versionsOf(served: Served, group: string): string[] {
   return [...new Set(served.filter((resource) => resource.group === group).map((resource) => resource.version))];
 }
 
-/** Returns all groups but the core one, in the order of the resources. */
+/** Returns all API groups except the core group, in the order in which they appear in `served`. */
 export const groupsOf = (served: Served): string[] =>
   [...new Set(served.map((resource) => resource.group))].filter((group) => group !== '');
 

@@ -23,7 +23,7 @@ const emulation = (minor: ServedMinor): object => ({
   minCompatibilityMinor: String(minor - 1),
 });
 
-/** `minor`: the version whose API the server serves, which may be older than its own */
+/** `minor` is the emulated Kubernetes minor version, which may be older than `serverVersion`. */
 export const versionRoutes = (minor: ServedMinor = newestMinor): NonResourceRoute[] =>
   (['/version', '/version/'] as const).map((path) => ({
     path,

@@ -35,14 +35,14 @@ void t.test('ClusterAddresses.refusalAt refuses addresses where no real pod runs
   const cases: [name: string, address: string, refusal: RegExp | undefined][] = [
     ['a simulated pod', '10.244.1.7', /^pod x\/web is simulated: /],
     ['a simulated pod outside its node’s range', '172.30.0.1', /^pod x\/odd is simulated: /],
-    ['an address of a simulated node', '10.244.1.8', /of node fake, whose pods are simulated$/],
-    ['an IPv6 address of a simulated node', 'fd00:1::5', /of node fake, whose pods are simulated$/],
+    ['an address in the pod range of a simulated node', '10.244.1.8', /of node fake, whose pods are simulated$/],
+    ['an address in the IPv6 pod range of a simulated node', 'fd00:1::5', /of node fake, whose pods are simulated$/],
     ['an unassigned address in the pod range', '10.244.3.1', /^10\.244\.3\.1 is an address for pods, and no pod/],
     ['a pod that no runtime has reported', '10.0.0.1', /^pod x\/kwok is not known to run: /],
-    ['an address of a real node', '10.244.2.200', undefined],
+    ['an address in the pod range of a real node', '10.244.2.200', undefined],
     ['a real pod', '10.88.0.3', undefined],
     ['a pod that released its address', '10.88.0.9', undefined],
-    ['this machine, within the range of pods', '10.244.9.9', undefined],
+    ['an address of this machine that lies in the pod range', '10.244.9.9', undefined],
     ['this machine, whose address a simulated pod shares', '192.0.2.1', undefined],
     ['another machine', '198.51.100.1', undefined],
   ];
@@ -87,7 +87,7 @@ void t.test('container ids distinguish simulated and real pods on one node', (t)
   const refusalAt = (address: string): string | undefined => addresses.refusalAt(address, () => false);
   t.match(refusalAt('10.244.2.7'), /^pod x\/a is simulated/);
   t.equal(refusalAt('10.244.2.8'), undefined);
-  t.match(refusalAt('10.244.2.9'), /^pod x\/c is simulated/, 'while its first container starts');
+  t.match(refusalAt('10.244.2.9'), /^pod x\/c is simulated/, 'the id of an init container is enough');
   t.end();
 });
 

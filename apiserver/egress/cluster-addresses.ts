@@ -18,10 +18,10 @@ const nodeRuntime = (node: Node | undefined): RuntimeKind =>
 
 const rangesOf = ({ spec }: Node): readonly string[] => spec?.podCIDRs ?? (spec?.podCIDR ? [spec.podCIDR] : []);
 
-/** Converts IPv4-mapped IPv6 addresses, which reach the same machine, to IPv4. */
+/** Converts an IPv4-mapped IPv6 address to IPv4, because both forms reach the same host. */
 const plain = (ip: IpAddress): IpAddress => (isMapped(ip) ? ip.slice(12) : ip);
 
-/** Returns the canonical form of an address; undefined for a name. */
+/** Returns the canonical form of an IP address; undefined for a host name. */
 export function canonicalAddress(host: string): string | undefined {
   const ip = parseIp(host.replace(/%.*$/, ''));
   return ip && formatIp(plain(ip));
@@ -36,7 +36,7 @@ function addressesOf({ spec, status }: Pod): string[] {
 
 const podName = ({ metadata }: Pod): string => `${metadata?.namespace ?? ''}/${metadata?.name ?? ''}`;
 
-const simulatedText = (pod: string): string => `pod ${pod} is simulated: no process runs that could answer`;
+const simulatedText = (pod: string): string => `pod ${pod} is simulated: it has no process that could answer`;
 const unreportedText = (pod: string): string => `pod ${pod} is not known to run: no container runtime has reported it`;
 
 /**
@@ -114,8 +114,8 @@ export class ClusterAddresses {
   }
 
   /**
-   * Returns the reason why we must not connect to the address; undefined if we may. `isOwn` tells if it is an address
-   * of this machine.
+   * Returns the reason why we must not connect to the address; undefined if we may. `isOwn` returns true for this
+   * machine's addresses.
    */
   refusalAt(address: string, isOwn: (address: string) => boolean): string | undefined {
     const ip = parseIp(address);

@@ -24,7 +24,7 @@ const kind = 'EgressSelectorConfiguration';
 const versions = ['apiserver.k8s.io/v1beta1', 'apiserver.k8s.io/v1alpha1'];
 const protocols = ['Direct', 'HTTPConnect', 'GRPC'];
 const destinations = ['cluster', 'controlplane', 'etcd'];
-/** Kubernetes reports all errors at this path */
+/** the field path under which Kubernetes reports all validation errors */
 const at = 'service.connection';
 
 const shape: Shape = {
@@ -134,7 +134,7 @@ function tlsOf({ caBundle, clientCert, clientKey, tlsServerName }: Fields): Prox
   return { cert, key, ...(ca !== undefined && { ca }), ...(serverName !== '' && { serverName }) };
 }
 
-/** Converts a valid selection. */
+/** Returns the proxy that a validated entry of `egressSelections` specifies, or 'direct'. */
 function connectionOf(selection: unknown): ConnectProxy | 'direct' {
   const { proxyProtocol, transport } = fieldsOf(fieldsOf(selection)['connection']);
   if (proxyProtocol === 'Direct') return 'direct';
@@ -150,7 +150,10 @@ function connectionOf(selection: unknown): ConnectProxy | 'direct' {
   };
 }
 
-/** Converts a parsed EgressSelectorConfiguration. Throws an Error with the reason if the document is invalid. */
+/**
+ * Converts a parsed EgressSelectorConfiguration to an EgressSelector. Throws an Error with the reason if the document
+ * is invalid.
+ */
 export function readEgressConfiguration(document: unknown): EgressSelector {
   const { apiVersion, kind: found, egressSelections } = fieldsOf(document);
   if (!isObject(document) || !isSet(found)) {

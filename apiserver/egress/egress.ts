@@ -11,7 +11,7 @@ import { canonicalAddress } from './cluster-addresses.ts';
 import type { ConnectProxy, Destination, EgressSelector } from './egress-selector.ts';
 import { tunnelAgent } from './tunnel-agent.ts';
 
-/** We must not connect to this address. */
+/** Thrown when the API server refuses to open a connection. */
 export class DialRefused extends Error {
   override readonly name = 'DialRefused';
 }
@@ -19,7 +19,7 @@ export class DialRefused extends Error {
 /** Connections stay open for the next request. Idle ones do not keep this process from exiting. */
 const reusable: AgentOptions = {
   keepAlive: true,
-  /** the limit of concurrent connections to one server; further requests wait, which counts toward their timeout */
+  /** the limit of concurrent connections to one server; further requests queue while their timeout runs */
   maxSockets: 64,
   maxFreeSockets: 8,
 };
@@ -49,7 +49,7 @@ export const unbracketed = (host: string): string => host.replace(/^\[(.*)\]$/, 
 const isLoopback = (address: string): boolean =>
   address.startsWith('127.') || ['::1', '0.0.0.0', '::'].includes(address);
 
-/** True for addresses of this machine, to which connections are always local. */
+/** True for this machine's own addresses. A connection to one of them never leaves the machine. */
 function isOwnAddress(address: string): boolean {
   if (isLoopback(address)) return true;
   const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
@@ -81,7 +81,7 @@ export class Egress {
     this.environment = environment;
   }
 
-  /** True if the configuration contains this destination, even if it is direct. */
+  /** True if the egress selector configuration has an entry for this destination, even a direct one without a proxy. */
   knows(destination: Destination): boolean {
     return this.#selector[destination] !== undefined;
   }

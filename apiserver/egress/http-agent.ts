@@ -7,7 +7,7 @@ import type { RequestOptions, UndiciAgent } from './undici-agent.ts';
 
 type AgentOptions = Omit<Agent.Options, 'connect'> & {
   readonly connect?: buildConnector.BuildOptions;
-  /** true to use `HTTPS_PROXY`, unless the destination has a proxy */
+  /** true to use `HTTPS_PROXY`, unless the egress selector sets a proxy for the destination */
   readonly usesEnvironment?: boolean;
 };
 
@@ -25,7 +25,7 @@ export class HttpAgent {
   readonly #destination: Destination | undefined;
   #loading: Promise<UndiciAgent> | undefined;
 
-  /** `destination` chooses the proxy; undefined for none */
+  /** `destination` selects the proxy in the egress selector configuration; undefined selects none. */
   constructor(options: AgentOptions, egress: Egress, destination: Destination | undefined) {
     this.#options = options;
     this.#egress = egress;
@@ -42,7 +42,7 @@ export class HttpAgent {
     return (await this.#loaded()).fetch(url, init);
   }
 
-  /** Follows the redirects of a GET. Each target must be allowed, and use TLS. */
+  /** Follows the redirects of a GET. Each target must use HTTPS and pass `egress.allow`. */
   async follow(url: string, init: RequestInit): Promise<Response> {
     let target = url;
     for (let redirects = 0; redirects < redirectsMax; redirects++) {

@@ -4,8 +4,8 @@ import { posix } from 'node:path';
 const escapedToo = /[!'()*?#]/g;
 
 /**
- * Cleans a path like client-go: `//x/../y/` → `/y`, without empty segments, dot segments or a final slash. The path
- * must already be percent-decoded.
+ * Cleans a path like client-go: removes empty segments, dot segments and a trailing slash (`//x/../y/` → `/y`). The
+ * path must already be percent-decoded.
  */
 export function requestPath(decoded: string): string {
   const clean = posix.join('/', decoded).replace(/(?<=.)\/$/, '');

@@ -7,7 +7,7 @@ const serviceNameLabel = 'kubernetes.io/service-name';
 
 export interface ReadyEndpoint {
   readonly endpoint: Endpoint;
-  /** the number of the requested port */
+  /** the port number that the EndpointSlice gives for the requested port name */
   readonly port: number;
 }
 

@@ -50,8 +50,8 @@ void t.test('any trusted certificate can be the trust anchor of another serverâ€
   for (const [way, call] of Object.entries(ways)) {
     await t.resolves(call(root.cert), `${way}: the root`);
     await t.resolves(call(middle.cert), `${way}: an intermediate certificate`);
-    await t.resolves(call(pair.cert), `${way}: the server's own`);
-    await t.rejects(call(other.cert), `${way}: another one`);
+    await t.resolves(call(pair.cert), `${way}: the server's own certificate`);
+    await t.rejects(call(other.cert), `${way}: an unrelated CA`);
   }
   t.strictSame([...new Set(asked.map((path) => path.split('?')[0]))], ['/x'], 'paths are cleaned');
 });

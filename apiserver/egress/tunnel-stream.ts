@@ -3,7 +3,7 @@ import { Duplex } from 'node:stream';
 import type { ConnectProxy } from './egress-selector.ts';
 import { openTunnel, type TunnelTarget } from './tunnel.ts';
 
-/** A connection through a proxy that is usable at once, like a socket. It buffers data until the tunnel is open. */
+/** A connection through a proxy. Like a connecting socket, it buffers writes until the tunnel is open. */
 export class TunnelStream extends Duplex {
   readonly #opened: Promise<Socket | undefined>;
   #socket: Socket | undefined;

@@ -43,7 +43,7 @@ const cases: readonly Case[] = [
     wanted: { holderIdentity: 'b' },
   },
   {
-    title: 'among candidates of equal versions, the oldest leads',
+    title: 'among candidates of equal versions, the one created first leads',
     candidates: [{ ...candidate('a'), metadata: { name: 'a', creationTimestamp: ago(1) } }, candidate('b')],
     wanted: { holderIdentity: 'b' },
   },

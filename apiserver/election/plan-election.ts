@@ -6,7 +6,7 @@ import type { LeaseCandidate, LeaseCandidateSpec } from '../../api/types/coordin
 import { oldestEmulationVersion } from '../../api/kinds/coordination/lease-strategy.ts';
 import { deepEqual } from '../../api/meta/deep-equal.ts';
 
-/** A stored candidate; the API refuses those without a spec. */
+/** A stored LeaseCandidate. It always has a spec, because the API refuses one without. */
 export type Candidate = LeaseCandidate & { readonly spec: LeaseCandidateSpec };
 
 /** How long a candidate may take to answer a ping. A new Lease also has this duration. */
@@ -15,7 +15,7 @@ export const answerMs = 5_000;
 const candidateMs = 30 * 60_000;
 
 export interface ElectionStep {
-  /** candidates that must show that they are alive */
+  /** the candidates to ping; each must then renew its LeaseCandidate to show that it is alive */
   readonly ping: readonly Candidate[];
   /** the new or changed Lease */
   readonly lease?: Lease;
@@ -38,7 +38,7 @@ function strategyOf(candidates: readonly Candidate[]): string | undefined {
   return strategies.size === 1 ? [...strategies][0] : undefined;
 }
 
-/** Negative if `a` is the better leader: an older emulated version, an older program, or an older candidate. */
+/** Negative if `a` is the better leader: lower emulation version, then lower binary version, then earlier creation. */
 function compare(a: Candidate, b: Candidate): number {
   const versions = ({ spec }: Candidate): [Semver, Semver] => [
     semverOf(spec.emulationVersion) ?? zero,

@@ -11,7 +11,7 @@ import { negotiateOrThrow } from './negotiation.ts';
 export interface ComputedResource {
   readonly group: string;
   readonly resource: string;
-  /** a warning in each response */
+  /** a deprecation warning to send with each response */
   readonly deprecation?: string;
   /** returns the objects without kind and version, sorted by name */
   list(): Promise<KubeObject[]>;
@@ -29,11 +29,11 @@ export async function readComputed(
   if (computed.deprecation !== undefined) ctx.reply.warn(computed.deprecation);
   const form = negotiateOrThrow(ctx);
   const kind = { kind: info.kind, apiVersion: apiVersionOf(info) };
-  // the field selector of a list may also select one name
+  // a list request also has a `name` if its field selector selects a single name
   const items = (await computed.list()).filter(({ metadata }) => name === '' || metadata?.name === name);
   const [first] = items;
   if (verb === 'get' && first === undefined) {
-    throw newNotFound({ group: info.group, resource: info.kind.toLowerCase() }, name); // kube-apiserver's name for it
+    throw newNotFound({ group: info.group, resource: info.kind.toLowerCase() }, name); // as in kube-apiserver
   }
   if (form.as === 'table') sendAny(ctx, 200, tableOf(ctx, printer, { info }, items, { nowMs }), form);
   else if (verb === 'get')

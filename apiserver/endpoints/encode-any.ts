@@ -5,7 +5,7 @@ import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { Form } from './negotiation.ts';
 
-/** Writing YAML blocks the event loop for about 0.7 s per MB, so longer objects are sent as JSON. */
+/** Writing YAML blocks the event loop for about 0.7 s per MB, so objects above this size are sent as JSON. */
 const yamlCharactersMax = 512 * 1024;
 
 /** Writes YAML. Objects that are too long or too deep for the writer become JSON, which is valid YAML. */
@@ -20,7 +20,7 @@ function yamlOf(object: KubeObject): string {
   }
 }
 
-/** Encodes an object of any kind in the form's media type, without converting it to another version or a table. */
+/** Encodes an object of any kind as `form.mediaType`, without converting it to another version or a table. */
 export function encodeAny(object: KubeObject, form: Form): string | Uint8Array {
   if (form.mediaType === 'application/vnd.kubernetes.protobuf') {
     const gvk = { ...parseGroupVersion(object.apiVersion ?? ''), kind: object.kind ?? '' };

@@ -80,7 +80,7 @@ void t.test('dealHand chooses different queues, and always the same ones for a f
   t.end();
 });
 
-void t.test('seats are divided by shares, and borrowed by demand', (t) => {
+void t.test('levels get seats in proportion to their shares, and busy levels borrow unused seats', (t) => {
   const limits = Object.fromEntries(
     seatLimits(levels, 600).map((limit, i) => [levels[i]?.metadata?.name ?? '', limit]),
   );
@@ -228,7 +228,7 @@ void t.test('flowStage holds a seat per request, and responds 429 if none is fre
   t.equal(
     found && controller.seatsFor(found, requestInfo({ resource: 'pods', verb: 'list' })),
     1,
-    'one request gets only a fraction of the level’s seats',
+    'even a large list takes only a fraction of the level’s seats',
   );
 
   const full = controllerOf(60, {

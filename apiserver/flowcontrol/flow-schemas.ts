@@ -61,7 +61,7 @@ export const schemaFor = (ordered: readonly FlowSchema[], user: User, info: Requ
 
 /**
  * Returns the distinguisher of a request.
- * Requests with the same schema and distinguisher form a flow, and all flows are treated equally.
+ * Requests with the same schema and distinguisher form a flow, and a priority level serves its flows equally.
  */
 export function distinguisherOf({ spec }: FlowSchema, user: User, info: RequestInfo): string {
   const method = spec?.distinguisherMethod?.type;

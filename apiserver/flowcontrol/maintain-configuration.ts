@@ -15,7 +15,7 @@ const mandatory: ReadonlySet<string> = new Set(['exempt', 'catch-all']);
 const autoUpdate = 'apf.kubernetes.io/autoupdate-spec';
 const periodMs = 60_000;
 
-/** Returns the wanted spec. Users may change the shares and the lending of the exempt level. */
+/** Returns the default spec, but keeps the exempt level's `spec.exempt`, because users may change it. */
 function wantedSpec(object: KubeObject, present: KubeObject): unknown {
   const isExemptLevel = object.kind === 'PriorityLevelConfiguration' && object.metadata?.name === 'exempt';
   const own = (present['spec'] as KubeObject | undefined)?.['exempt'];

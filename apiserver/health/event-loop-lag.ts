@@ -54,7 +54,7 @@ function watchLateness(record: (lateness: Lateness) => void): void {
 
 /**
  * Measures the event loop's delay: how late a periodic timer fires.
- * The returned function renders the metrics: gauges since its last call, and histograms since the start.
+ * Returns a function that renders the metrics. Each call resets the gauges, but not the histograms.
  */
 export function eventLoopMetrics(): () => string {
   const lateness = createHistogram();
@@ -76,7 +76,7 @@ export function eventLoopMetrics(): () => string {
       histogram(delayNames[0], 'Event loop delay: how late a periodic timer fires.', delays),
       histogram(
         delayNames[1],
-        'The part of the event loop delay that its own CPU time causes. Sampled only while the process is busy.',
+        'The part of the event loop delay caused by work on the loop itself. Sampled only while the process is busy.',
         ownDelays,
       ),
       gauge('', 'Lag of event loop in seconds.', lastMs * 1e6),

@@ -30,7 +30,7 @@ function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
 
 const hookChecks = (...names: string[]): string[] => names.map((name) => `poststarthook/${name}`);
 
-/** The checks of kube-apiserver's start hooks that pass here as soon as the watch caches are filled. */
+/** Names of kube-apiserver's post-start hook checks. In Kuorum, they pass as soon as the watch caches are filled. */
 export const checksOfCaches = hookChecks(
   'generic-apiserver-start-informers',
   'storage-readiness',

@@ -138,7 +138,7 @@ void t.test('metrics count requests by resource, and omit the names of unknown r
 });
 
 void t.test(
-  'a resource’s series are removed with its definition, including those of a watch that outlives it',
+  'deleting a CRD removes the metric series of its resource, even if a watch ends after the deletion',
   async (t) => {
     const served = new Set(['pods', 'books']);
     const metrics = new ApiServerMetrics({ serves: ({ resource }) => served.has(resource) });

@@ -8,7 +8,7 @@ interface ThreadTimes {
   threadCpuUsage?(): { user: number; system: number };
 }
 
-/** Linux counts the nanoseconds that each thread ran. The main thread's id is the id of the process. */
+/** Reads a thread's CPU nanoseconds from Linux's schedstat. The main thread's id equals the process id. */
 function fromLinux(): (() => number) | undefined {
   try {
     const file = openSync(`/proc/self/task/${process.pid}/schedstat`, 'r');

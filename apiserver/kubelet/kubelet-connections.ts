@@ -14,7 +14,7 @@ export interface KubeletClientSettings extends ClientPem {
   readonly preferredAddressTypes?: readonly string[];
   /** for nodes whose status names no port; default 10250 */
   readonly port?: number;
-  /** by node name: the hosts of kubelets that do not listen at their node's address */
+  /** maps a node's name to its kubelet's host, for kubelets that do not listen at their node's address */
   readonly hosts?: Pick<ReadonlyMap<string, string>, 'get'>;
   /** default 5 s */
   readonly timeoutMs?: number;
@@ -46,7 +46,7 @@ export class KubeletConnections {
     return host === undefined ? location : { ...location, host };
   }
 
-  /** Returns the TLS options for a kubelet. `unchecked` accepts every certificate. */
+  /** Returns the TLS options for a kubelet. `unchecked` skips the verification of its certificate. */
   tls(unchecked = false): { cert?: string; key?: string; ca?: string; rejectUnauthorized: boolean } {
     const { cert, key, ca } = clientPemNow(this.#settings);
     return {
@@ -77,7 +77,7 @@ export class KubeletConnections {
     const url = `https://${isIPv6(host) ? `[${host}]` : host}:${port}${path}`;
     try {
       return await this.#agent(options.unchecked === true).request(url, {
-        // the response to `kubectl logs --follow` begins with the first line, which may come late
+        // for `kubectl logs --follow`, the headers arrive only with the first log line, which may take long
         headersTimeout: 0,
         bodyTimeout: 0,
         signal: options.signal,

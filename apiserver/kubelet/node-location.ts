@@ -6,7 +6,7 @@ import type { ObjectStore } from '../objects/object-store.ts';
 export interface NodeAddressing {
   /** types of addresses, the preferred one first */
   readonly preferred: readonly string[];
-  /** for a node whose status names no port */
+  /** the kubelet port to use if a node's status has none */
   readonly port: number;
 }
 
@@ -24,7 +24,7 @@ export interface NodeLocation {
   readonly port: number;
 }
 
-/** True for a plain host name or address. Nodes write this string themselves, and it becomes part of a URL. */
+/** True for a plain host name or address. The value is untrusted: a node reports it, and we put it in a URL. */
 const isHost = (text: string): boolean => isIP(text) !== 0 || /^[A-Za-z0-9._-]+$/.test(text);
 
 /** Returns where the node's kubelet listens, from the node's status. Throws if there is no such node or address. */
@@ -41,6 +41,6 @@ export async function locateNode(
     if (host && isHost(host)) return { host, port: node.status?.daemonEndpoints?.kubeletEndpoint?.Port || port };
   }
   const known = addresses.map(({ type, address }) => `{${type} ${address}}`).join(' ');
-  // kube-apiserver sends this error without a reason, too
+  // the `reason` field is empty, as in kube-apiserver
   throw new StatusError(500, '', `no preferred addresses found; known addresses: [${known}]`);
 }

@@ -14,7 +14,7 @@ const sees = ({ seesConnections }: AdmissionPlugin, { operation }: AdmissionRequ
 
 export class AdmissionChain {
   readonly #plugins: readonly AdmissionPlugin[];
-  /** caches the plugins that apply to each resource, so that a write need not visit all the others */
+  /** caches the plugins that apply to each resource, so that a write does not loop over all plugins */
   readonly #phases = new WeakMap<ResourceEntry, Phases>();
 
   constructor(plugins: readonly AdmissionPlugin[]) {

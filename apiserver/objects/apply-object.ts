@@ -9,10 +9,10 @@ import { checkName, checkVersion, settleNamespace } from './object-preparation.t
 import type { ObjectWrite } from './object-write.ts';
 import type { WrittenObject } from './replace-object.ts';
 
-/** The maximum number of attempts if other clients create or delete the object at the same time. */
+/** The maximum number of attempts. An attempt fails if another client creates or deletes the object concurrently. */
 const triesMax = 8;
 
-/** Applies the client's configuration to the current version, which is undefined for a new object. */
+/** Applies the client's configuration to the live object. `live` is undefined if the object does not exist yet. */
 export type Applier = (live: KubeObject | undefined) => KubeObject;
 
 export interface ApplyOperation {
@@ -73,7 +73,7 @@ async function create(
   }
   settleNamespace(entry, object, namespace);
   checkName(write, object);
-  // like kube-apiserver, ignore the version of an object that does not exist
+  // like kube-apiserver, ignore the resourceVersion in the request if the object does not exist yet
   if (object.metadata !== undefined) delete object.metadata.resourceVersion;
   await mayCreate();
   return createObject(write, object, { hasManagers: true, isComplete: isLarge });

@@ -1,4 +1,4 @@
-/** Reads and changes the replica count of any kind of object, through a Scale. */
+/** Implements the `scale` subresource, which reads and changes the replica count of any kind of object. */
 import { parentEntries, scaleEntries, type ReplicasPath } from '../../api/apply/scale-fields.ts';
 import { decodePatched } from '../../api/codec/body.ts';
 import type { ScaleAccess } from '../../api/kinds/kind.ts';

@@ -78,7 +78,7 @@ export function checkPreconditions(
   }
 }
 
-/** Returns the finalizers that tell the garbage collector how to treat this object's dependents. */
+/** Returns the object's finalizers, with `orphan` or `foregroundDeletion` set according to the propagation policy. */
 function finalizersAfter(entry: ResourceEntry, current: readonly string[], options: DeleteOptions): string[] {
   const { propagationPolicy, orphanDependents } = options;
   const policy =

@@ -33,7 +33,7 @@ export async function evictPod(write: ObjectWrite, wanted: DeleteOptions): Promi
       return;
     }
     try {
-      // delete a pending pod only if it is unchanged, because it would need a budget once it runs
+      // delete a pending pod only if it is unchanged, because its disruption budget applies once it runs
       await removeNow(write, pod.status?.phase === 'Pending' ? unchanged(wanted, pod) : wanted);
       return;
     } catch (error) {
@@ -123,6 +123,6 @@ async function removeNow(write: ObjectWrite, wanted: DeleteOptions): Promise<voi
       options = { ...wanted, preconditions: { ...wanted.preconditions, resourceVersion } };
     }
   }
-  // Admission sees only the Eviction.
+  // Skip admission for the deletion: it has already run for the Eviction.
   await deleteObject({ ...write, services: { ...services, admission: noAdmission } }, options);
 }

@@ -9,7 +9,7 @@ import type { Storage } from '../storage/storage.ts';
 import type { AdmissionChain } from './admission-chain.ts';
 import type { AdmissionRequest } from './admission-plugin.ts';
 
-/** The services for all writes of a server. */
+/** The dependencies that all writes in an API server share. */
 export interface ObjectServices {
   readonly leases: SharedLeases;
   readonly admission: AdmissionChain;
@@ -47,7 +47,7 @@ export interface ObjectWrite extends ObjectPlace {
   readonly keepsManagers?: boolean;
   /** the request's CreateOptions, UpdateOptions or DeleteOptions, which webhooks and policies see */
   readonly options?: KubeObject;
-  /** the length of the request's body. Another thread handles large bodies */
+  /** the length of the request's body, which decides whether a worker thread defaults and validates the object */
   readonly bodyBytes: number;
   warn(text: string): void;
   /** adds to the audit event of the request */
@@ -56,9 +56,9 @@ export interface ObjectWrite extends ObjectPlace {
 
 /** The object before a change. */
 export interface PreviousObject {
-  /** in the requested version */
+  /** in the API version of the request */
   readonly current: KubeObject;
-  /** in the stored version, which may have more fields */
+  /** in the API version used for storage, which may have more fields */
   readonly stored: KubeObject;
 }
 

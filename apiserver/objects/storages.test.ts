@@ -12,7 +12,7 @@ import { cronTabs, entriesOf } from '../testing/custom-definitions.ts';
 const group = 'stable.example.com';
 const key = `/registry/${group}/crontabs/default/one`;
 
-/** Returns the CronTab definition in two versions, with `cronSpec` as the default of `spec.cronSpec`. */
+/** Returns a CronTab CRD that serves v1 and v2. The argument becomes the default value of `spec.cronSpec`. */
 function definitionOf(cronSpec: string): KubeObject {
   const text = JSON.stringify(cronTabs()).replace('5 0 * * *', cronSpec);
   const definition = JSON.parse(text) as { spec: { versions: object[] } };
@@ -41,7 +41,7 @@ void t.test('concurrent reads of a custom object each get the API version that t
   );
 });
 
-void t.test('the server’s internal lists reflect a changed definition', async (t) => {
+void t.test('InternalObjectStore.list applies the new defaults after a CRD changes', async (t) => {
   const storages = await setUp();
   t.teardown(() => storages.stop());
   let custom = entriesOf(definitionOf('1 * * * *'));
@@ -66,7 +66,7 @@ void t.test('the server’s internal lists reflect a changed definition', async 
   t.strictSame(await list(), [{ image: 'x', cronSpec: '2 * * * *' }]);
 });
 
-void t.test('a request that holds an outdated definition leaves the current storage alone', async (t) => {
+void t.test('a request that still uses an outdated CRD does not stop the cache of the current CRD', async (t) => {
   const storages = await setUp();
   t.teardown(() => storages.stop());
   const old = entriesOf(definitionOf('1 * * * *')).entries[0]!;

@@ -21,7 +21,7 @@ export type DocumentInput =
 
 export interface DocumentOutput {
   readonly body?: Uint8Array<ArrayBuffer>;
-  /** the hashes of the schemas that the caller must send to the thread before it asks again */
+  /** the hashes of the schemas that are not cached. The caller must send these schemas, then repeat its request */
   readonly missing?: readonly string[];
 }
 

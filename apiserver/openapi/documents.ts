@@ -12,7 +12,7 @@ import { pathsV2 } from './v2-paths.ts';
 
 export type Served = readonly ResourceInfo[];
 
-/** Part of the hash by which clients cache documents. Increase it if the same resources yield different documents. */
+/** Part of the hash by which clients cache documents. Increase it when a code change alters the documents. */
 const documentRevision = 5;
 
 const info = { title: 'Kubernetes', version: serverVersion.gitVersion };

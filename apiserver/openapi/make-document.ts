@@ -9,8 +9,8 @@ import { documentV3, type Served } from './documents.ts';
 const longCharacters = 64 * 1024;
 
 /**
- * All servers of the process share this thread. It is separate from the thread for large objects, so that a long
- * document does not delay requests for objects.
+ * All servers of the process share this thread. It is separate from the thread for large objects, so that creating a
+ * large OpenAPI document does not delay requests for objects.
  */
 const thread = serverThread<DocumentInput, DocumentOutput>();
 
@@ -23,8 +23,8 @@ function described(info: ResourceInfo): DescribedResource {
 }
 
 /**
- * Creates the body of an OpenAPI document. All v2 documents and long v3 documents are created on a thread, which gets
- * each schema once.
+ * Creates the body of an OpenAPI document. All v2 documents and large v3 documents are created on a worker thread. The
+ * worker caches the custom schemas, so each is sent to it only once.
  */
 export async function makeDocument(form: DocumentForm, resources: Served): Promise<string | Uint8Array> {
   const schemas = resources.flatMap((info) => schemaOf(info) ?? []);

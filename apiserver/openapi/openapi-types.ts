@@ -1,4 +1,4 @@
-/** The part of OpenAPI's format that we write. */
+/** Types for the subset of OpenAPI that we generate. */
 export interface Schema {
   description?: string;
   type?: string;

@@ -40,7 +40,7 @@ void t.test('v3 documents have no empty lists, because Go drops them when it re-
   t.end();
 });
 
-void t.test('schemas agree with the type table', (t) => {
+void t.test('schemas have the field types, descriptions and defaults of the API types', (t) => {
   const pod = schemaOf(core, 'io.k8s.api.core.v1.Pod');
   t.match(pod, {
     type: /^object$/,
@@ -140,7 +140,7 @@ void t.test('operation ids are unique', (t) => {
   t.end();
 });
 
-void t.test('groupVersionWord names a group version in operation ids', (t) => {
+void t.test('groupVersionWord formats a group and version for operation ids', (t) => {
   t.equal(groupVersionWord('', 'v1'), 'CoreV1');
   t.equal(groupVersionWord('apps', 'v1'), 'AppsV1');
   t.equal(groupVersionWord('rbac.authorization.k8s.io', 'v1'), 'RbacAuthorizationV1');

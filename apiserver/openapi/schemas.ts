@@ -92,7 +92,7 @@ export class SchemaBuilder {
   readonly #made = new Map<string, Schema>();
   readonly #custom = new Map<string, () => Schema>();
 
-  /** `kinds` maps the full name of a type to the kinds that have this type. */
+  /** `kinds` maps the full name of a Go type to its values for `x-kubernetes-group-version-kind`. */
   constructor(
     dialect: Dialect,
     kinds: ReadonlyMap<string, readonly GroupVersionKind[]>,
@@ -161,7 +161,7 @@ export class SchemaBuilder {
     const description = fieldDescription(owner, name);
     if (description !== '') schema.description = description;
     if (value.$ref === undefined) Object.assign(schema, value);
-    // v3 readers ignore everything next to a reference, so wrap it; v2 readers accept both.
+    // OpenAPI v3 clients ignore the siblings of a `$ref`, so wrap it in `allOf`. v2 clients accept siblings.
     else if (this.#dialect === 'v3' && (description !== '' || given !== undefined)) schema.allOf = [value];
     else schema.$ref = value.$ref;
     if (given !== undefined) schema.default = given;

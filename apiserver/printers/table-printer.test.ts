@@ -9,7 +9,7 @@ const meta = { name: 'x', namespace: 'default', creationTimestamp };
 
 function resource(group: string, version: string, name: string): ResourceInfo {
   const found = resourceFor(group, version, name);
-  if (found === undefined) throw new Error(`no facts about ${name}`);
+  if (found === undefined) throw new Error(`unknown resource ${name}`);
   return found;
 }
 

@@ -27,7 +27,7 @@ function timeOf(query: URLSearchParams): string | undefined {
   throw newBadRequest(`parsing time ${quoted} as "2006-01-02T15:04:05Z07:00": cannot parse ${quoted} as "2006"`);
 }
 
-/** Throws 400 for unreadable values, and 422 for invalid ones. */
+/** Throws 400 for values that cannot be parsed, and 422 for values that fail validation. */
 export function logQueryOf(query: URLSearchParams, podName: string): LogQuery {
   const tailLines = wholeNumber(query, 'tailLines');
   const limitBytes = wholeNumber(query, 'limitBytes');

@@ -69,7 +69,7 @@ const command =
 export const podExec = command('exec');
 export const podAttach = command('attach');
 
-/** Connects a WebSocket with the kubelet. Errors go to the client's error channel. */
+/** Translates between the client's WebSocket and the kubelet's SPDY. Errors go to the client's error channel. */
 async function translate({ ctx, services }: ResourceRequest, target: Target, options: StreamOptions): Promise<void> {
   const client = await acceptWebSocket(ctx, remoteCommandProtocol);
   const first = options.stdout ? channel.stdout : options.stderr ? channel.stderr : channel.error;

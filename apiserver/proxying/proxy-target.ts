@@ -40,7 +40,7 @@ function named(kind: string, id: string): Named {
   return found;
 }
 
-/** Checks a port, because it becomes a part of a URL, and `80@elsewhere` would point to another host. */
+/** Refuses an invalid port number, because the port goes into a URL, where `80@elsewhere` would name another host. */
 function checkPort(port: string): void {
   if (port !== '' && !(/^\d{1,5}$/.test(port) && Number(port) <= 65_535)) {
     throw newBadRequest(`invalid port ${JSON.stringify(port)}`);
@@ -68,7 +68,7 @@ const nonPodRanges = {
     ['224.0.0.0', 4],
     ['255.255.255.255', 32],
   ]),
-  // the first block contains ::1; the first three contain IPv4 addresses in other forms
+  // the first range contains ::1; the first three ranges embed IPv4 addresses
   ipv6: blockList('ipv6', [
     ['::', 96],
     ['::ffff:0:0', 96],
@@ -78,7 +78,7 @@ const nonPodRanges = {
   ]),
 };
 
-/** False for addresses that a pod cannot have. A user may have written them to reach another host. */
+/** False for addresses that a pod cannot have. An attacker could put one in a pod's status to reach another host. */
 export function isPodAddress(address: string): boolean {
   if (isIP(address) === 0 || address.includes('%')) return false;
   const family = isIPv6(address) ? 'ipv6' : 'ipv4';

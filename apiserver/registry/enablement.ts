@@ -8,7 +8,10 @@ type Stability = 'ga' | 'beta' | 'alpha';
 const stabilityOf = (version: string): Stability =>
   version.includes('alpha') ? 'alpha' : version.includes('beta') ? 'beta' : 'ga';
 
-/** Returns the settings for a resource, the most specific first: `batch/v1/jobs`, `batch/v1`, `api/ga`, `api/all`. */
+/**
+ * Returns the --runtime-config keys that apply to a resource, the most specific first: `batch/v1/jobs`, `batch/v1`,
+ * `api/ga`, `api/all`.
+ */
 const keysFor = (group: string, version: string, resource: string): string[] => {
   const groupVersion = apiVersionOf({ group, version });
   const named = [`${groupVersion}/${resource}`, groupVersion];
@@ -26,7 +29,7 @@ const newIn37: ReadonlySet<string> = new Set([
   'storagemigration.k8s.io/v1/storageversionmigrations',
 ]);
 
-/** The features that resources need, in all versions. */
+/** The feature gate that must be on for each resource to be served, in any API version. */
 const featureOf: ReadonlyMap<string, Feature> = new Map([
   ['certificates.k8s.io/clustertrustbundles', 'ClusterTrustBundle'],
   ['certificates.k8s.io/podcertificaterequests', 'PodCertificateRequest'],
@@ -36,7 +39,10 @@ const featureOf: ReadonlyMap<string, Feature> = new Map([
 ]);
 
 export interface ServedApi extends FeatureChoice {
-  /** --runtime-config: whether to serve `api/beta`, `apps/v1`, `batch/v1/jobs` and so on. Others have their defaults */
+  /**
+   * --runtime-config: whether to serve `api/beta`, `apps/v1`, `batch/v1/jobs` and so on. APIs that it does not list
+   * keep their defaults
+   */
   readonly runtimeConfig?: ReadonlyMap<string, boolean>;
 }
 
@@ -45,7 +51,7 @@ function hasFeature(features: Features, group: string, resource: string): boolea
   return feature === undefined || features.has(feature);
 }
 
-/** Decides which resources are served. Unstable versions are off unless `runtimeConfig` names them. */
+/** Decides which resources are served. Alpha and beta versions are off unless `runtimeConfig` enables them. */
 export function enablement(served: ServedApi): (group: string, version: string, resource: string) => boolean {
   const { runtimeConfig: settings = new Map(), emulatedMinor: minor = newestMinor } = served;
   const features = featuresOf(served);
@@ -70,7 +76,10 @@ export function enablement(served: ServedApi): (group: string, version: string, 
 
 const rememberedMax = 1_000;
 
-/** Removes disabled resources from a list. Returns the same array while the list is the same. */
+/**
+ * Returns a function that lists the resources of `all` without the disabled ones. Its result is cached for as long as
+ * `all` returns the same array.
+ */
 export function onlyEnabled<T extends { readonly group: string; readonly version: string; readonly resource: string }>(
   all: () => readonly T[],
   enables: (group: string, version: string, resource: string) => boolean,
@@ -87,7 +96,7 @@ export function onlyEnabled<T extends { readonly group: string; readonly version
   };
 }
 
-/** Joins two lists. Returns the same array while both are unchanged. */
+/** Returns a function that concatenates two lists. Its result is cached for as long as both lists are unchanged. */
 export function memoizedConcat<T>(first: () => readonly T[], second: () => readonly T[]): () => readonly T[] {
   let known: readonly [readonly T[], readonly T[]] | undefined;
   let both: readonly T[] = [];

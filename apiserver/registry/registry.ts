@@ -1,15 +1,15 @@
-/** The built-in resources, from the records in api/kinds. */
+/** The built-in resources, from the definitions in api/kinds. */
 import { allKinds as kinds } from '../../api/kinds/all-kinds.ts';
 import { unstableResources, resources, type ResourceInfo } from '../../api/schema/resources.ts';
 import { grouped } from '../../base/grouped.ts';
 import { isStoredVersion, type ResourceEntry } from './resource-entry.ts';
 
-/** All stored resources. */
+/** All resources whose objects are stored. That excludes reviews such as TokenReview. */
 export const entries: readonly ResourceEntry[] = kinds.filter(({ stored }) => stored !== false);
 
 const keyOf = ({ group, version, resource }: ResourceInfo): string => `${group}/${version}/${resource}`;
 
-/** The entries by the name of their resource. Stored versions come last. */
+/** The entries by resource name. In each list, storage versions come last. */
 const byName = grouped(
   entries.toSorted((a, b) => Number(isStoredVersion(a)) - Number(isStoredVersion(b))),
   ({ info }) => info.resource,
@@ -18,7 +18,7 @@ const byName = grouped(
 export const entryFor = (group: string, version: string, resource: string): ResourceEntry | undefined =>
   byName.get(resource)?.find(({ info }) => info.group === group && info.version === version);
 
-/** Returns a version of the resource, if possible the stored one. */
+/** Returns the entry for one version of the resource, preferably the storage version. */
 export const entryOfGroup = (group: string, resource: string): ResourceEntry | undefined =>
   byName.get(resource)?.findLast(({ info }) => info.group === group);
 
@@ -29,7 +29,7 @@ export const siblingsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>
 
 const infos = new Map(kinds.map(({ info }) => [keyOf(info), info]));
 
-/** The resources for discovery and OpenAPI, in the order of the type table, and beta versions after the others. */
+/** The resources for discovery and OpenAPI, in the order of api/schema/resources.ts. Beta versions come last. */
 export const served: readonly ResourceInfo[] = [...resources, ...unstableResources].filter((info) =>
   infos.has(keyOf(info)),
 );

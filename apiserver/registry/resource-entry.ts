@@ -7,27 +7,27 @@ import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.
 import type { ObjectCodec } from '../storage/object-codec.ts';
 import type { ReservedKeys } from '../storage/resource-store.ts';
 
-/** The additional part of a custom resource's entry: one version of a CustomResourceDefinition. */
+/** The part of a `ResourceEntry` that only custom resources have. It describes one version of a CRD. */
 interface CustomResource {
   readonly kind: CustomKind;
   readonly listKind: string;
-  /** objects are stored in this version */
+  /** true if this is the storage version */
   readonly isStorage: boolean;
   readonly codec: ObjectCodec;
   /** warnings in each response of this version */
   readonly warnings: readonly string[];
-  /** true while the definition is being deleted, so that no new objects may be created */
+  /** true while the definition is being deleted; new objects are refused during that time */
   readonly isTerminating: boolean;
   readonly definition: CustomResourceDefinition;
-  /** changes if the definition changes in a way that affects objects which were already read */
+  /** a fingerprint of the CRD's UID, spec and accepted names; when it changes, objects already decoded are outdated */
   readonly identity: string;
 }
 
 /** Reserves addresses and ports for an object, as additional keys in the store. */
 export interface Allocator {
-  /** adds missing addresses and ports, and returns the keys to reserve and release with the write */
+  /** fills in missing addresses and ports, and returns the keys that the object's write must reserve and release */
   reserve(object: KubeObject, old: KubeObject | undefined): Promise<ReservedKeys>;
-  /** returns the keys to release with a deletion */
+  /** returns the keys to release when the object is deleted */
   release(object: KubeObject): ReservedKeys;
 }
 

@@ -1,8 +1,8 @@
 /** A streamed body, for watches and logs. */
 export interface ReplyStream {
-  /** the bytes that the client has not read yet. The stream has no limit, so each writer must apply its own */
+  /** the bytes that the client has not read yet. The buffer is unbounded, so each writer must limit it */
   readonly pendingBytes: number;
-  /** true if the client gets each write as a separate message, so writes must not be joined */
+  /** true if the client gets each write as a separate message, so writes must not be merged */
   readonly isMessages?: boolean;
   write(chunk: Uint8Array | string): void;
   /** resolves when the client has read most of the data, or has disconnected */
@@ -20,7 +20,7 @@ export interface Reply {
   header(name: string, value: string | readonly string[]): void;
   /** adds a `Warning: 299 - "text"` header (each text once) */
   warn(text: string): void;
-  /** Sends a body, compressed if it is large and the client accepts that. Do not change the parts afterwards. */
+  /** Sends a body, compressed if it is large and the client accepts that. Do not modify its buffers afterwards. */
   send(code: number, contentType: string, body: string | Uint8Array | readonly Uint8Array[]): void;
   json(code: number, value: unknown): void;
   stream(code: number, contentType: string): ReplyStream;
@@ -30,7 +30,7 @@ export interface Reply {
   readonly takesParts?: boolean;
   /** resolves when the client has read the whole response, or has disconnected */
   readonly taken: Promise<void>;
-  /** ends a started response so that the client notices that it is incomplete */
+  /** aborts a response that has begun, so that the client can tell that it is incomplete */
   cut(): void;
   /** calls `onAnswer` at the start of the response; `body` is undefined for a streamed response */
   observe?(onAnswer: (code: number, contentType: string, body: Uint8Array | undefined) => void): void;

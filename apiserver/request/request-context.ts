@@ -7,7 +7,7 @@ import type { RequestInfo } from './request-info.ts';
 
 /** Collects annotations for the audit log during a request. */
 export interface AuditTrail {
-  /** adds for example `authorization.k8s.io/decision`; the first value of a key wins */
+  /** adds an annotation such as `authorization.k8s.io/decision`; if the key is already set, the first value stays */
   annotate(key: string, value: string): void;
   impersonates(user: User): void;
 }
@@ -27,7 +27,7 @@ export interface RequestContext {
   /** the original headers: name, value, name, value, …; absent for internal requests */
   readonly rawHeaders?: readonly string[];
   readonly query: URLSearchParams;
-  /** the raw body, at most maxRequestBytes (otherwise 413); empty without a body */
+  /** the raw body; empty if there is none. A body larger than maxRequestBytes is refused with 413 */
   readonly body: Uint8Array;
   /** the client's certificate if TLS has verified it; issuerCertificate has its chain */
   readonly clientCertificate: DetailedPeerCertificate | undefined;

@@ -23,8 +23,8 @@ function askedMs(query: URLSearchParams): number | undefined {
 }
 
 /**
- * Limits the time of requests except streams. After a timeout, the outcome of a write is unknown. A response that the
- * client has not finished reading by the deadline is aborted, as in kube-apiserver.
+ * Applies a timeout to all but long-running requests. After a timeout, the outcome of a write is unknown. A response
+ * that the client has not finished reading by the deadline is aborted, as in kube-apiserver.
  */
 export const requestDeadline =
   (timeoutMs: number): Stage =>
@@ -35,7 +35,7 @@ export const requestDeadline =
       const done = next().then(resolve, reject);
       if (limitMs <= 0) return;
       const cancel = systemClock.after(limitMs, () => {
-        if (ctx.reply.code === switchingProtocols) return; // upgraded connections of extension API servers have no limit
+        if (ctx.reply.code === switchingProtocols) return; // an upgraded connection to an extension server has no limit
         if (ctx.reply.sent) ctx.reply.cut();
         reject(newTimeout('request did not complete within the allotted timeout'));
       });

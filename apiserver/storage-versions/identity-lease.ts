@@ -6,7 +6,7 @@ import type { Lease } from '../../api/types/coordination-v1.ts';
 
 const durationSeconds = 3600;
 
-/** The name of a server on this machine: `apiserver-…`. It stays the same after a restart. */
+/** Returns the id (`apiserver-…`) of the API server at `address` on this machine. A restart does not change it. */
 export const identityOf = (address: string): string =>
   `apiserver-${createHash('sha256').update(`${hostname()}/${address}`).digest('hex').slice(0, 32)}`;
 

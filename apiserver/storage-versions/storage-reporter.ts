@@ -21,8 +21,8 @@ export interface StorageReporterOptions {
 }
 
 /**
- * Reports in StorageVersions how this server stores each resource. It writes the server's identity Lease first, because
- * kube-controller-manager removes the reports of servers without one.
+ * Publishes in StorageVersion objects which API version this server uses to store each resource. It writes the server's
+ * identity Lease first, because kube-controller-manager removes the reports of servers that have no Lease.
  */
 export class StorageReporter {
   readonly #options: StorageReporterOptions;

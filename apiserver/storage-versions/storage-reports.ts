@@ -4,11 +4,11 @@ import type { ServerStorageVersion, StorageVersionStatus } from '../../api/types
 import { entries, served, siblingsOf } from '../registry/registry.ts';
 import { storedVersionOf, type ResourceEntry } from '../registry/resource-entry.ts';
 
-/** A server's report on one resource, without the server's name. */
+/** The versions in which an API server encodes, decodes and serves one resource. */
 export type StorageReport = Omit<ServerStorageVersion, 'apiServerID'>;
 
 const names = served.map(({ group, version, resource }) => `${group}/${version}/${resource}`);
-/** in discovery, the preferred version comes first */
+/** The entry's position in discovery, which lists the preferred version first. */
 const orderOf = ({ info: { group, version, resource } }: ResourceEntry): number =>
   names.indexOf(`${group}/${version}/${resource}`);
 
@@ -40,7 +40,7 @@ export function storageReports(
   return reports;
 }
 
-/** Adds a server's report to the others, replacing its earlier one. */
+/** Adds a server's report to a StorageVersion's status. It replaces that server's earlier report. */
 export function withReport(
   status: StorageVersionStatus,
   apiServerID: string,

@@ -10,16 +10,16 @@ const decoder = new TextDecoder();
 export const textOf = ({ value }: KeyValue): string => decoder.decode(value);
 
 /**
- * One version of a stored object, shared by all lists and watches that show it, so never change `object`.
+ * One revision of a stored object. Never change `object`: all lists and watches that return it share it.
  * Values that this server wrote are decoded only when a caller needs more than the JSON.
  */
 export class CachedObject {
   readonly key: string;
   readonly modRevision: number;
   readonly lease: string;
-  /** the size of the stored form, for memory limits; 0 if it does not come from the store */
+  /** the size of the stored form, for memory limits; 0 if the object was not read from the store */
   readonly storedBytes: number;
-  /** the provider and name of the encryption key of the stored value; undefined if unknown */
+  /** the encryption provider and key name with which the value is stored; undefined if unknown */
   readonly form: string | undefined;
   /** undefined until it is needed */
   #object: KubeObject | undefined;
@@ -43,7 +43,7 @@ export class CachedObject {
   }
 
   /**
-   * Decodes a stored value. The resourceVersion is not in the JSON, because it is the mod revision.
+   * Decodes a stored value. The stored JSON has no resourceVersion, so it is set from the mod revision.
    * The value may also be protobuf, as kube-apiserver writes it. Throws UnreadableError if it cannot be decoded.
    */
   static decode(kv: KeyValue): CachedObject {
@@ -91,7 +91,7 @@ export class CachedObject {
     return new CachedObject(kv.key, object, kv.modRevision, kv.lease, kv.value.length, kv.form);
   }
 
-  /** the version in which the object is stored */
+  /** the API version in which the object is stored */
   get apiVersion(): string | undefined {
     return this.#type.apiVersion;
   }
@@ -135,7 +135,7 @@ export class CachedObject {
     return `{"kind":"${kind ?? ''}","apiVersion":"${apiVersion ?? ''}",${bareJson.slice(1)}`;
   }
 
-  /** Returns this version in another encoding (a watch frame, protobuf, …), which is cached after the first call. */
+  /** Returns the object in another encoding (a watch frame, protobuf, …). The result is cached for each `form`. */
   encoded<Bytes extends Uint8Array | Promise<Uint8Array>>(form: string, make: () => Bytes): Bytes | Uint8Array {
     const frames = (this.#frames ??= new Map());
     const known = frames.get(form) as Bytes | Uint8Array | undefined;
@@ -152,7 +152,7 @@ export class CachedObject {
     return made;
   }
 
-  /** Returns the same version with different content, for the response to a dry run or a deletion. */
+  /** Returns a copy with the same revision but different content, for the response to a dry run or a deletion. */
   withObject(object: KubeObject): CachedObject {
     return new CachedObject(this.key, object, this.modRevision, this.lease);
   }

@@ -9,8 +9,8 @@ import { MemoryEtcd } from './memory-etcd.ts';
 import type { CachedObject } from './cached-object.ts';
 
 /**
- * Returns a store of ConfigMaps whose first `losses` writes get no response. `lose` receives each such write, and may
- * execute it at any time.
+ * Returns a store of ConfigMaps whose first `losses` writes get no response. Each such write is passed to `lose`, which
+ * decides whether and when it reaches etcd.
  */
 async function storeLosing(
   t: Test,
@@ -36,7 +36,7 @@ async function storeLosing(
 const key = '/registry/configmaps/default/a';
 const object = { metadata: { name: 'a', namespace: 'default', uid: 'first' } };
 
-void t.test('a creation that arrives after its retry and a deletion does not bring the object back', async (t) => {
+void t.test('a delayed create does not bring back an object that its retry created and a client deleted', async (t) => {
   const late: (() => Promise<unknown>)[] = [];
   const store = await storeLosing(t, new MemoryEtcd(), async (write) => void late.push(write));
   t.equal((await store.create(key, object))?.object.metadata?.uid, 'first');
@@ -56,7 +56,7 @@ void t.test('a creation without a response is not retried after another client h
 });
 
 void t.test(
-  'a creation adopts the fence that another API server raised, and still detects an existing name',
+  'after another API server raises the create fence, creates still work and still detect an existing name',
   async (t) => {
     const etcd = new MemoryEtcd();
     const other = await storeLosing(t, etcd, async () => {});
@@ -113,7 +113,7 @@ for (const happens of [true, false]) {
   });
 }
 
-void t.test('a store that becomes unavailable after a lost response leaves the outcome unknown', async (t) => {
+void t.test('a write has an unknown outcome if its response is lost and etcd then becomes unavailable', async (t) => {
   let writes = 0;
   const gone = () => Promise.reject(new EtcdError(writes++ === 0 ? 'unknown-outcome' : 'unavailable', 'gone'));
   const store = await storeLosing(t, new MemoryEtcd(), gone, 2);

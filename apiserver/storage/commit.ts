@@ -9,7 +9,7 @@ import {
   type RangeGuard,
 } from './etcd-client.ts';
 
-/** A change of an object, with other keys in the same transaction. */
+/** A write of one object. The same transaction may also check and write other keys. */
 export interface Commit {
   readonly key: string;
   /** the expected mod revision of the object; 0 if it must not exist */
@@ -22,7 +22,7 @@ export interface Commit {
   readonly operations?: readonly Operation[];
 }
 
-/** Lets a commit find out whether a write without a response has happened. */
+/** Lets a commit find out whether a write took effect although its response was lost. */
 export interface KeyHistory {
   readonly fence: CreateFence;
   /** returns the revisions at which the key has changed since the commit began, at least up to `revision` */
@@ -86,7 +86,7 @@ export async function commit(client: EtcdClient, change: Commit, history: KeyHis
 
 /**
  * Returns the revision of our write, if it is among the key's `changes`.
- * Each written value has a unique mark (see write-mark.ts).
+ * We recognize our write by its value, because each written value contains a unique mark (see write-mark.ts).
  */
 async function revisionOfOwn(
   client: EtcdClient,
@@ -94,7 +94,7 @@ async function revisionOfOwn(
   changes: readonly number[],
 ): Promise<number | undefined> {
   const later = changes.filter((revision) => revision > expected);
-  // an update or delete can only be the first change after `expected`, but a create can be any of them
+  // if our update or delete succeeded, it is the first change after `expected`; our create could be any change
   for (const revision of expected === 0 ? later : later.slice(0, 1)) {
     const [stored] = (await client.range({ key, revision })).kvs;
     const isOurs = stored && value ? Buffer.compare(stored.value, value) === 0 : stored === value;

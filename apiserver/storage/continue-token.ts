@@ -1,8 +1,8 @@
 import { newBadRequest } from '../../api/meta/status.ts';
 
 /**
- * The first key and the revision of a list's next page. `revision` -1 means the latest one, even if that is
- * inconsistent with earlier pages.
+ * The first key and the revision of a list's next page. A `revision` of -1 means to read at the latest revision, so the
+ * page may be inconsistent with earlier pages.
  */
 export interface ContinueToken {
   readonly revision: number;

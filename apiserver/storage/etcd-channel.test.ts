@@ -5,7 +5,7 @@ import type { EtcdTransport } from './etcd-transport.ts';
 
 const status = etcdWire.codec('etcdserverpb.StatusResponse').encode({ version: '3.6.0', leader: 1n });
 
-/** Like a real connection, it delivers the response after the timers have run. */
+/** A fake transport. As with a real socket, timers that are already due fire before the response is delivered. */
 function transportOf(answers: boolean): EtcdTransport {
   let close = (): void => {};
   const unary = (_path: string, _request: Uint8Array, timeoutMs: number): Promise<Uint8Array> =>

@@ -11,7 +11,7 @@ const pingPeriodMs = 1_000;
 const leaderlessPingsMax = 2;
 /** the number of successful pings to our own member before we disconnect from the others */
 const settledPings = 3;
-/** The number of lost pings before we reconnect to the only member. It may be busy, and there is no other member. */
+/** Unanswered pings before we reconnect to a store's only member. We allow several, as it may just be busy. */
 const silentPingsMax = 5;
 /** how long we avoid a member after a failure */
 const avoidMs = 1_000;
@@ -30,9 +30,9 @@ export class EtcdEndpoints {
   #inUse: EtcdChannel;
   #leaderlessPings = 0;
   #silentPings = 0;
-  /** the number of consecutive pings while we use our own member */
+  /** the number of consecutive successful pings since we began to use our own member */
   #ownPings = 0;
-  /** false from a switch to another member until a ping shows that the member in use has a leader */
+  /** becomes false when we switch members, and true again when a ping shows that the member in use has a leader */
   #isSettled = true;
 
   constructor(

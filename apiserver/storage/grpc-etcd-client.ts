@@ -44,7 +44,7 @@ import { isKine, isKineError, kineRefusal } from './kine.ts';
 export interface GrpcEtcdClientOptions {
   /** for example `http://127.0.0.1:2379`; our own member is first */
   readonly servers: readonly string[];
-  /** returns the URLs of the members now, if that can change */
+  /** returns the current URLs of the members; set only if the membership can change */
   readonly current?: (() => readonly string[]) | undefined;
   readonly tls?: ClientPem;
   /** the transport to the first of `servers`, if it runs in this process */
@@ -52,9 +52,9 @@ export interface GrpcEtcdClientOptions {
   /** an HTTP proxy for the connections to all other members */
   readonly proxy?: ConnectProxy;
   readonly log?: Log;
-  /** the total timeout of a call, including its retries at all members; default 10 s */
+  /** the total timeout of a call, including all retries and failovers; default 10 s */
   readonly callTimeoutMs?: number;
-  /** true to refuse all calls once the store has lost writes that we saw */
+  /** true to detect that the store has lost writes that we saw, and to fail all calls from then on */
   readonly checksHistory?: boolean;
 }
 
@@ -78,7 +78,7 @@ const wentBack = (revision: number): string =>
   `the store went back in time: it lost writes up to revision ${revision}. ` +
   'Restart all API servers, controllers and nodes, because they remember the lost objects';
 
-/** Completes a URL, because `--etcd-servers` may omit `http://` and the port. */
+/** Adds `http://` and the default port to a URL that lacks them, because `--etcd-servers` may omit both. */
 export function memberUrl(text: string): string {
   const url = new URL(text.includes('://') ? text : `http://${text}`);
   // `url.port` is also empty for the scheme's default port, such as 443
@@ -110,7 +110,7 @@ export class GrpcEtcdClient implements EtcdClient {
     if (options.checksHistory === true) this.#history = new HistoryCheck((request) => this.#range(request), onLoss);
   }
 
-  /** True if the store is kine. It probes without retries, so a store that is down does not delay the caller. */
+  /** True if the store is kine. The check is not retried, so a store that is down does not delay the caller. */
   isKine(): Promise<boolean> {
     return isKine(this.#endpoints.pick(), attemptTimeoutMs);
   }

@@ -83,7 +83,7 @@ void t.test('LatestVersions', async (t) => {
     );
   });
 
-  await t.test('a lost response falls back to a plain read, and other errors reach the caller', async (t) => {
+  await t.test('after a lost response the key is read directly; other errors reach the caller', async (t) => {
     const { of, reads, fail } = await setUp();
     fail(new EtcdError('unknown-outcome', 'lost'));
     t.match(await of('a'), { stored: { key: `${prefix}a` } });

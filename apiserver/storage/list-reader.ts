@@ -34,18 +34,18 @@ export interface ListResult {
 /** The result of a list. */
 interface Found {
   readonly items: readonly CachedObject[];
-  /** the number of items after the last one */
+  /** the number of remaining objects that did not fit on this page */
   readonly rest: number;
 }
 
 /** the maximum number of cached results */
 const foundMax = 32;
 
-/** how long a list waits until the cache has reached a version */
+/** how long a list request waits for the cache to reach the required resourceVersion */
 const freshnessTimeoutMs = 3_000;
-/** how long the first list of a resource waits for its cache */
+/** how long the first list request for a resource waits for the cache to be filled */
 const fillingTimeoutMs = 500;
-/** the most objects that a selector checks without yielding to the event loop */
+/** the maximum number of objects that are matched against a selector without yielding to the event loop */
 const selectedAtOnceMax = 2_000;
 
 const expiredContinue =
@@ -55,7 +55,7 @@ const expiredContinue =
   'deleted between the time the first chunk was returned and now may show up in the list.';
 const expiredVersion = 'The resourceVersion for the provided list is too old.';
 
-/** Answers lists from the cache if that is new enough, and otherwise from the store. */
+/** Serves list requests from the watch cache if the cache is recent enough, and otherwise from the store. */
 export class ListReader {
   readonly #client: EtcdClient;
   readonly #pages: PageReader;
@@ -63,7 +63,10 @@ export class ListReader {
   readonly #fresh: FreshRevision;
 
   readonly #codec: ObjectCodec | undefined;
-  /** Recent results, until they are garbage collected. Returning the same items lets us reuse their encoding. */
+  /**
+   * Recent results, kept until they are garbage collected. Returning the same array of items again lets us reuse its
+   * encoded form.
+   */
   readonly #found = new Map<string, WeakRef<Found>>();
   #foundAt = -1;
 
@@ -82,7 +85,7 @@ export class ListReader {
     if (query.continue !== '') return this.#nextPage(query);
     const { resourceVersion: wanted, match } = query;
     if (wanted !== undefined && wanted > 0) {
-      // Without `match`, a limited list with a version means exactly that version.
+      // A request that has a `limit` and a resourceVersion, but no `match`, is treated as `Exact`.
       if (match === 'Exact' || (match === undefined && query.limit > 0)) return this.#atVersion(query, wanted);
       if (await this.#cache.waitFor(wanted, freshnessTimeoutMs)) return this.#fromCache(query);
       throw newTooLargeResourceVersion(String(wanted), String(this.#cache.revision));
@@ -116,7 +119,10 @@ export class ListReader {
     throw newServiceUnavailable('the watch cache could not catch up with the store in time; try again');
   }
 
-  /** True if the cache has the newest change of the prefix. For stores without reliable progress notifications. */
+  /**
+   * True if the cache has the newest change to any key under the prefix. Used for stores without reliable progress
+   * notifications.
+   */
   async #holdsAllOfStore(): Promise<boolean> {
     if (!(await this.#cache.waitFor(0, freshnessTimeoutMs))) return false;
     const { items } = await this.#fromStore(
@@ -138,7 +144,10 @@ export class ListReader {
     return this.#page(query, items, this.#cache.revision, rest > 0, rest);
   }
 
-  /** Filters the cached objects in time slices. It works on a copy, so changes in between do not affect the result. */
+  /**
+   * Filters the cached objects in time slices. It works on a copy, so writes between the slices do not affect the
+   * result.
+   */
   async #selectInSlices(query: ListQuery, selects: (object: KubeObject) => boolean): Promise<ListResult> {
     const { revision } = this.#cache;
     const all = [...this.#cache.range(query.prefix)];
@@ -155,7 +164,10 @@ export class ListReader {
     return this.#page(query, items, revision, false, 0);
   }
 
-  /** Caches lists without a selector, because many clients request the same list and it rarely changes. */
+  /**
+   * Caches the results of list requests that have no selector, because many clients request the same list and it rarely
+   * changes.
+   */
   #findOnce(query: ListQuery): Found {
     const { changes } = this.#cache;
     if (this.#foundAt !== changes || this.#found.size >= foundMax) this.#found.clear();

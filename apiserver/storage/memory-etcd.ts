@@ -71,7 +71,7 @@ export class MemoryEtcd {
     };
   }
 
-  /** Lets a lease expire. */
+  /** Expires a lease now, and deletes its keys. */
   expireLease(lease: string): void {
     const keys = this.#leases.get(lease);
     if (keys === undefined) throw new EtcdError('lease-not-found', 'etcdserver: requested lease not found');
@@ -204,7 +204,7 @@ export class MemoryEtcd {
       }
     });
     const requestProgress = (): void => {
-      // Use the current revision, because later writes are delivered after this notification.
+      // Read the revision now, not in the microtask: the events of later writes arrive after this notification.
       const revision = this.#revision;
       queueMicrotask(() => live() && !this.down && observer.progress(revision));
     };

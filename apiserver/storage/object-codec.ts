@@ -1,13 +1,13 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 
 /**
- * Converts stored objects to their resource's version. Only custom objects need it, because they may be stored in
- * another version or with an older schema.
+ * Converts objects between their stored form and the API version being served. Only custom objects need a codec,
+ * because they may be stored in another version or with an older schema.
  */
 export interface ObjectCodec {
-  /** The apiVersion that objects get in the store. Absent if no stored object can have another one. */
+  /** The apiVersion in which objects are written to the store. Absent if the resource has only one version. */
   readonly storedVersion?: string;
-  /** Converts stored objects together, in place or by returning new objects. Throws StatusError. */
+  /** Converts a batch of stored objects, in place or by returning new objects. Throws StatusError. */
   fromStored(objects: KubeObject[]): KubeObject[] | Promise<KubeObject[]>;
   toStored(object: KubeObject): KubeObject | Promise<KubeObject>;
   /** Like `fromStored`, for the JSON of a large object, on a worker thread. Absent if conversion needs a webhook. */

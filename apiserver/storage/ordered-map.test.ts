@@ -2,7 +2,7 @@ import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { OrderedMap } from './ordered-map.ts';
 
-void t.test('OrderedMap counts the keys of a prefix correctly', (t) => {
+void t.test('OrderedMap counts the keys that start with a prefix', (t) => {
   const map = new OrderedMap<number>();
   const keys = ['/p/b/2', '/p/a/1', '/p/b/10', '/p/b-c/1', '/p/b0/1', '/p/c/1', '/p/b/é', '/q/1'];
   for (const [i, key] of keys.entries()) map.set(key, i);

@@ -20,7 +20,7 @@ export class PageReader {
     this.#client = client;
   }
 
-  /** The page may be shorter than `request.limit` although more keys follow. */
+  /** May return fewer keys than `request.limit`, even if more keys follow. */
   async read(request: RangeRequest): Promise<RangeResponse> {
     const limit = Math.min(request.limit || keysMax, this.#keys);
     try {
@@ -30,7 +30,7 @@ export class PageReader {
       if (bytes > 0) this.#keys = Math.min(fitting, this.#keys * growth, keysMax);
       return page;
     } catch (error) {
-      // the page may have been too large for the store
+      // the request may have failed because the page was too large, so ask for fewer keys next time
       this.#keys = Math.ceil(this.#keys / growth);
       throw error;
     }

@@ -2,9 +2,9 @@ import { startTimeout } from '../../base/time/timeout.ts';
 import { grpcCode, GrpcError } from '../../wire/grpc/server.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
-/** A member that sends this much within one timeout is making progress. Responses to pings are far smaller. */
+/** The timeout restarts if the etcd member sent this many bytes during it. Responses to pings are far smaller. */
 const busyBytes = 16 * 1024;
-/** We cannot see how much of a request has arrived, so we assume a link of at least 1 Mbit/s. */
+/** The assumed upload speed, 1 Mbit/s. We cannot see how much of a request has reached the server. */
 const sentBytesPerMs = 125;
 
 /**

@@ -2,11 +2,11 @@ import type { Clock } from '../../base/clock.ts';
 import { EtcdError, type EtcdClient } from './etcd-client.ts';
 
 /**
- * A lease accepts new objects for this time.
- * Its TTL is longer by the same amount, so the last object also lives long enough.
+ * How long a lease is reused for new objects. This time is added to the lease's TTL, so that the last object also lives
+ * for its full TTL.
  */
 export const leaseReuseSeconds = 60;
-/** The limit of objects on one lease, because all of them expire at the same moment. */
+/** The maximum number of objects on one lease. It limits how many objects are deleted at once when a lease expires. */
 export const leaseObjectsMax = 1_000;
 
 interface Shared {

@@ -41,7 +41,7 @@ async function adminOn(t: Test, url: string, options: Partial<ApiServerOptions> 
   return server.admin;
 }
 
-/** Sends protobuf like kubectl, because JSON with that many escapes exceeds the limit of a request. */
+/** Sends protobuf like kubectl, because in JSON the escapes would push these objects over the request size limit. */
 async function send(admin: RestClient, method: string, path: string, object: KubeObject): Promise<number> {
   const body = encodeObject(object, { group: '', version: 'v1', kind: object.kind ?? '' });
   return (await admin.request(method, path, { body, contentType: protobufMediaType })).status;
@@ -97,7 +97,7 @@ async function storesLargeObjects(t: Test, url: string): Promise<void> {
     await watch.return(undefined);
     t.ok(
       [read, patched.json, event.object].every((each) => contentOf(each) === contentOf(object)),
-      'the content stays',
+      'the content is unchanged',
     );
     t.strictSame(event.object.metadata, patched.json.metadata);
     const again = await admin.request('PATCH', path, { body, contentType: merge });
@@ -129,7 +129,7 @@ async function allocatesManyPorts(t: Test, url: string): Promise<void> {
     const shown = items.flatMap(({ spec }) => spec?.ports?.flatMap(({ nodePort }) => nodePort ?? []) ?? []);
     const { kvs } = await store.range({ key, rangeEnd: prefixEnd(key), keysOnly: true });
     t.equal(shown.length, count);
-    t.equal(kvs.map((kv) => kv.key.slice(key.length)).join(), shown.map(String).sort().join(), 'each is reserved once');
+    t.equal(kvs.map((kv) => kv.key.slice(key.length)).join(), shown.map(String).sort().join(), 'one key per node port');
   };
   const path = `${core}/services/all`;
   t.equal((await admin.request('POST', `${core}/services`, { body: serviceOf('all', 2_768) })).status, 201);
@@ -155,7 +155,7 @@ for (const [name, start, skip] of [
   void t.test(`${name} stores ConfigMaps and Secrets of 1 MiB`, { skip }, async (t) =>
     storesLargeObjects(t, await start(t)),
   );
-  void t.test(`${name} stores Services with all node ports`, { skip }, async (t) =>
+  void t.test(`${name} stores a Service that uses every node port`, { skip }, async (t) =>
     allocatesManyPorts(t, await start(t)),
   );
 }

@@ -10,11 +10,14 @@ const requestBytesMax = 1.5 * 1024 * 1024;
 
 export interface StoredForm {
   readonly value: Uint8Array;
-  /** true if it lacks the object's managedFields */
+  /** true if the object's managedFields were left out of `value` */
   readonly isStripped: boolean;
 }
 
-/** Returns the encodings of an object that are worth a try. Custom objects have only JSON. */
+/**
+ * Yields the object as JSON if that fits etcd's default size limit, and then as protobuf. Custom resources have no
+ * protobuf encoding, so they are yielded as JSON whatever their size.
+ */
 function* encodings(object: KubeObject): Generator<Uint8Array> {
   const json = encodeForStore(object);
   const mayFit = json.length <= requestBytesMax;
@@ -27,9 +30,10 @@ function* encodings(object: KubeObject): Generator<Uint8Array> {
 }
 
 /**
- * Yields the encodings of an object in the order in which to try them, until the store accepts the size of one. JSON
+ * Yields the encodings of an object. The caller tries them in this order, until one is small enough for the store. JSON
  * comes first, because we serve it without decoding. But JSON escapes can take six bytes for one byte of a ConfigMap,
- * so Kubernetes' protobuf follows. As a last resort, the object loses its managedFields, as in Kubernetes.
+ * so Kubernetes' protobuf encoding is tried next. As a last resort, the object loses its managedFields, as in
+ * Kubernetes.
  */
 export function* storedForms(object: KubeObject, keepsManagers: boolean): Generator<StoredForm> {
   for (const value of encodings(object)) yield { value, isStripped: false };

@@ -72,7 +72,7 @@ void t.test('the cache does not advance its revision past an object whose conver
   );
 });
 
-void t.test('a long batch of events is applied whole, before later ones', async (t) => {
+void t.test('a large batch of events is applied completely before any later event', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client, log: silentLog });
   const heard: string[] = [];
@@ -95,7 +95,7 @@ void t.test('a long batch of events is applied whole, before later ones', async 
   );
 });
 
-void t.test('a watch from an old version gets the original objects, even if they were packed', async (t) => {
+void t.test('a watch from an old version gets the original objects, even if only their JSON was kept', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client });
   // encode the JSON of every second version only, as if a watch had sent just those
@@ -126,7 +126,7 @@ void t.test('a watch from an old version gets the original objects, even if they
   );
 });
 
-void t.test('a fill that keeps failing logs one warning', async (t) => {
+void t.test('the cache logs only one warning if its initial list fails repeatedly', async (t) => {
   const etcd = new MemoryEtcd().client();
   let failures = 2;
   const range: typeof etcd.range = (request) =>

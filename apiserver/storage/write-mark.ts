@@ -45,8 +45,7 @@ export function withMark(json: string, random: Random = systemRandom): Uint8Arra
 }
 
 /**
- * Returns the length of the JSON before the mark. Undefined without a mark, or if the JSON is not the one that we
- * wrote.
+ * Returns the length of the JSON before the mark. Undefined if there is no mark, or if its checksum does not match.
  */
 export function markedJsonBytes(value: Uint8Array): number | undefined {
   const end = value.length - markBytes;
@@ -57,7 +56,7 @@ export function markedJsonBytes(value: Uint8Array): number | undefined {
 /** The protobuf tag of a fixed64 field with number 15. Kubernetes' envelope message does not use that number. */
 const markTag = (15 << 3) | 1;
 
-/** Adds 64 random bits to an object in protobuf, as a field that all readers skip. */
+/** Appends 64 random bits to a protobuf-encoded object, as an unknown field that all decoders skip. */
 export function withProtobufMark(encoded: Uint8Array, random: Random = systemRandom): Uint8Array {
   const mark = Uint8Array.of(markTag, ...Array.from({ length: 8 }, () => random.below(256)));
   return Buffer.concat([encoded, mark]);

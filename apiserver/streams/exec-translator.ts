@@ -6,7 +6,7 @@ import type { WebSocket } from 'ws';
 
 /** the limit of buffered bytes, above which the sender is paused */
 const waitingBytesMax = 1024 * 1024;
-/** the size limit of the Status on the error channel. Real ones are far shorter; excess bytes are dropped */
+/** the size limit of the Status on the error channel. A normal Status is far smaller; excess bytes are dropped */
 const errorBytesMax = 64 * 1024;
 
 interface Output {
@@ -15,7 +15,7 @@ interface Output {
 }
 
 /**
- * Joins a client's WebSocket (v5.channel.k8s.io) with the SPDY connection (v4.channel.k8s.io) that the kubelet
+ * Relays between a client's WebSocket (v5.channel.k8s.io) and the SPDY connection (v4.channel.k8s.io) that the kubelet
  * opened for the same process. The client gets the status last, after all output.
  */
 export class ExecTranslator {
@@ -88,7 +88,7 @@ export class ExecTranslator {
   #ended(): void {
     if (--this.#open > 0) return;
     const status = Buffer.concat(this.#errorChunks);
-    // if the connection broke, the output may be incomplete
+    // if the node sent no status and the connection broke, report a failure: the output may be incomplete
     const assumed = this.#upstream.destroyed
       ? { status: 'Failure', message: 'lost the connection to the node before the command ended' }
       : { status: 'Success' };

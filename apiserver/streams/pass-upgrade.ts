@@ -14,8 +14,8 @@ function headersOf({ headers, rawHeaders = [] }: RequestContext): Record<string,
 }
 
 /**
- * Hands a client's upgrade request unchanged to another server, and then joins both connections, whatever their
- * protocol.
+ * Hands a client's upgrade request unchanged to another server, and then pipes bytes between the two connections,
+ * whatever their protocol.
  */
 export async function passUpgrade(
   ctx: RequestContext,

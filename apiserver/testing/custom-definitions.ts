@@ -62,7 +62,7 @@ export const cronTabs = (): KubeObject => ({
   },
 });
 
-/** Returns a server's entries for an established definition. */
+/** Returns the resource catalog entries that a server creates once this definition is established. */
 export function entriesOf(definition: KubeObject): CustomEntries {
   const { names } = definition['spec'] as CustomResourceDefinition['spec'];
   const conditions = ['NamesAccepted', 'Established'].map((type) => ({ type, status: 'True' }));

@@ -38,8 +38,8 @@ const rows: readonly Row[] = [
   ['an invalid object', 'POST', deployments, deployment({ replicas: -1 })],
   ['invalid JSON', 'POST', deployments, '{"kind": nothing, "metadata": {"name": "a"}}'],
   ['another namespace', 'POST', configMaps, { metadata: { name: 'a', namespace: 'other' } }],
-  ['a definition', 'POST', definitionsPath, cronTabs()],
-  ['a bad definition', 'POST', definitionsPath, badDefinition()],
+  ['a CRD', 'POST', definitionsPath, cronTabs()],
+  ['an invalid CRD', 'POST', definitionsPath, badDefinition()],
   ['a job takes the labels of its template', 'POST', jobs, { metadata: { name: 'a' }, spec: { template: pod } }],
   ['replace', 'PUT', `${configMaps}/known`, { metadata: { name: 'known' }, data: { b: '2' } }],
   ['PUT with another name', 'PUT', `${configMaps}/known`, { metadata: { name: 'other' } }],
@@ -136,8 +136,8 @@ void t.test('the compute thread writes large objects as correct protobuf and YAM
 
 const fields = 5000;
 /**
- * Allows a few calls per field, because allocators visit each port of a Service on the event loop.
- * Decoding, defaulting and validating there would take far more.
+ * How often the main thread may call any one function. The limit allows a few calls per field, because the allocators
+ * visit each port of a Service on that thread. Decoding, defaulting and validating on it would take far more calls.
  */
 const callsMax = 10 * fields;
 const text = 'x'.repeat(50);
@@ -167,7 +167,7 @@ const largeKinds: readonly (readonly [path: string, object: object, status: numb
   ],
 ];
 
-void t.test('the event loop never visits the fields of a large object', async (t) => {
+void t.test('the main thread does not process the fields of a large object', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;

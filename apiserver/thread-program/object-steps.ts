@@ -1,4 +1,4 @@
-/** The pure steps of a write. They take and return JSON strings, so that a thread can run them. */
+/** The steps of a write that have no side effects. They take and return JSON, so that a worker thread can run them. */
 import { encodeListItem } from '../../api/codec/protobuf.ts';
 import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';

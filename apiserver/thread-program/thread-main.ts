@@ -1,7 +1,4 @@
-/**
- * The program of the API server's threads.
- * It runs steps one after another, and answers each with its output or exception.
- */
+/** The entry point of the API server's worker threads. It runs tasks in order, and returns each output or error. */
 import { parentPort } from 'node:worker_threads';
 import { parseObject } from '../../api/codec/body.ts';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';
@@ -22,7 +19,7 @@ type Input = BodyStep | ObjectStep | ConversionInput | DefinitionInput | Encodin
 type Output = StepOutput | EncodingOutput | DocumentOutput;
 
 const documents = new DocumentMaker();
-/** The resource entries of each definition. Objects that need a conversion webhook are never converted here. */
+/** The resource entries of each CRD. Objects that need a conversion webhook are never converted here. */
 const definitions = new KeptObjects(
   (definition) => customEntries(definition as CustomResourceDefinition, nameConverter).entries,
 );

@@ -57,7 +57,7 @@ export class ComputeThread<Input, Output> {
     const id = ++this.#lastId;
     return new Promise((resolve, reject) => {
       this.#calls.set(id, { resolve, reject });
-      // a waiting request keeps the process alive, but an idle thread does not
+      // the thread keeps the process alive only while a call is pending
       worker.ref();
       worker.postMessage({ id, input }, []);
     });

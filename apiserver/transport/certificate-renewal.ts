@@ -8,7 +8,7 @@ const reloadPeriodMs = 10_000;
 
 type TlsServer = Pick<Server, 'addContext' | 'setSecureContext'>;
 
-/** Updates the port's certificates, including those by name (SNI), when their files change. */
+/** Reloads the TLS server's certificates, including the SNI certificates, when their files change. */
 export class CertificateRenewal {
   readonly #server: TlsServer;
   readonly #tls: ServingTls;

@@ -123,6 +123,6 @@ export class HttpServer {
     const requests = new Http2Requests(socket, this.#intake, options);
     this.#http2.add(requests);
     socket.once('close', () => this.#http2.delete(requests));
-    if (this.#isClosing) requests.leave(); // its handshake began before the stop
+    if (this.#isClosing) requests.leave(); // its handshake began before close() was called
   }
 }

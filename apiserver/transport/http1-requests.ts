@@ -47,8 +47,8 @@ export interface Http1Options {
 
 /**
  * Listens on the port and serves HTTP/1.1. fastify reads bodies up to the size limit and closes idle connections.
- * fastify has only one catch-all route, which also serves /healthz and /metrics, because HTTP/2 requests bypass
- * fastify, and requests of both protocols must pass the same stages.
+ * It does no routing: one catch-all route gets every request, even /healthz and /metrics. This is because HTTP/2
+ * requests bypass fastify, and both protocols must go through the same handler chain.
  */
 export class Http1Requests {
   readonly #app: FastifyInstance;
@@ -62,7 +62,7 @@ export class Http1Requests {
     const app = fastify({
       serverFactory: (handler) => this.#serverFor(handler),
       bodyLimit: maxRequestBytes,
-      return503OnClosing: false, // the client gets its response, and `Connection: close`
+      return503OnClosing: false, // during shutdown, answer normally with `Connection: close`
       schemaController: { compilersFactory: noSchemas },
       clientErrorHandler: refuseUnreadable,
       frameworkErrors: (error, request, reply) => this.#refuse(request, reply, error),
@@ -104,7 +104,7 @@ export class Http1Requests {
         ALPNProtocols: ['h2', 'http/1.1'],
         maxHeaderSize: headerBytesMax,
         headersTimeout: headersTimeoutMs,
-        requestTimeout: 0, // bodies have their own limit
+        requestTimeout: 0, // `bodyTimeoutMs` applies instead
         keepAliveTimeout: idleTimeoutMs,
         connectionsCheckingInterval: Math.min(headersTimeoutMs, timeoutCheckMs),
       },

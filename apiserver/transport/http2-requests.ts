@@ -31,15 +31,15 @@ interface ApiHead extends RequestHead {
 }
 
 /**
- * Fields for which only the first value is used, as in Node's HTTP/1.1.
- * The values of other fields are joined; `cookie` has its own separator.
+ * If one of these headers is repeated, its first value wins, as in Node's HTTP/1.1. Other repeated headers are joined;
+ * `cookie` has its own separator.
  */
 const singleFields: ReadonlySet<string> = new Set(
   `authorization content-length content-type from host if-modified-since if-unmodified-since max-forwards referer
   user-agent`.split(/\s+/),
 );
 
-/** Returns the fields by name, in the format of Node's HTTP/1.1. */
+/** Parses a request's header fields. `headers` has the same format as in Node's HTTP/1.1 server. */
 function readHead(streamId: number, fields: HeaderFields): ApiHead {
   const head = requestHead(streamId, fields);
   const headers = Object.create(null) as Record<string, string>;
@@ -66,7 +66,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
   readonly #streams = new Map<number, RequestStream>();
   #unfinishedBytes = 0;
   #isLeaving = false;
-  /** the start of the idle time by the monotonic clock; Infinity during requests */
+  /** when the connection became idle, on the monotonic clock; Infinity while a request is open */
   #idleSinceMs: number;
 
   constructor(socket: TLSSocket, intake: Intake, options: Http2Options) {
@@ -109,7 +109,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     return this.#streams.values();
   }
 
-  /** Accepts no new requests, and closes the connection after the running ones. */
+  /** Accepts no new requests, and closes the connection once the running requests have finished. */
   leave(): void {
     this.#isLeaving = true;
     this.#connection.goAway();

@@ -11,9 +11,9 @@ import { SlowReaders } from './slow-readers.ts';
 
 /** as in kube-apiserver */
 export const maxRequestBytes = 3 * 1024 * 1024;
-/** The server reads bodies up to this length before it checks the credentials. */
+/** The largest body that the server reads without first checking the credentials. */
 export const unknownBodyBytesMax = 64 * 1024;
-/** How long a client may leave a followed log unread. It is long because people pause logs, for example in `less`. */
+/** How long a client such as `kubectl logs -f` may stop reading. It is long because users pause logs in `less`. */
 const interactiveTimeoutMs = 3_600_000;
 
 const noBody = new Uint8Array();
@@ -21,7 +21,7 @@ const noBody = new Uint8Array();
 export interface IntakeOptions {
   /** handles every request; must not throw */
   readonly handle: (ctx: RequestContext, reply: HttpReply) => Promise<void>;
-  /** Checks the credentials before a large body is read. If it is absent, the body is read without that check. */
+  /** Checks the credentials before a large body is read. Without this option, the body is read unchecked. */
   readonly knows?: (ctx: RequestContext) => Promise<boolean>;
   /** answers invalid requests */
   readonly refuse: (ctx: RequestContext, error: unknown) => void;
@@ -66,7 +66,7 @@ export class Intake {
   mayHaveBody(arrival: IncomingRequest): true | Promise<boolean> {
     const { knows } = this.#options;
     const { bodyBytes = Infinity, socket, headers, method } = arrival;
-    // `kubectl create --raw` sends no content type. Patches must have one
+    // default to JSON, because `kubectl create --raw` sends no content type. A patch must state its own type
     if (method !== 'PATCH') headers['content-type'] ??= 'application/json';
     const isKnown = knows === undefined || this.#certificateOf(socket).clientCertificate !== undefined;
     if (isKnown || bodyBytes <= unknownBodyBytesMax) return true;

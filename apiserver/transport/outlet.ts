@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts';
 
 export type AnswerHeaders = Readonly<Record<string, string | readonly string[]>>;
 
-/** The destination of a response, for any protocol. */
+/** The destination to which a response is written. It hides whether the client uses HTTP/1.1 or HTTP/2. */
 export interface Outlet {
   /** true if the client has disconnected or the response has begun */
   readonly isClosed: boolean;
@@ -14,13 +14,13 @@ export interface Outlet {
   /** Writes a part of the body. Do not change the bytes afterwards. */
   write(piece: Uint8Array | string): void;
   end(last?: Uint8Array): void;
-  /** the bytes that the client has not read yet */
+  /** the number of written bytes that the client has not read yet */
   readonly pendingBytes: number;
-  /** when the client last made progress on pending data; undefined if it has read everything */
+  /** the time since which data has been pending without the client reading any; undefined if nothing is pending */
   readonly waitsSinceMs: number | undefined;
   /** Resolves when the client has read most of the data, or has disconnected. */
   drained(): Promise<void>;
-  /** Ends the response so that the client notices that it is incomplete. */
+  /** Aborts the response in a way that tells the client that the response is incomplete. */
   cut(): void;
   /**
    * Calls `listener` once the client has read everything or has disconnected, even if that happened before this call.
@@ -28,7 +28,10 @@ export interface Outlet {
   onceOver(listener: () => void): void;
 }
 
-/** The unfinished responses of each connection. Node.js notifies only the first of them when the connection closes. */
+/**
+ * The unfinished responses of each connection. We track them because, when a connection with pipelined requests closes,
+ * Node.js emits `close` only on the first response.
+ */
 const openAnswers = new WeakMap<Socket, Set<() => void>>();
 
 function openAnswersOf(socket: Socket): Set<() => void> {

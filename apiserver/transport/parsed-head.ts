@@ -5,7 +5,7 @@ import { parseRequestInfo, type RequestInfo } from '../request/request-info.ts';
 
 const gzipWanted = /(^|,)\s*gzip\s*(,|;(?!\s*q=0(\.0*)?\s*(,|$))|$)/;
 
-/** The parsed head of a request. Immutable, since requests with the same head share it. */
+/** The parsed method, URI and headers of a request. Immutable, since identical requests share one instance. */
 export interface ParsedHead {
   readonly info: RequestInfo;
   readonly query: URLSearchParams;

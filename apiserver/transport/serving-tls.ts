@@ -16,7 +16,7 @@ export interface ServingTls {
   /** certificates for clients that request one of their names (SNI) */
   readonly sni?: readonly NamedCertificate[];
   readonly minVersion?: 'TLSv1.2' | 'TLSv1.3';
-  /** OpenSSL's names, separated by `:` */
+  /** cipher names in OpenSSL's notation, separated by `:` */
   readonly ciphers?: string;
   /** returns new certificates; undefined if nothing has changed. It is called periodically */
   readonly renewed?: () => Renewed | undefined;
@@ -26,14 +26,14 @@ export interface Renewed {
   readonly cert: string;
   readonly key: string;
   readonly sni?: readonly NamedCertificate[];
-  /** the CA certificates for clients */
+  /** the CA certificates that verify client certificates */
   readonly clientCa?: string;
   readonly requestHeaderCa?: string;
 }
 
 const sanName = /(?:^|, )(?:DNS|IP Address):([^,\s]+)/g;
 
-/** Returns the names of a certificate, or its common name if it lists none. */
+/** Returns a certificate's DNS and IP subject alternative names, or its common name if it has none. */
 export function namesOf(cert: string): string[] {
   const { subjectAltName = '', subject } = new X509Certificate(cert);
   const listed = [...subjectAltName.matchAll(sanName)].map(([, name = '']) => name);
@@ -41,7 +41,7 @@ export function namesOf(cert: string): string[] {
   return [/^CN=(.+)$/m.exec(subject)?.[1] ?? ''].filter((name) => name !== '');
 }
 
-/** Creates Node's context. `authorities` are the client CAs; without any, clients cannot use certificates. */
+/** Returns the options for a Node.js TLS context. Without `authorities` (client CAs), no client cert is valid. */
 export function secureContext(
   { cert, key }: { readonly cert: string; readonly key: string },
   { minVersion, ciphers }: ServingTls,

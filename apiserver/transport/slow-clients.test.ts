@@ -1,5 +1,5 @@
 /**
- * Slow clients, and clients without credentials that send a lot, hold connections and memory for a limited time only.
+ * The server times out slow clients, and does not read large bodies from unauthenticated clients.
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -53,7 +53,7 @@ void t.test('slow clients', async (t) => {
   const tls = (protocol: string, { port } = server): Socket =>
     connectTls({ port, host: '127.0.0.1', ca: ca.cert, ALPNProtocols: [protocol] });
 
-  /** Sends `more` repeatedly until the server hangs up, and returns the response. */
+  /** Sends `first` once, then `more` repeatedly until the server hangs up. Returns the response. */
   const received = (socket: Socket, first: string, more: string): Promise<string> =>
     new Promise((resolve) => {
       let answer = '';

@@ -1,5 +1,5 @@
 /**
- * Clients that do not read their responses hold memory for a limited time. The tests cover whole and streamed
+ * The server aborts responses that clients do not read, to free their memory. The tests cover whole and streamed
  * responses, over HTTP/1.1 and HTTP/2.
  */
 import { once } from 'node:events';
@@ -17,9 +17,9 @@ import { HttpServer } from './http-server.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const limitMs = 600;
-/** for clients that do read: a busy machine can stall for longer than the limit above */
+/** the timeout for clients that do read, because a busy machine can stall for longer than `limitMs` */
 const generousMs = 3_000;
-/** more than the buffers of both ends of a connection hold */
+/** too large to fit in the send and receive buffers of a connection */
 const large = 'x'.repeat(32 * 1024 * 1024);
 const unreadBytesMax = 1024 * 1024;
 
@@ -123,10 +123,10 @@ void t.test('clients that read nothing', async (t) => {
   });
 });
 
-void t.test('an unread list counts as a request in flight until its timeout', async (t) => {
+void t.test('a list request whose response is not read stays in flight until its timeout', async (t) => {
   const etcd = new MemoryEtcd();
   const maps = '/api/v1/namespaces/default/configmaps';
-  // the first large write is slow, and on a busy machine exceeds the short timeout below
+  // write through a separate server: on a busy machine, the first large write exceeds the short timeout below
   const writer = await startTestServer({ etcdClient: etcd.client() });
   t.teardown(() => writer.stop());
   for (let i = 0; i < 14; i++) {

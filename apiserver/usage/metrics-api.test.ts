@@ -60,7 +60,7 @@ const podOf = (name: string, options: { annotations?: Record<string, string>; ow
   };
 };
 
-void t.test('kubectl top shows what simulated pods and nodes use', async (t) => {
+void t.test('kubectl top shows the CPU and memory usage of simulated pods and nodes', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const kubeconfig = await server.kubeconfig();
@@ -157,7 +157,7 @@ void t.test('the built-in metrics API is not served if an APIService claims its 
   t.equal((await server.admin.request('GET', '/apis/metrics.k8s.io/v1/nodes')).status, 200);
 });
 
-void t.test('a cycle of owners does not block the metrics of pods', async (t) => {
+void t.test('a request for pod metrics does not hang on a cycle of ownerReferences', async (t) => {
   const server = await startTestServer({ admission: { disable: ['ServiceAccount'] } });
   t.teardown(() => server.stop());
   const revisions = '/apis/apps/v1/namespaces/default/controllerrevisions';

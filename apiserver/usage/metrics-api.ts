@@ -22,7 +22,7 @@ export interface MetricsApiOptions {
   readonly usage: UsageReader;
   readonly printer: Printer;
   readonly clock: Clock;
-  /** true if an APIService routes the group to another server, such as metrics-server */
+  /** true if an APIService routes metrics.k8s.io to another server, such as metrics-server */
   readonly isClaimed: () => boolean;
   readonly enables: (group: string, version: string, resource: string) => boolean;
 }
@@ -50,7 +50,7 @@ function podMetrics(pod: Pod, containers: readonly ContainerUsage[], nowMs: numb
   };
 }
 
-/** Returns the object for a row of a table, which shows the sum of a pod's containers. */
+/** Returns the object to print as a table row. For a pod, it adds `usage`: the sum over all containers. */
 function rowOf(object: KubeObject, containers: readonly ContainerUsage[] | undefined): KubeObject {
   if (containers === undefined) return object;
   const total = (field: 'nanoCores' | 'memoryBytes'): number => containers.reduce((sum, each) => sum + each[field], 0);
@@ -79,7 +79,7 @@ export class MetricsApi {
     return this.#options.isClaimed() ? none : this.#enabled;
   }
 
-  /** Returns the resource of a request; undefined if this API does not serve it. */
+  /** Returns the resource type that a request targets; undefined if this API does not serve it. */
   infoFor({ info: { group, version, resource, subresource, namespace, verb } }: RequestContext) {
     if (group !== metricsGroup || subresource !== '') return undefined;
     const info = this.served.find((each) => each.version === version && each.resource === resource);
@@ -110,7 +110,7 @@ export class MetricsApi {
     } else sendAny(ctx, 200, { ...kind, kind: `${info.kind}List`, metadata: {}, items: objects }, form);
   }
 
-  /** Returns the pods or nodes of a request. Throws 404 for a name that does not exist. */
+  /** Returns the pods or nodes that a request selects. Throws 404 for a name that does not exist. */
   async #selected(ctx: RequestContext, resource: 'pods' | 'nodes'): Promise<readonly KubeObject[]> {
     const { store } = this.#options;
     const { verb, name, namespace } = ctx.info;

@@ -29,7 +29,7 @@ const infoOf = (version: string, resource: string, kind: string, namespaced: boo
   subresources: [],
   columns,
   typeName: '',
-  // its columns are JSONPaths, like those of custom resources
+  // marked as a custom resource, because its table columns are JSONPaths too
   custom: { listKind: `${kind}List`, schema: undefined },
 });
 

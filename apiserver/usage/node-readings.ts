@@ -5,18 +5,21 @@ import { usageBetween } from './usage-between.ts';
 import type { NodeUsage } from './usage-between.ts';
 
 export interface NodeReadingsOptions {
-  /** asks a kubelet. Rejects if it does not respond */
+  /** fetches a reading from the node's kubelet. Rejects if the kubelet does not respond */
   readonly read: (node: string) => Promise<KubeletReading>;
   readonly clock: Clock;
 }
 
 /** How long a reading is reused. Autoscalers ask every 15 s, so they get a new one each time. */
 const newForMs = 10_000;
-/** The maximum age of a reading that is used for an average. A longer window would hide the current usage. */
+/**
+ * Usage is the average between two readings, and this is the maximum age of the earlier one. An average over a longer
+ * time would not reflect the current usage.
+ */
 const windowMsMax = 60_000;
 /**
  * Without a recent reading to compare with, we take two readings this far apart.
- * It must exceed 1 s, because a kubelet caches its response that long.
+ * The interval must exceed 1 s, because a kubelet caches its response for 1 s.
  */
 const firstWindowMs = 1_100;
 /** How many kubelets are asked at a time. */
@@ -32,7 +35,7 @@ interface Known {
 
 /**
  * The resource usage of nodes and their containers.
- * It asks kubelets only on request, so it costs an idle cluster nothing:
+ * Kubelets are queried only on demand, so there is no cost in an idle cluster:
  *
  *     asked after 0 s    two readings, 1.1 s apart
  *     asked after 5 s    no reading, because the last one is new enough
@@ -48,7 +51,7 @@ export class NodeReadings {
     this.#options = options;
   }
 
-  /** Returns the usage of these nodes. Nodes that do not respond have none. */
+  /** Returns the usage of these nodes. If a node's kubelet does not respond, its usage is empty. */
   async of(names: readonly string[]): Promise<ReadonlyMap<string, NodeUsage>> {
     this.#forgetOld();
     const found = new Map<string, NodeUsage>();

@@ -16,7 +16,7 @@ export interface NodeUsage {
   readonly containers: ReadonlyMap<string, Usage>;
 }
 
-/** Shorter windows are too inexact, because kubelets read the time and the CPU usage one after the other. */
+/** Shorter windows are too inexact, because kubelets do not read the clock and the CPU counter at the same instant. */
 export const windowMsMin = 500;
 
 /**

@@ -2,13 +2,13 @@ import type { SecureContext } from 'node:tls';
 import { trustingContext } from './trusted-certificates.ts';
 
 /**
- * The PEM strings of a client: the CA certificate that verifies the server, and optionally its own certificate and key.
+ * A client's PEM strings: the CA certificate that verifies the server, and optionally a client certificate and key.
  */
 export interface ClientPem {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** called for each new connection; must return the same object until one of the strings changes */
+  /** gives each new connection the latest strings; must return the same object until one of them changes */
   readonly current?: () => ClientPem;
 }
 

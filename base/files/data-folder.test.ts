@@ -85,7 +85,7 @@ if (!hasOwnNetwork) {
     t.equal(read(join(root, 'disk-1')), undefined);
   });
 
-  void t.test('data follows a link to a disk, and is private when it leaves the disk', async (t) => {
+  void t.test('a move follows a symlink to a disk, and a move off the disk creates a 0700 folder', async (t) => {
     const root = folderWithDisks(t);
     symlinkSync('disk-2', join(root, 'link'));
     write(join(root, 'plain'), 'a');

@@ -16,19 +16,22 @@ import {
 import { dirname, join } from 'node:path';
 import { syncToDisk } from './write-whole.ts';
 
-/** belongs to the file system, and only root may read it */
+/** The functions here skip this folder, because it belongs to the file system and only root may read it. */
 const lostAndFound = 'lost+found';
 
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
-/** The order is descending, so that a member's version.json arrives before its store, and its log is deleted last. */
+/**
+ * Lists a folder in descending order of name. For a member's folder, this means that version.json is moved before
+ * `store`, and that the Raft log is deleted last.
+ */
 const contentOf = (dir: string): string[] =>
   readdirSync(dir)
     .filter((name) => name !== lostAndFound)
     .sort()
     .reverse();
 
-/** False if the folder is missing or empty, or is a new file system. */
+/** False if the folder is missing, is empty, or contains only lost+found, as a new file system does. */
 export function hasContent(dir: string): boolean {
   try {
     return contentOf(dir).length > 0;
@@ -38,7 +41,7 @@ export function hasContent(dir: string): boolean {
   }
 }
 
-/** Returns false if one of the two is a mount point. */
+/** Renames a folder durably. Returns false, and changes nothing, if `from` or `to` is a mount point. */
 function maybeRename(from: string, to: string): boolean {
   try {
     renameSync(from, to);
@@ -51,13 +54,13 @@ function maybeRename(from: string, to: string): boolean {
 }
 
 /**
- * Makes a durable copy that only its owner can read. It follows links, because `--wal-dir` makes the log a link. After
- * an error, it leaves no copy.
+ * Makes a durable copy that only its owner can read. It follows symlinks, because with `--wal-dir` the log's folder is
+ * a symlink. After an error, it removes the partial copy.
  */
 export function copyFolder(from: string, to: string): void {
   const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };
   try {
-    // without any filter, Node.js 22.17 and later copy links inside the folder as links: nodejs/node 59168
+    // always pass a filter: without one, Node.js 22.17 and later do not dereference nested symlinks (nodejs/node 59168)
     cpSync(from, to, { ...how, filter: (path) => path !== join(from, lostAndFound) });
     chmodSync(to, 0o700);
     for (const name of readdirSync(to, { recursive: true, encoding: 'utf8' })) syncToDisk(join(to, name));

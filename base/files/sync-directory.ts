@@ -1,6 +1,6 @@
 import { open } from 'node:fs/promises';
 
-/** Makes the names in a directory durable. Syncing a new or renamed file does not do that. */
+/** Makes a directory's entries durable. An fsync of a new or renamed file does not make its directory entry durable. */
 export async function syncDirectory(path: string): Promise<void> {
   const directory = await open(path, 'r');
   try {

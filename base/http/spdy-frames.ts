@@ -1,5 +1,5 @@
 /**
- * The frames of SPDY/3.1, for both sides of exec, attach and port-forward. A frame has a head of eight bytes:
+ * The frames of SPDY/3.1, for clients and servers of exec, attach and port-forward. A frame has an 8-byte header:
  *
  *     control:  1 | version (15 bits) | type (16 bits) | flags (8 bits) | length (24 bits) | payload
  *     data:     0 | stream id (31 bits)                | flags (8 bits) | length (24 bits) | payload
@@ -13,7 +13,7 @@ export const frameBytesMax = 1024 * 1024;
 
 const version = 3;
 const headBytes = 8;
-/** The maximum number of pieces of an unfinished frame: each costs memory, even if it holds one byte. */
+/** At this many pieces, an unfinished frame is joined into one buffer, because even a tiny piece costs memory. */
 const piecesMax = 1_024;
 const zlibHeader = Buffer.from([0x78, 0x01]);
 const storedBytesMax = 0xffff;
@@ -54,7 +54,7 @@ export function headerBlock(headers: Readonly<Record<string, string>>, isFirst: 
 
 /** Splits the bytes of a connection into frames. */
 export class SpdyFrameReader {
-  /** The pieces of an unfinished frame. They are not joined for each chunk, because a frame may come byte by byte. */
+  /** The pieces of an unfinished frame. Joining them after each chunk would be slow if a frame came byte by byte. */
   #pieces: Buffer[] = [];
   #unreadBytes = 0;
   #wantedBytes = headBytes;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { durationBounds, DurationHistogram } from './duration-histogram.ts';
 
-void t.test('DurationHistogram counts a value at a bound in its bucket, and larger ones separately', (t) => {
+void t.test('DurationHistogram has inclusive upper bounds, and an overflow bucket above the last bound', (t) => {
   const histogram = new DurationHistogram();
   for (const ms of [0, 1, 1.5, 2, 8192, 8193]) histogram.observe(ms);
   t.strictSame(durationBounds.slice(0, 3), [0.001, 0.002, 0.004]);

@@ -3,7 +3,7 @@ import type { Clock } from '../clock.ts';
 import { openFilesLimit } from '../system/descriptor-reserve.ts';
 import { metric } from './metrics-text.ts';
 
-/** Returns the number of open files and its limit; undefined if the system does not report them. */
+/** Returns the current and the maximum number of open files; undefined if the system does not report them. */
 function openFiles(): { open: number; max: number } | undefined {
   try {
     return { open: readdirSync('/proc/self/fd').length, max: openFilesLimit() };

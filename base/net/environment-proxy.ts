@@ -25,7 +25,7 @@ function isExempt(host: string, port: string, entry: string): boolean {
   return domain.startsWith('.') ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
 }
 
-/** `HOST:PORT` means HTTP, as in Go. `socks5h` equals `socks5`, because we always let the proxy resolve host names. */
+/** The scheme defaults to http, as in Go. `socks5h` becomes `socks5`, because we always let the proxy resolve names. */
 export const proxyUrlOf = (text: string): string =>
   text.includes('://') ? text.replace(/^socks5h:/i, 'socks5:') : `http://${text}`;
 

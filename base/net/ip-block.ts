@@ -59,12 +59,12 @@ export class IpBlock {
     return this.#first < other.#first + other.size && other.#first < this.#first + this.size;
   }
 
-  /** Returns the number of blocks with a prefix of `bits` in this one. */
+  /** Returns how many subnets with the prefix length `bits` fit into this block. */
   countOf(bits: number): number {
     return bits < this.bits ? 0 : 2 ** (bits - this.bits);
   }
 
-  /** Returns the block number `n`, from 0, with a prefix of `bits`. */
+  /** Returns the `n`th subnet with the prefix length `bits`, counting from 0. */
   subnet(bits: number, n: number): IpBlock {
     return new IpBlock(this.family, bits, this.#first + (BigInt(n) << BigInt(this.addressBits - bits)));
   }

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 /**
  * Passes bytes between two sockets that allow half-open connections, at the pace of the slower one.
  * It also forwards half-closes and resets, so that clients notice a dead server at once.
- * One socket may have closed while the other was connecting.
+ * Either socket may already be closed, since one can close while the other is still connecting.
  */
 export function joinSockets(a: Socket, b: Socket): void {
   for (const [from, to] of [
@@ -12,7 +12,7 @@ export function joinSockets(a: Socket, b: Socket): void {
   ] as const) {
     const closed = (): void => {
       if (to.destroyed) return;
-      // a reset would drop the bytes that a slow reader has not received yet
+      // after a clean end, flush and close: a reset would drop the bytes that a slow reader has not received yet
       if (from.readableEnded) to.unpipe(from).resume().destroySoon();
       else abort(to);
     };

@@ -31,7 +31,7 @@ for (const { name, path, needsDescriptors = false } of cases) {
     remove();
     server.close();
     const [second] = (await once(connectUnix(path), 'data')) as [Buffer];
-    t.equal(second.toString(), 'next', 'a newer server keeps its socket');
+    t.equal(second.toString(), 'next', 'the cleanup of the old server leaves the new socket alone');
     removeNext();
     next.close();
     t.notOk(existsSync(path));

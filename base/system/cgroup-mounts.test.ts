@@ -23,7 +23,7 @@ void t.test('mounts of both versions of cgroups are found', (t) => {
 });
 
 void t.test(
-  'containers get sibling cgroups of the nodes’ cgroup, or none if this process may not create cgroups',
+  'container cgroups are created next to the nodes’ cgroup, if this process may create cgroups',
   async (t) => {
     const folder = t.testdir({
       'cgroup.subtree_control': '',

@@ -1,7 +1,7 @@
 import { access, constants, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
-/** The mounts of cgroups: one for each controller of version 1, and one for version 2. A system can have both. */
+/** The cgroup mount points: one per controller for cgroups v1, and a single one for v2. A system can have both. */
 export interface CgroupMounts {
   readonly controllers: ReadonlyMap<string, string>;
   readonly unified: string | undefined;
@@ -23,9 +23,9 @@ export function cgroupMountsIn(text: string): CgroupMounts {
 }
 
 /**
- * The name of the cgroup for the nodes' own processes. It is a child of the delegated cgroup.
+ * The name of the cgroup for Kuorum's node processes. It is a child of the delegated cgroup.
  * In cgroups v2, limits work only if the parent cgroup has no processes of its own.
- * So the nodes move into this child, and the containers' cgroups become its siblings.
+ * So the node processes move into this child, and the containers' cgroups become its siblings.
  */
 export const agentsCgroup = 'kuorum-agents';
 
@@ -58,8 +58,8 @@ async function delegatedIn(folder: string): Promise<string[]> {
 }
 
 /**
- * True for a cgroup with processes, such as a container's root cgroup: its children cannot have limits. False for the
- * machine's root cgroup, which is exempt from that rule and has no `cgroup.type`.
+ * True for a cgroup with processes, such as a container's root cgroup. Its child cgroups cannot have limits. False for
+ * the machine's root cgroup, which is exempt from that rule and has no `cgroup.type`.
  */
 const isOccupied = (folder: string): Promise<boolean> =>
   Promise.all(['cgroup.type', 'cgroup.procs'].map((file) => readFile(join(folder, file), 'utf8'))).then(
@@ -68,13 +68,13 @@ const isOccupied = (folder: string): Promise<boolean> =>
   );
 
 export interface CgroupPlace {
-  /** Cgroups of containers are below this one; undefined if this process may not create any. */
+  /** the parent of the containers' cgroups; undefined if this process may not create cgroups */
   readonly base: string | undefined;
   /** the controllers that are available for the containers' cgroups */
   readonly controllers: ReadonlySet<string>;
 }
 
-/** Finds the parent for the cgroups of containers. `ownPath` is this process's cgroup in version 2. */
+/** Finds the parent for the cgroups of containers. `ownPath` is this process's cgroup v2 path. */
 export async function findCgroupParent({ controllers, unified }: CgroupMounts, ownPath: string): Promise<CgroupPlace> {
   const nowhere = { base: undefined, controllers: new Set<string>() };
   if (controllers.size > 0) {
@@ -82,14 +82,14 @@ export async function findCgroupParent({ controllers, unified }: CgroupMounts, o
     return writable.every(Boolean) ? { base: '', controllers: new Set(controllers.keys()) } : nowhere;
   }
   if (unified === undefined) return nowhere;
-  // other processes are never moved, so use only a cgroup that was created for Kuorum, or the root cgroup
+  // we never move other processes out of a cgroup, so the parent must be one created for Kuorum, or the root cgroup
   const base = basename(ownPath) === agentsCgroup ? dirname(ownPath).replace(/^\/$/, '') : '';
   const folder = join(unified, base);
   if (!(await canWrite(join(folder, 'cgroup.subtree_control'))) || (await isOccupied(folder))) return nowhere;
   return { base, controllers: new Set(await delegatedIn(folder)) };
 }
 
-/** Returns this process's cgroup in version 2. `text` is the content of /proc/self/cgroup. */
+/** Returns this process's cgroup v2 path. `text` is the content of /proc/self/cgroup. */
 export const ownCgroupIn = (text: string): string => /^0::(.*)$/m.exec(text)?.[1] ?? '/';
 
 /**

@@ -45,7 +45,7 @@ export function descriptorShortage(kind: ClientKind): string | undefined {
   limit ??= openFilesLimit();
   const reserve = reserves[kind] * Math.min(1, limit / limitOfFullReserve);
   if (lowestFreeDescriptor() < limit - reserve) return undefined;
-  return `too many connections: this process may open ${limit} files. Raise the limit with \`ulimit -n 65536\` before you start it`;
+  return `too many connections: this process may open only ${limit} files. Raise the limit with \`ulimit -n 65536\`, then restart the process`;
 }
 
 /** Closes new connections of the server while descriptors are scarce. Calls `report` at most every ten seconds. */

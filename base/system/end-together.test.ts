@@ -4,7 +4,7 @@ import t from 'tap';
 import { sleep } from '../clock.ts';
 import { processStateOf } from './process-table.ts';
 
-/** Starts a paused process and an orphan in sessions of their own, prints their pids, and then runs `end`. */
+/** Returns a script that starts a paused, detached child and an orphan, prints their pids, and runs the code `end`. */
 const programOf = (end: string): string => `
 const { execSync, spawn } = require('node:child_process');
 const guard = require(${JSON.stringify(new URL('end-together.ts', import.meta.url).pathname)}).killDescendantsOnExit(2);

@@ -2,12 +2,12 @@ import { UserError } from '../user-error.ts';
 
 /** The result of one check of `kuorum doctor`. */
 export interface Finding {
-  /** `ports`, `disk` */
+  /** the name of the check, such as `ports` or `disk` */
   readonly check: string;
   /** `fault` means that the cluster, or a part of it, cannot start or work */
   readonly state: 'ok' | 'warning' | 'fault';
   readonly text: string;
-  /** the command or step that fixes it; `doctor -o json` prints this key */
+  /** the command or step that fixes the problem. The field's name is part of the output of `doctor -o json` */
   readonly mend?: string;
 }
 
@@ -26,7 +26,7 @@ export function faultOf(check: string, message: string): Finding {
   return mend === undefined ? { check, state: 'fault', text } : fault(check, text, mend);
 }
 
-/** Throws if the finding is a fault, for commands that cannot continue with it. The text is that of `kuorum doctor`. */
+/** Aborts a command if the finding is a fault: throws a UserError with the text that `kuorum doctor` would show. */
 export function throwIfFault({ state, text, mend }: Finding): void {
   if (state === 'fault') throw new UserError(mend === undefined ? text : `${text}. To fix it: ${mend}`);
 }

@@ -7,7 +7,7 @@ const jumpsMs = [90_000, 3 * hourMs, 400 * 24 * hourMs].flatMap((ms) => [ms, -ms
 
 /**
  * A clock for tests. Its timers are real. `jump` shifts its wall clock, as an administrator would.
- * `pass` skips time, so that the skipped time also counts as elapsed.
+ * `pass` fast-forwards both the wall clock and `elapsedMs`.
  */
 export function jumpingClock() {
   let setByMs = 0;

@@ -1,5 +1,5 @@
 /**
- * Finds complete JSON values in the pieces of a stream:
+ * Splits a stream of chunks into complete JSON values:
  *
  *     push('{"a":[1,')   → []
  *     push('2]} {"b"')   → ['{"a":[1,2]}']
@@ -47,7 +47,7 @@ class Scan {
   readonly stack: (typeof inKey | typeof inObject | typeof inArray)[] = [];
   /** the top-level value is complete */
   done = false;
-  /** true if the value ended before the last character read: only the character after a number shows its end */
+  /** true if the scan has read past the value. That happens after a number, whose end only the next character shows */
   pastEnd = false;
 
   open(what: typeof inKey | typeof inArray): void {
@@ -186,8 +186,8 @@ export class JsonSplitter {
   }
 
   /**
-   * Yields complete values as strings. It parses the text after a value only when you ask for the next
-   * one. Throws JsonSyntaxError and JsonTooLongError.
+   * Yields complete values as strings. It is lazy: the text after a value is not parsed until you ask for the next
+   * value. Throws JsonSyntaxError and JsonTooLongError.
    */
   *push(bytes: Uint8Array): Generator<string, void, void> {
     let from = 0;
@@ -205,7 +205,7 @@ export class JsonSplitter {
     this.#keep(bytes.subarray(from));
   }
 
-  /** Ends the input, which completes a number at the very end. Throws if a value is incomplete. */
+  /** Call it at the end of the input. Returns the last value if that is a number. Throws if a value is incomplete. */
   end(): string | undefined {
     if (this.#state === beginValue && this.#scan.stack.length === 0) return undefined;
     if (this.#scan.stack.length > 0 || !inNumber.has(this.#state)) throw new JsonSyntaxError('unexpected EOF');
@@ -213,7 +213,7 @@ export class JsonSplitter {
   }
 
   #keep(rest: Uint8Array): void {
-    // only white space is left
+    // keep nothing if `rest` is empty, or only white space between values
     if (rest.length === 0 || (this.#state === beginValue && this.#scan.stack.length === 0)) return;
     this.#bytes += rest.length;
     if (this.#bytes > this.#bytesMax) throw new JsonTooLongError(`a value of more than ${this.#bytesMax} bytes`);

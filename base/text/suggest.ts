@@ -30,7 +30,7 @@ export function closest(word: string, known: Iterable<string>): string | undefin
   return best?.name;
 }
 
-/** ` (did you mean --name?)`, or nothing */
+/** Returns a hint such as ` (did you mean --name?)`, or '' if no known name is similar. */
 export function didYouMean(word: string, known: Iterable<string>, dashes = ''): string {
   const name = closest(word, known);
   return name === undefined ? '' : ` (did you mean ${dashes}${name}?)`;

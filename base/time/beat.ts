@@ -1,6 +1,6 @@
 /** The length of a beat, the unit of all periods. */
 const beatMs = 100;
-/** Alignments, in beats. A task uses the largest one that divides its period, so that tasks run together. */
+/** A task starts at a multiple of the largest step (in beats) that divides its period, so that tasks run together. */
 const steps = [100, 50, 10, 5, 1];
 /** Node.js counts a timer from the start of the current event loop iteration, so it may fire this much too early. */
 const earlyMs = 15;
@@ -18,7 +18,7 @@ const earlyMs = 15;
  */
 export class Beat {
   readonly #nowMs: () => number;
-  /** the tasks that are due, by the number of the beat */
+  /** the scheduled tasks, keyed by the beat at which they are due */
   readonly #due = new Map<number, Set<Periodic>>();
   #timer: NodeJS.Timeout | undefined;
   #timerAt = Infinity;
@@ -33,7 +33,7 @@ export class Beat {
     return periodMs >= beatMs && periodMs % beatMs === 0;
   }
 
-  /** the time of the next work; Infinity if there is none */
+  /** the time at which the next task is due; Infinity if there is no task */
   get nextMs(): number {
     return Math.min(...this.#due.keys()) * beatMs;
   }
@@ -73,7 +73,7 @@ export class Beat {
   #wakeAt(at: number): void {
     clearTimeout(this.#timer);
     this.#timerAt = at;
-    // input that arrived during a stall goes first, because some tasks check for unresponsive peers
+    // let pending I/O be handled first; otherwise, after an event loop stall, tasks would see peers as unresponsive
     const fire = (): void => void setImmediate(() => this.#fire());
     this.#timer = setTimeout(fire, Math.max(1, Math.ceil(at * beatMs - this.#nowMs())));
     this.#hold();
@@ -101,7 +101,7 @@ export class Beat {
     try {
       work.action();
     } catch (error) {
-      // rethrow it outside, like an error in a separate timer, so that the other tasks continue
+      // rethrow asynchronously, as if the task had its own timer, so that the other tasks still run
       setImmediate(() => {
         throw error;
       });

@@ -1,6 +1,6 @@
 /**
  * Reports what a slow command is waiting for.
- * The waiting code supplies the reason, and the command decides where it is printed.
+ * The code that waits supplies the description, and the CLI command decides where to print it.
  */
 import { systemClock } from '../clock.ts';
 import type { Clock } from '../clock.ts';

@@ -2,23 +2,23 @@ import { elapsedMs, jumpBetween, wallOffsetMs } from '../clock.ts';
 import type { Clock } from '../clock.ts';
 
 /**
- * Returns a stored time (ms since 1970) corrected for later changes of the wall clock. `id` names its object, such as
- * the uid of a pod.
+ * Returns a stored time (ms since 1970) corrected for later changes of the wall clock. `id` identifies the object that
+ * the time belongs to, for example a pod's uid.
  */
 export type CorrectTime = (id: string, storedMs: number) => number;
 
 export const asStored: CorrectTime = (_, storedMs) => storedMs;
 
 interface Sighting {
-  /** the stored time, or the time when it was first seen, if that is earlier */
+  /** the earlier of the stored time and the time when we first saw it */
   readonly atMs: number;
   readonly offsetMs: number;
 }
 
 /**
- * Keeps the age of a stored timestamp correct when the wall clock is set. The age comes from the wall clock only when
- * we first see the timestamp, and a timestamp in the future counts as now. If the clock is set after that, the
- * corrected timestamp moves by the same amount:
+ * Keeps the age of a stored timestamp correct when the wall clock is set. When we first see a timestamp, we take its
+ * age from the wall clock; a timestamp in the future counts as now. If the clock jumps after that, the corrected
+ * timestamp moves by the same amount:
  *
  *     wall clock    12:00:10   12:00:20   set back   09:00:30
  *     stored        12:00:00   12:00:00              12:00:00
@@ -33,8 +33,8 @@ export class StoredTimes {
   }
 
   /**
-   * Returns the function that corrects times during one reconcile of `owner`. A reconcile that corrects any time
-   * replaces the times remembered from the owner's earlier reconciles.
+   * Returns the function that corrects times during one reconcile of `owner`. Once it is called, only the timestamps
+   * passed to it are remembered for the owner's next reconcile.
    */
   of(owner: string): CorrectTime {
     const before = this.#owners.get(owner);

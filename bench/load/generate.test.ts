@@ -24,7 +24,7 @@ void t.test('the generator keeps the wanted number of calls in flight', async (t
   t.strictSame({ calls, most, inFlight }, { calls: 50, most: 7, inFlight: 0 });
 });
 
-void t.test('at a fixed rate, a stall counts for each call that was due during it', async (t) => {
+void t.test('at a fixed rate, a stall adds to the latency of each call that was due during it', async (t) => {
   const call = numbered((number) => {
     // the generator's own thread stalls, so the later calls start late and are answered at once
     if (number === 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400);
@@ -66,7 +66,7 @@ void t.test('a measurement reports the generator as the bottleneck if it is neve
   t.equal(await limitOf(() => sleep(400)), false);
 });
 
-/** A server that answers after `delayMs`, and refuses its calls from number `refusesAt` on. */
+/** A server that answers after `delayMs`, and refuses all calls after the first `refusesAt`. */
 const server = (delayMs: number, refusesAt = Infinity) => ({
   delayMs,
   refusesAt,
@@ -85,7 +85,7 @@ const calling = {
 };
 
 void t.test(
-  'all subjects are timed at the rate that the slowest sustains, and a subject gets no more calls after an error',
+  'latency is measured at a rate that the slowest server sustains, and a server gets no more calls after an error',
   async (t) => {
     const refusing = server(1, 2);
     const subjects = [server(1), server(20), refusing];

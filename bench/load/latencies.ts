@@ -4,7 +4,7 @@ const growth = 1.01;
 const buckets = 2124;
 const logGrowth = Math.log(growth);
 
-/** Counts times in buckets that are 1 % wide, so its memory does not depend on the number of calls. */
+/** A latency histogram whose buckets are 1 % wide. Its memory use does not depend on the number of samples. */
 export class Latencies {
   readonly #counts = new Uint32Array(buckets);
   #total = 0;
@@ -15,7 +15,7 @@ export class Latencies {
     this.#total++;
   }
 
-  /** Returns the time in milliseconds that this share of the calls does not exceed. NaN without calls. */
+  /** Returns a latency percentile in milliseconds; `share` is 0.99 for p99. NaN if there are no samples. */
   percentile(share: number): number {
     let left = Math.ceil(this.#total * share);
     const bucket = this.#counts.findIndex((count) => (left -= count) <= 0 && count > 0);

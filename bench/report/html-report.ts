@@ -34,10 +34,7 @@ const charts: readonly (readonly [title: string, figure: Figure])[] = [
   ['CPU time per call in microseconds: lower is better', 'cpuUs'],
 ];
 
-/**
- * Draws a bar for each measurement, and a line over its spread.
- * With several sides, each workload has a scale of its own.
- */
+/** Draws a bar and a min-max line per measurement. When targets are compared, each workload has its own scale. */
 function barChart(all: readonly Measurement[], [title, figure]: (typeof charts)[number]): string {
   const hasSides = grouped(all, sideName).size > 1;
   const shown = (hasSides && figure === 'p99Ms' ? atFixedRate(all) : all).filter((one) => one[figure] !== undefined);
@@ -79,7 +76,7 @@ function failoverChart(failover: BenchResult['failovers'][number]): string {
     return `<rect class="${colorOf(failover)}" x="${x(i * bucketMs)}" y="${base - height}" width="${x(bucketMs) - from - 1}" height="${height}"/>`;
   });
   const seconds = Array.from({ length: (rates.length * bucketMs) / 1000 + 1 }, (_, s) => s);
-  return svg('acknowledged puts a second', base + 24, [
+  return svg('acknowledged puts per second', base + 24, [
     ...bars,
     ...seconds.map((s) => `<text class="dim" x="${x(s * 1000)}" y="${base + 16}" text-anchor="middle">${s} s</text>`),
     `<text x="${from - 8}" y="${top + 10}" text-anchor="end">${numberText(most)}/s</text>`,

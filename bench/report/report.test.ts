@@ -30,7 +30,7 @@ const result: BenchResult = {
   leftovers: [],
 };
 
-void t.test('the text report shows figures, ratios, the failover dip, and why figures are marked', (t) => {
+void t.test('the text report shows figures, ratios, the failover dip, and what the ≥ mark means', (t) => {
   const lines = textReport(result)
     .split('\n')
     .map((line) => line.replaceAll(/ +/g, ' '));
@@ -52,7 +52,7 @@ void t.test('the text report shows figures, ratios, the failover dip, and why fi
   t.end();
 });
 
-void t.test('the page has four charts, and escapes strings from servers', (t) => {
+void t.test('the HTML report has four charts, and escapes strings that come from servers', (t) => {
   const page = htmlReport(result);
   t.equal(page.match(/<svg /g)?.length, 4);
   t.match(page, /The machine is busy[^]*<svg /);
@@ -67,7 +67,7 @@ void t.test('noise alone rarely produces a winner, and a large difference always
     Array.from({ length: 1000 }, () => isTie(noisy(1000), noisy(rate), 'perSecond')).filter((tie) => !tie).length;
   t.ok(winners(1000) < 50);
   t.equal(winners(3000), 1000);
-  t.equal(isTie(roundsOf([10]), roundsOf([20]), 'perSecond'), true, 'one round decides nothing');
+  t.equal(isTie(roundsOf([10]), roundsOf([20]), 'perSecond'), true, 'a tie if there was only one round');
   t.equal(
     isTie(roundsOf([10, 10, 10], true), roundsOf([20, 20, 20]), 'perSecond'),
     true,

@@ -17,7 +17,7 @@ export interface Repeated extends Measured {
   readonly spread: Partial<Record<Figure, Range>>;
 }
 
-/** A few rounds can agree by chance, so a relative difference below this always counts as a tie. */
+/** A relative difference below this is always a tie, because with few rounds the spread can be small by chance. */
 const differenceShareMin = 0.05;
 
 /** `rounds` must not be empty. */
@@ -40,7 +40,7 @@ export function summarize(rounds: readonly Measured[]): Repeated {
   };
 }
 
-/** True unless two figures differ by more than the sum of their spreads. Both `a` and `b` must have the figure. */
+/** True if `figure` differs between `a` and `b` by at most the sum of their spreads. Both must have a value for it. */
 export function isTie(a: Partial<Repeated>, b: Partial<Repeated>, figure: Figure): boolean {
   const widthOf = ({ spread }: Partial<Repeated>): number =>
     (spread?.[figure]?.max ?? Infinity) - (spread?.[figure]?.min ?? 0);

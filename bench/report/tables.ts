@@ -19,7 +19,7 @@ const titleOf = (one: Measurement): string =>
   `${apiName(one)}: ${sideName(one)}${one.hasTls === true ? ', mutual TLS' : ''}`;
 const rowName = (one: Measurement): string => `${one.isCold ? 'cold' : 'warm'}  ${workloadName(one)}`;
 
-/** Writes a median with half the range of its rounds: `15,000 ±4%`. */
+/** Formats the median of the rounds, ± half the range from the lowest to the highest round: `15,000 ±4%`. */
 export function figureText(one: Measurement | undefined, figure: Figure): string {
   if (one?.error !== undefined && figure === 'perSecond') return 'failed';
   const value = one?.[figure];
@@ -40,7 +40,7 @@ function figuresTable(title: string, measurements: readonly Measurement[]): Tabl
 
 const columnName = (side: Side): string => sideName(side).replace(/ replicas?$/, '');
 
-/** Names the best side of a row, or the sides that tie for it. */
+/** Names the best side (program and replica count) of a row, or all sides that tie for best. */
 function verdictOf(row: readonly Measurement[], figure: Figure): string {
   if (row.length < 2 || row.some((one) => one[figure] === undefined)) return '-';
   const [best] = row.toSorted((a, b) => (a[figure]! - b[figure]!) * (figure === 'perSecond' ? -1 : 1));
@@ -54,7 +54,7 @@ function ratioText(ours: Measurement | undefined, theirs: Measurement | undefine
   return isTie(ours, theirs, figure) ? 'tie' : (ours[figure] / theirs[figure]).toFixed(2);
 }
 
-/** Compares one figure across all sides, and adds a column with the ratio to Kuorum after each etcd column. */
+/** Compares one figure across all sides. After each etcd column, it adds a column with the ratio Kuorum / etcd. */
 function comparisonTable(title: string, measurements: readonly Measurement[], figure: Figure): Table[] {
   const sides = [...grouped(measurements, sideName).values()].map(([side]) => side!);
   if (sides.length < 2) return [];
@@ -112,14 +112,14 @@ export function warningsOf({ measurements, failovers, warnings }: BenchResult): 
     ...(isLimited
       ? ['≥ marks a rate that the load generator limited: it was busy all the time. The servers may be faster.']
       : []),
-    ...(few.size > 0 ? [`p99 is the slowest of fewer than 100 calls for: ${[...few].join('; ')}.`] : []),
+    ...(few.size > 0 ? [`Fewer than 100 calls, so p99 is the slowest call: ${[...few].join('; ')}.`] : []),
   ];
 }
 
 /** Returns the sentences below the tables. */
 export const notesOf = ({ measurements, notes, warnings }: BenchResult): string[] => [
-  'Figures are medians of the rounds; ± is half the range from the lowest to the highest. A difference within the two ranges is a tie.',
-  'CPU is the time of all servers per call. p50 and p99 count from the scheduled start of each call, at the rate in the last column (max: full speed).',
+  'Figures are medians of the rounds; ± is half the range from the lowest to the highest. Two figures tie if they differ by no more than the sum of their ranges.',
+  'CPU is the CPU time per call, summed over all servers. p50 and p99 are measured from the scheduled start of each call, at the rate in the last column (max: full speed).',
   ...(measurements.some(({ isCold }) => isCold)
     ? ["cold: the first calls after a start, when Node.js has not yet compiled Kuorum's hot code."]
     : []),

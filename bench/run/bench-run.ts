@@ -20,7 +20,7 @@ export class BenchRun {
   readonly settings: RunSettings;
   readonly #total: number;
 
-  /** `total` is the number of measurements to come. */
+  /** `total` is the number of measurements that the run will make. */
   constructor(settings: RunSettings, total: number) {
     this.settings = settings;
     this.#total = total;
@@ -46,7 +46,10 @@ export class BenchRun {
     this.settings.progress(`[${number}/${this.#total}] ${sideName(side)}: ${workloadName(measurement)}: ${text}`);
   }
 
-  /** Measures a store or cluster that somebody else runs. The first refusal or failure ends its load. */
+  /**
+   * Measures an existing store or cluster that the benchmark did not start. After the first refused or failed call, it
+   * skips the remaining workloads.
+   */
   async measureForeign<Subject extends Measurable>(
     workloads: readonly Workload<Subject>[],
     subject: Subject,
@@ -57,7 +60,7 @@ export class BenchRun {
       this.add(workload, side, outcome!);
       if (outcome!.error === undefined) continue;
       if (workload !== workloads.at(-1))
-        this.warn(`The load on ${side.target} stopped at its first failure, so the later rows are missing.`);
+        this.warn(`The load on ${side.target} stopped at the first failure, so the remaining workloads did not run.`);
       return;
     }
   }

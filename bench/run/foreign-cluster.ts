@@ -1,4 +1,4 @@
-/** Measures a cluster that somebody else runs, in a new namespace. The run must leave no object there. */
+/** Benchmarks a cluster that we did not start. The run works in a new namespace, and must leave no objects behind. */
 import { parseQuantity, unitsOf } from '../../api/meta/quantity.ts';
 import type { SelfSubjectAccessReview } from '../../api/types/authorization-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -27,12 +27,12 @@ const neededVerbs = {
   pods: ['create', 'watch'],
 };
 
-/** Returns the requests of a run that the user may not make, such as `delete namespaces`. */
+/** Returns the permissions that the benchmark needs and the user lacks, such as `delete namespaces`. */
 async function missingPermissions(client: KubeClient, namespace: string, signal: AbortSignal): Promise<string[]> {
   const missing: string[] = [];
   for (const [resource, verbs] of Object.entries(neededVerbs)) {
     for (const verb of verbs) {
-      // the API server authorizes a request for a namespace as a request inside that namespace, except for `create`
+      // the API server authorizes `get` and `delete` of a Namespace object as requests inside that namespace
       const place = resource !== 'namespaces' ? { namespace } : verb === 'create' ? {} : { namespace, name: namespace };
       const spec = { resourceAttributes: { verb, resource, ...place } };
       const review = { apiVersion: 'authorization.k8s.io/v1', kind: 'SelfSubjectAccessReview', spec };

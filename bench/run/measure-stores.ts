@@ -10,7 +10,7 @@ import type { BenchRun } from './bench-run.ts';
 import { measureTemporary } from './measure-temporary.ts';
 
 export interface OwnStores {
-  /** the number of replicas of each store */
+  /** the replica counts at which each store is measured */
   readonly sizes: readonly number[];
   readonly hasTls: boolean;
   /** the path of an etcd binary; if set, etcd is measured too */
@@ -27,7 +27,7 @@ async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readon
     const puts = run.measurements.find((one) => sideName(one) === sideName(side) && !one.isCold);
     return puts?.perSecond ?? Infinity;
   });
-  // halve the throughput of the slowest store, because these puts go through the followers, which is slower
+  // use at most half the slowest store's throughput, because these puts go through followers, which is slower
   const perSecond = rateFor(kill.perSecond, Math.min(...highest) / 2);
   const { signal, progress } = run.settings;
   for (const side of chosen) {

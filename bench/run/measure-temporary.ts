@@ -3,10 +3,10 @@ import type { Measurable, Outcome, Workload } from '../load/measure.ts';
 import type { Side } from '../report/bench-result.ts';
 import type { BenchRun } from './bench-run.ts';
 
-/** Stores or clusters that the run starts itself, and compares. `Started` is a running instance. */
+/** Temporary stores or clusters to compare. Each one is a side of the comparison; `Started` is a running side. */
 export interface TemporaryTargets<Started, Subject> {
   readonly sides: readonly Side[];
-  /** Starts a side, runs `use` on it, and removes it. */
+  /** Starts a side, runs `use` on it, and then tears the side down. */
   withStarted(side: Side, use: (started: Started) => Promise<void>): Promise<void>;
   subjectOf(started: Started): Promise<Subject>;
   /** runs after the workloads, while all sides still run */
@@ -14,9 +14,9 @@ export interface TemporaryTargets<Started, Subject> {
 }
 
 /**
- * Measures the workloads on all sides in turn. The sides run at the same time, so that they get the same rates under
- * the same conditions. Each round of a cold workload gets new processes, and the processes of the last round also serve
- * the warm workloads.
+ * Measures the workloads on all sides in turn. All sides stay up at once, so they get the same request rates under the
+ * same conditions. Each round of a cold workload gets new processes, and the processes of the last round also serve the
+ * warm workloads.
  */
 export async function measureTemporary<Started, Subject extends Measurable>(
   run: BenchRun,

@@ -40,7 +40,7 @@ class Answer implements StreamListener {
   }
 }
 
-/** The generator's connection to a member. It never retries a call, but reconnects if the connection is lost. */
+/** The load generator's client for one store member. It reconnects when needed, but never retries a call. */
 export class StoreClient {
   readonly url: string;
   readonly #user: StoreAccess['user'];
@@ -69,7 +69,7 @@ export class StoreClient {
   }
 
   /**
-   * Sends an encoded request. It needs no promise and no timer, so that the generator costs much less than a server.
+   * Sends an encoded request. It uses no promise or timer, so that the client needs far less CPU than the server.
    */
   send(method: string, request: Uint8Array, answered: ResponseCallback): void {
     const connection = this.#connected();

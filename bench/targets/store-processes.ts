@@ -133,7 +133,7 @@ export class StoreProcesses {
     member.process = this.#spawn(member.name, member.logFile);
   }
 
-  /** Sets a fault point of one of our members. The group needs GOFAIL_HTTP in its environment. */
+  /** Sets a fault point in a Kuorum member. The members must have been started with GOFAIL_HTTP in `options.env`. */
   async arm({ name }: StoreMember, point: string, term: string): Promise<void> {
     const address = readFileSync(join(this.folder, name, 'fault-points.addr'), 'utf8').trim();
     const answer = await fetch(`http://${address}/${point}`, { method: 'PUT', body: term });
@@ -171,7 +171,7 @@ export class StoreProcesses {
     throw new UserError(`the members of ${this.peer} have no common leader after ${timeoutMs / 1000} s`);
   }
 
-  /** Returns a member's JSON log lines since a time in milliseconds of the wall clock. */
+  /** Returns the JSON lines that a member has logged since `sinceMs`, a wall-clock time. */
   logSince({ logFile }: StoreMember, sinceMs: number): { atMs: number; msg: string; [field: string]: unknown }[] {
     const text = readFileSync(logFile, 'utf8');
     return text

@@ -13,7 +13,7 @@ const metricsTimeoutMs = 2000;
 
 /** A store as the workloads see it. */
 export interface StoreTarget extends Measurable {
-  /** the connections go to these members in turn */
+  /** the members' client URLs; connections are spread over them round-robin */
   readonly urls: readonly string[];
   readonly access: StoreAccess;
   /** the prefix of all keys that the workloads use; it ends with `/` */
@@ -62,7 +62,7 @@ export async function metricsOf(
   return (name) => Number(new RegExp(`^${name} (\\S+)`, 'm').exec(metrics)?.[1]);
 }
 
-/** A store that somebody else runs. Its CPU time is the sum over the members in `urls`. */
+/** A store that the benchmark did not start. Its CPU time is the sum over the members in `urls`. */
 export const foreignTarget = (urls: readonly string[], access: StoreAccess, prefix: string): StoreTarget => ({
   urls,
   access,

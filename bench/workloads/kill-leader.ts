@@ -16,7 +16,7 @@ export interface Failover {
   readonly acknowledged: number;
   /** puts that got an error or no response. The store may or may not have them */
   readonly failed: number;
-  /** acknowledged puts that a member lacks afterwards. The killed member is started again and counts too */
+  /** acknowledged puts that are missing on some member afterwards. The killed member is restarted and checked too */
   readonly lost: number;
   readonly bucketMs: number;
   /** acknowledged puts per second, for each time bucket */
@@ -44,14 +44,14 @@ export type LeaderFault = keyof typeof leaderFaults;
 interface Schedule {
   readonly fault: LeaderFault;
   readonly perSecond: number;
-  /** the start of the fault */
+  /** the time from the start of the load to the fault */
   readonly afterMs: number;
   /** the load lasts at least this long, and continues until a write succeeds */
   readonly durationMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Returns the numbers of the puts whose key and value a member has. */
+/** Returns the sequence numbers of the puts that this member has stored with the right value. */
 async function storedAt(client: StoreClient, prefix: string): Promise<Set<string>> {
   const { kvs } = await client.call<RangeResponse>('KV/Range', keysBelow(prefix));
   const pairs = kvs.map(({ key, value }) => [key, value].map((bytes) => Buffer.from(bytes).toString()));
@@ -96,7 +96,7 @@ export async function failLeader(
     else if (bucket < rates.length) rates[bucket]! += 1000 / bucketMs;
   };
   await generate(call, { perSecond }, { durationMs, signal, onEnd });
-  // on a slow machine the outage may last longer than the chart covers
+  // on a slow machine the outage may outlast `durationMs`, so keep writing until a put succeeds
   const isOut = (): boolean => resumedMs === Infinity && systemClock.monotonicMs() - killedMs < outageMsMax;
   while (isOut()) await generate(call, { perSecond: 10 }, { durationMs: 500, signal, onEnd });
   const endFault = await begun;

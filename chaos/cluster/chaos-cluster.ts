@@ -27,7 +27,7 @@ export interface ChaosClusterOptions {
   readonly movesPodsSoon: boolean;
   /** true if each replica gets a disk whose power can be cut */
   readonly hasLoopDisks: boolean;
-  /** another version of Kuorum, see `otherVersion`. Every other replica runs that version at first */
+  /** another version of Kuorum, see `otherVersion`. Every second replica starts with that version */
   readonly mixWith?: string | undefined;
   readonly dataDir: string;
   readonly signal: AbortSignal;
@@ -37,7 +37,7 @@ export interface ChaosClusterOptions {
 /** Small, so that members often make, send and load snapshots, and lagging members find the log compacted. */
 export const snapshotCount = 100;
 const catchUpEntries = 50;
-/** The time until a silent node counts as unreachable. A kubelet's restart on a busy machine takes less. */
+/** The time until a silent node counts as unreachable. It is long enough for a kubelet to restart on a busy machine. */
 const nodeGraceMs = 15_000;
 const tolerationSeconds = '5';
 const endPollMs = 20;
@@ -64,11 +64,11 @@ function configOf({ replicas, nodes, runtime, movesPodsSoon, dataDir }: ChaosClu
  * The cluster under test: either a new cluster with our proxies between the replicas, or the user's running cluster.
  */
 export class ChaosCluster {
-  /** absent in the user's cluster */
+  /** the proxies between the replicas; undefined for the user's cluster */
   readonly network: PeerNetwork | undefined;
   readonly #cluster: Cluster;
   readonly #progress: ChaosClusterOptions['progress'];
-  /** the components that a fault has ended, or is about to end */
+  /** the components that a fault has stopped, or is about to stop */
   readonly #downByFault = new Set<string>();
   readonly #starts = new Map<string, number>();
   readonly #disks = new Map<string, LoopDisk>();
@@ -221,7 +221,7 @@ export class ChaosCluster {
     if (this.isRunning(name) || this.nodeNames.includes(name)) await this.#cluster.resume(name);
   }
 
-  /** Starts a component without waiting for it. The `Sampler` detects when the component works. */
+  /** Starts a component without waiting for it. The `Sampler` detects when the component is up. */
   start(name: string): void {
     if (this.#closed) return; // a fault may heal after the run was aborted
     this.#starts.set(name, this.runOf(name) + 1);
@@ -229,7 +229,7 @@ export class ChaosCluster {
     this.#downByFault.delete(name);
   }
 
-  /** Starts replicas. In the user's cluster, it does so as `kuorum start` does, and waits for them. */
+  /** Starts replicas. In the user's cluster, it works like `kuorum start` and waits until they are ready. */
   async restart(names: readonly string[]): Promise<undefined> {
     for (const name of names) this.forgiveEnd(name);
     if (this.network === undefined) await Promise.all(names.map((name) => this.#cluster.startComponent(name)));
@@ -238,8 +238,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Restarts the replicas that a failed injection has marked with `expectEnd`. The restart clears their fault points,
-   * which may be set even though the request to set them got no response.
+   * Cleans up after a failed fault injection: restarts the replicas marked with `expectEnd`. The restart clears their
+   * fault points, which may be set even though the request to set them got no response.
    */
   async recover(names: readonly string[]): Promise<void> {
     for (const name of names.filter((each) => this.isExpectedDown(each))) {
@@ -248,14 +248,14 @@ export class ChaosCluster {
     }
   }
 
-  /** Replaces a member whose process and data are gone. Throws the command's errors. */
+  /** Replaces a member whose process and data are gone. Throws the same errors as `kuorum replace`. */
   async replace(name: string): Promise<void> {
     this.#starts.set(name, this.runOf(name) + 1);
     await this.#cluster.replace(name);
     this.#downByFault.delete(name);
   }
 
-  /** Heals a replica whose data is damaged, as `kuorum start` does. Throws the command's errors. */
+  /** Heals a replica whose data is damaged, as `kuorum start` does, and throws the same errors. */
   async heal(name: string): Promise<void> {
     this.#starts.set(name, this.runOf(name) + 1);
     const quiet = (): void => {};
@@ -301,7 +301,7 @@ export class ChaosCluster {
     if (pid !== undefined) process.kill(pid, 'SIGUSR2');
   }
 
-  /** Sets a fault point by gofail's HTTP interface. If `terms` is undefined, turns it off. */
+  /** Sets a fault point through gofail's HTTP interface. If `terms` is undefined, turns the fault point off. */
   async faultPoint(name: string, point: string, terms: string | undefined): Promise<void> {
     await this.#askFaultPoints(
       name,

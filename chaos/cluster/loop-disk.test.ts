@@ -33,7 +33,7 @@ void t.test(
     } finally {
       await disk.close();
     }
-    t.strictSame(readdirSync(folder), ['disk'], 'the image is gone');
-    t.equal(read(paths[0]), 'key', 'its files stay');
+    t.strictSame(readdirSync(folder), ['disk'], 'close() deletes the disk image');
+    t.equal(read(paths[0]), 'key', 'the files from the disk stay in the folder');
   },
 );

@@ -11,7 +11,7 @@ const imageBytes = 2 * 1024 ** 3;
  * journal. It is a Perl script, because Node.js has no ioctl.
  */
 const shutdown = 'open(my $d, "<", $ARGV[0]) or die $!; my $f = pack("L", 2); ioctl($d, 0x8004587d, $f) or die $!';
-/** The weakest guarantees of ext4: neither a rename nor a commit of the journal writes a file's data. */
+/** Selects ext4's weakest guarantees: neither a rename nor a journal commit flushes a file's data to disk. */
 const mountOptions = 'loop,data=writeback,noauto_da_alloc';
 
 async function run(program: string, ...args: string[]): Promise<void> {
@@ -63,7 +63,7 @@ export class LoopDisk {
     });
   }
 
-  /** Replaces the disk by an ordinary folder with its files. */
+  /** Unmounts and deletes the disk, and leaves its files in an ordinary folder at the same path. */
   close(): Promise<void> {
     return this.#inTurn(async () => {
       const copy = `${this.#dir}.copy`;

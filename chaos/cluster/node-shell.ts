@@ -13,7 +13,7 @@ const pollMs = 20;
 /** A counter that gives concurrent programs unique file names. */
 let programs = 0;
 
-/** Runs programs in a node with real containers: in its network and PID namespaces. */
+/** Runs shell commands in the network and PID namespaces of a node. The node must run real containers. */
 export class NodeShell {
   readonly #init: InitProcess;
   readonly #apiPort: number;
@@ -50,8 +50,8 @@ export class NodeShell {
   }
 
   /**
-   * Sends a signal to each process that runs in the root file system of one of these containers. Returns how many it
-   * reached.
+   * Sends a signal to each process that runs in the root file system of one of these containers. Returns the number of
+   * processes signalled.
    */
   async signalContainers(ids: readonly string[], signal: 'STOP' | 'CONT' | '0'): Promise<number> {
     if (ids.length === 0) return 0;
@@ -83,7 +83,7 @@ export class NodeShell {
     const steps = ['PATH=$PATH:/usr/sbin:/sbin', `${program} >${name}.output 2>&1`, `echo $? >${name}.code`];
     await this.#init.run(name, steps.join('\n'));
     while (!existsSync(code) || !readFileSync(code, 'utf8').endsWith('\n')) {
-      if (this.#init.pid === undefined) throw new Error('the node has ended');
+      if (this.#init.pid === undefined) throw new Error('the init process of the node has exited');
       await sleep(pollMs);
     }
     const text = readFileSync(`${path}.output`, 'utf8');

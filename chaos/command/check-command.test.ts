@@ -19,7 +19,7 @@ void t.test('checkCommand() reports why a program cannot be started', async (t) 
     './absent': './absent does not exist',
     './folder': './folder is not a file',
     './crlf': './crlf has Windows line ends',
-    './odd': './odd names /no/such in its first line, which does not exist',
+    './odd': './odd needs the interpreter /no/such, which does not exist',
   }))
     t.throws(() => checkCommand([program]), { message });
 });

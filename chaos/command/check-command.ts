@@ -39,7 +39,7 @@ function obstacleOf(program: string): string | undefined {
   const interpreter = /^#!\s*(\S+)/.exec(line)?.[1];
   if (interpreter === undefined) return undefined;
   if (line.endsWith('\r')) return 'has Windows line ends (CRLF), so its first line does not work. Save it with LF';
-  return existsSync(interpreter) ? undefined : `names ${interpreter} in its first line, which does not exist`;
+  return existsSync(interpreter) ? undefined : `needs the interpreter ${interpreter}, which does not exist`;
 }
 
 /** Throws a UserError if the user's program cannot be started, so that the command fails before it starts a cluster. */

@@ -28,10 +28,10 @@ import { partition } from './network-faults.ts';
 const refusalMs = 30_000;
 /** If a member still runs this long after its start, we conclude that it does not need the damaged file. */
 const acceptanceMs = 2000;
-/** The maximum time for the writes that make a member lag, and for its snapshot to arrive. */
+/** The time limit for each of two steps: writing until a member needs a snapshot, and waiting until it gets one. */
 const lagMs = 15_000;
 const lagWriters = 20;
-/** The time limit for healing. It allows for a leader election among the other members. */
+/** The time limit for replacing a damaged member. It allows for a leader election among the other members. */
 const healingMs = 60_000;
 
 function newest(dir: string, suffix: string): string {
@@ -56,7 +56,7 @@ function flip(file: string, at: number, bit: number): void {
 const namesFileAndOffset = (logTail: string, file: string): boolean =>
   logTail.includes(basename(file)) && /corrupt at byte \d+/.test(logTail);
 
-/** Writes until the leader has compacted its log twice, however slow the other clients are. */
+/** Writes enough entries for the leader to compact its log twice, without relying on the other clients' writes. */
 async function writePastSnapshots({ cluster, victims }: InjectionContext): Promise<void> {
   const [survivor] = othersThan(cluster, victims);
   if (survivor === undefined) return;
@@ -92,8 +92,8 @@ async function killBeforeSnapshotLoad(strike: InjectionContext, victim: string):
 }
 
 /**
- * Stops a member and damages its newest file of a kind.
- * If there is no such file yet, restarts the member and throws NotNowError.
+ * Stops a member and damages its newest file in `folder`. If there is no such file yet, restarts the member and throws
+ * NotNowError.
  */
 async function damageStopped(
   strike: InjectionContext,

@@ -2,7 +2,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { NotNowError, victimOf } from './injector.ts';
 import type { Inject, Injected, InjectionContext } from './injector.ts';
 
-/** A member has eight seconds for a graceful shutdown, so wait longer. */
+/** How long to wait for a member to exit. It is longer than the eight seconds of a graceful shutdown. */
 const diskTimeoutMs = 12_000;
 
 /** Throws NotNowError if the member's process does not answer, because it has ended or has not started. */
@@ -35,7 +35,7 @@ export const slowDisk: Inject = async (strike) => {
   };
 };
 
-/** The disk refuses one write. The member must not ignore that: its process must exit and report the cause. */
+/** The disk refuses one write. The member must then log the cause and exit. */
 const refusing =
   (code: string, expected: RegExp): Inject =>
   async (strike): Promise<Injected> => {
@@ -76,7 +76,7 @@ export const fullDisk = refusing('ENOSPC', /no space left on device|ENOSPC/);
 const crashPoints = ['raftBeforeSave', 'raftAfterSave', 'walBeforeSync', 'walAfterSync', 'beforeCommit', 'afterCommit'];
 
 /**
- * Kills the member at a moment that matters for durability: before or after a write or a sync of the log or the
+ * Kills the member at a moment that matters for durability: just before or after it writes or syncs its log or its
  * database.
  */
 export const crashAt: Inject = async (strike) => {

@@ -13,22 +13,22 @@ import { changeVersion, cutReplicaPower, jumpClock, kill, pause, replace, stop }
  * - `own-cluster`: chaos has started the cluster itself, with proxies between the replicas and with fault points, and
  *   may damage its data
  * - `loop-disks`: the replicas' folders are on loop devices
- * - `other-version`: `--mix-with`
+ * - `other-version`: `--mix-with` provides a second version of Kuorum
  * - `containers`: pods are not simulated
  */
 export type Need = 'own-cluster' | 'loop-disks' | 'other-version' | 'containers';
 
 export interface FaultKind {
   readonly inject: Inject;
-  /** one replica, all replicas, a minority of them (two of five), a node, or pods */
+  /** the fault's targets: one replica, all replicas, a minority of them (two of five), a node, or pods */
   readonly hits: 'one' | 'all' | 'minority' | 'node' | 'pods';
   /** the default, if the scenario sets no duration */
   readonly durationMs: TimeRange;
   /** what the fault requires of the cluster; absent if it loses no data and works in any cluster */
   readonly needs?: readonly Need[];
-  /** the smallest cluster in which this fault is possible and differs from others; by default 1 */
+  /** the fewest replicas with which this fault is possible and differs from the other faults; by default 1 */
   readonly replicasMin?: number;
-  /** its label on the timeline, before the names of its targets; by default its name */
+  /** the fault's label on the timeline, shown before the names of its targets; by default the fault's name */
   readonly verb?: string;
   /** true if the replica is only degraded, and so still counts toward the majority */
   readonly soft?: boolean;

@@ -17,7 +17,10 @@ interface Maintenance {
   run(client: StoreClient, strike: InjectionContext): Promise<string>;
 }
 
-/** Compacts up to the last revision that the watch on all keys has seen, because that watch must miss nothing. */
+/**
+ * Compacts only up to the last revision that the checker's watch (`load.truth`) has seen, because that watch must not
+ * miss any event.
+ */
 const compaction: Maintenance = {
   point: 'compactBeforeSetFinishedCompact',
   async run(client, { load }) {
@@ -37,7 +40,10 @@ const defragmentation: Maintenance = {
   },
 };
 
-/** Runs the maintenance operation on the victim. Calls `onSent` just before its call is sent. */
+/**
+ * Runs the maintenance operation on the replica that the fault targets. Calls `onSent` just before the operation's
+ * request is sent.
+ */
 async function runAtVictim(
   maintenance: Maintenance,
   strike: InjectionContext,
@@ -66,13 +72,13 @@ const undisturbed =
 async function crashAtPoint(maintenance: Maintenance, strike: InjectionContext): Promise<string> {
   const { cluster } = strike;
   await runAtVictim(maintenance, strike).catch(() => {});
-  // wait for the crash, because the member writes its database only after it has responded
+  // the crash may come after the response, because the member responds first and writes its database later
   const isHit = await cluster.ended(victimOf(strike), writeBehindMs);
   await cluster.kill(victimOf(strike));
   return `${isHit ? 'at' : 'did not reach'} ${maintenance.point}`;
 }
 
-/** Kills the replica a moment after the call, and returns the details. */
+/** Kills the replica just after the maintenance request is sent, and returns the details for the report. */
 async function killSoon(maintenance: Maintenance, strike: InjectionContext): Promise<string> {
   const delayMs = Math.round(strike.planned.pick * killDelayMsMax);
   let killed: Promise<void> | undefined;

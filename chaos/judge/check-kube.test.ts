@@ -26,7 +26,7 @@ const event = (type: KubeEvent['type'], number: number, resourceVersion: number)
   resourceVersion,
 });
 
-/** create 1, update 2, delete 3, create 4; update 5 was never answered and update 6 was refused */
+/** A valid history of six writes: create, update, delete, create, an unanswered update, and a refused update. */
 const good: KubeHistory = {
   writes: [
     write(1, 'create', 10, 100),

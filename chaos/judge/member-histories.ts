@@ -53,7 +53,7 @@ async function stateOf(client: StoreClient): Promise<MemberState> {
   };
 }
 
-/** Returns the events of the load's keys in one member's history, from revision `from` to `until`. */
+/** Reads from one member the events on the keys that the test load writes, from revision `from` to `until`. */
 function historyOf(client: StoreClient, from: number, until: number): Promise<Event[]> {
   return new Promise((resolve, reject) => {
     const found: Event[] = [];
@@ -79,7 +79,7 @@ function historyOf(client: StoreClient, from: number, until: number): Promise<Ev
 const byRevision = (events: readonly Event[]): Map<number, Event[]> => grouped(events, ({ kv }) => kv.modRevision);
 
 /**
- * Checks that every member's own history of the load's keys equals `truth`, the events that a watch on those keys
+ * Checks that each member has the events in `truth`, and no others. `truth` is what a watch on the test load's keys
  * recorded during the run.
  */
 export async function checkMemberHistories(

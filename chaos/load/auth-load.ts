@@ -10,7 +10,7 @@ const callTimeoutMs = 2000;
 const setUpTimeoutMs = 30_000;
 const roundPauseMs = 1000;
 const user = { name: 'chaos', password: 'chaos' };
-/** the name in the certificate of the API servers and of the other clients */
+/** the common name in the client certificate that the API servers and the other load clients use */
 const certificateUser = 'kube-apiserver-etcd-client';
 const readWrite = 2;
 
@@ -35,7 +35,7 @@ export async function enableAuth({ layout }: LoadedCluster): Promise<void> {
 
 /**
  * Grants a user access to a key, and revokes it again. After each acknowledged change, the user writes or reads the key
- * with a token at any replica, which must obey the change. Each round has its own key, so a call without an answer
+ * at a random replica, which must already enforce the change. Each round has its own key, so a call that times out
  * cannot disturb later rounds.
  */
 export class AuthLoadClient {

@@ -2,9 +2,9 @@ import type * as Http from 'node:http';
 import type * as Net from 'node:net';
 
 /**
- * The program of the clients in pods: it keeps connections to a Service open and sends two requests per second on each.
- * Port 8080 answers with the milliseconds that the slowest connection has waited. A container runs only the source of
- * this function, so the function may only use its parameters.
+ * The program that the client pods run: it keeps connections to a Service open and sends two requests per second on
+ * each. Port 8080 answers with the milliseconds that the slowest connection has waited. A container runs only the
+ * source of this function, so the function may only use its parameters.
  */
 export function holdConnections(load: (name: string) => unknown, host: string): void {
   const net = load('node:net') as typeof Net;
@@ -13,7 +13,7 @@ export function holdConnections(load: (name: string) => unknown, host: string): 
   const pauseMs = 500;
   const againMs = 100;
   const now = (): number => performance.now();
-  /** when each connection began to wait; Infinity while it has no request */
+  /** when each connection began to wait for a response; Infinity while no request is pending */
   const waitsFrom: number[] = [];
   const hold = (at: number): void => {
     waitsFrom[at] = now();

@@ -1,12 +1,12 @@
 /**
- * The observations of Kubernetes API clients, which write ConfigMaps.
- * Each write is conditional on the version that it is based on.
+ * The history that Kubernetes API clients record while they write, read and watch ConfigMaps. Each write has the
+ * resourceVersion that it is based on as a precondition.
  */
 
 /**
  * An object has one writer, which numbers its writes 1, 2, 3, ... and puts the number into the object.
  *
- *     1 create    2 update    3 delete    4 create          a read may show the last write answered before it began,
+ *     1 create    2 update    3 delete    4 create          a read may show the last write that ended before it began,
  *                                                           or any later write that began before the read ended
  */
 export interface KubeWrite {
@@ -29,7 +29,7 @@ export interface KubeRead {
   readonly endMs: number;
   /** absent if the object did not exist */
   readonly number?: number;
-  /** the version of the object or of the list */
+  /** the object's resourceVersion, or the list's if `listed` is true */
   readonly resourceVersion: number;
   readonly listed: boolean;
 }

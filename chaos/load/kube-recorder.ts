@@ -38,7 +38,7 @@ export const configMap = (name: string, number: number, resourceVersion?: number
 
 export type KubeOutcome = 'ok' | 'unknown' | 'refused';
 
-/** Records the observations of the Kubernetes API's clients. */
+/** Records the reads, writes and watch events that clients of the Kubernetes API observe. */
 export class KubeRecorder {
   readonly activity: Activity;
   readonly writes: KubeWrite[] = [];
@@ -57,8 +57,8 @@ export class KubeRecorder {
   }
 
   /**
-   * Sends a request and counts it. Returns undefined if there is no response, or if its status is 5xx or 429. The
-   * outcome then counts as unknown.
+   * Sends a request and adds it to `activity`. Returns undefined if there is no response, or if its status is 5xx or
+   * 429. The outcome then counts as unknown.
    */
   async ask(
     rest: RestClient,
@@ -83,7 +83,7 @@ export class KubeRecorder {
     return answer;
   }
 
-  /** Reads one object consistently. Undefined if there is no answer, null if there is no such object. */
+  /** Gets one object with a consistent read. Returns null if it does not exist, and undefined if the request fails. */
   async get(rest: RestClient, object: string): Promise<ConfigMapView | null | undefined> {
     const startMs = this.activity.nowMs();
     const answer = await this.ask(rest, 'GET', `${collection}/${object}`);

@@ -13,11 +13,15 @@ const reopenAfterMs = 100;
 const watchStartMs = 5000;
 const goneStatus = 410;
 /**
- * Watches reconnect after this time, as those of real clients do. Otherwise they would wait forever at a paused server.
+ * Watches reconnect after this time, as those of real clients do. Otherwise a watch on a paused server would wait
+ * forever.
  */
 const connectionSeconds = 4;
 
-/** Watches the load's ConfigMaps. If its connection ends, it resumes from the last version that it has seen. */
+/**
+ * Watches the ConfigMaps that the load generator writes. If its connection ends, it resumes from the last version that
+ * it has seen.
+ */
 export class KubeWatcher implements KubeLoadClient {
   readonly #context: KubeLoadContext;
   readonly #rest: RestClient;
@@ -37,7 +41,7 @@ export class KubeWatcher implements KubeLoadClient {
     this.#version = startVersion;
   }
 
-  /** The last version that it has seen. */
+  /** The last resourceVersion that this watcher has seen. */
   get version(): number {
     return this.#version;
   }
@@ -91,7 +95,9 @@ export class KubeWatcher implements KubeLoadClient {
     this.#events.push({ type: kind, object: view.name, number: view.number, resourceVersion: version });
   }
 
-  /** Lists again, because the server has lost the history after the last version. */
+  /**
+   * Lists again after a 410 (Gone): the server no longer has all events since the last version that the watcher saw.
+   */
   async #relist(): Promise<void> {
     const answer = await this.#context.recorder.ask(this.#rest, 'GET', collection);
     if (answer?.status !== 200) return;

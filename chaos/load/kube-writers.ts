@@ -11,9 +11,9 @@ export interface KubeLoadContext {
   readonly random: Random;
   /** the mean pause between two calls of a client */
   readonly periodMs: number;
-  /** aborts when the load stops, which ends such a pause early */
+  /** aborts when the load stops, which cuts short the pause between calls */
   readonly stopping: AbortSignal;
-  /** all names that writers have used so far */
+  /** all object names that the writers have used so far */
   readonly names: Set<string>;
 }
 
@@ -31,7 +31,7 @@ interface Owned {
   view: ConfigMapView | null | undefined;
 }
 
-/** Creates, updates and deletes its own objects. Each write is conditional on the version that it is based on. */
+/** Creates, updates and deletes its own objects. Updates and deletes require the resourceVersion that it last saw. */
 export class ObjectWriter implements KubeLoadClient {
   readonly #context: KubeLoadContext;
   readonly #rest: RestClient;
@@ -178,7 +178,7 @@ export class Lister implements KubeLoadClient {
   async run(): Promise<void> {
     const { recorder, names, periodMs } = this.#context;
     while (!this.#stopped) {
-      // record only the most recently named objects, because most older ones no longer change
+      // record only the objects with the newest names, because most older ones no longer change
       await recorder.list(this.#rest, [...names].slice(-3 * objectsPerWriter));
       await pause(periodMs * 8, this.#context.stopping);
     }

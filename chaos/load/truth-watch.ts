@@ -9,9 +9,9 @@ const reopenAfterMs = 50;
 const silentMsMax = 3000;
 
 /**
- * A watch on all keys of the load, which stays open for the whole run. It records the order of revisions against which
- * the history is checked. An error in this watch would be noticed too: it would contradict acknowledged writes, or the
- * members' own histories at the end.
+ * Watches all of the workload's keys for the whole run, and records the order of revisions. The clients' history is
+ * checked against this order. Wrong events in this watch would be noticed too: they would contradict acknowledged
+ * writes, or the members' own histories at the end.
  */
 export class TruthWatch {
   readonly records: RevisionRecord[] = [];

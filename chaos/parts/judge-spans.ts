@@ -13,7 +13,7 @@ export interface BadSpan extends Outage {
   readonly detail?: string;
 }
 
-/** Describes each span that lasts longer than `limitMs`. The time before the first fault does not count. */
+/** Reports a problem for each span longer than `limitMs`. The time before the first fault does not count. */
 export function judgeSpans(
   spans: readonly BadSpan[],
   faults: readonly FaultRecord[],

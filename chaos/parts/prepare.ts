@@ -76,8 +76,8 @@ function expectCommand(run: Run, { run: script, withinMs, place }: RunExpectatio
 }
 
 /**
- * Carries out the scenario's set-up, and then adds a part for each expectation.
- * Throws a UserError that names file and line.
+ * Carries out the scenario's set-up, and then adds a checker to `parts` for each expectation. On failure, throws a
+ * UserError that names the scenario's file and line.
  */
 export async function prepare(run: Run, parts: Part[]): Promise<void> {
   for (const step of run.scenario.setUp) await at(step, perform(run, step));

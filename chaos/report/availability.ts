@@ -34,14 +34,14 @@ function* gaps(times: readonly number[]): Generator<Outage> {
 }
 
 /**
- * The longest outage that is not a violation. Faults are much shorter than this, and always leave or restore a
+ * An outage longer than this fails the run. Faults are much shorter than this, and always leave or restore a
  * majority.
  */
 const outageMaxMs = 60_000;
 
 /**
- * Describes each outage that is longer than `outageMaxMs` plus `allowedMs`. `allowedMs` covers the fault durations and
- * the pauses between calls that the user has chosen.
+ * Describes each outage that is longer than `outageMaxMs` plus `allowedMs`. `allowedMs` is extra time for two things
+ * that the user chooses: the fault durations and the pauses between calls.
  */
 export const tooLong = (api: string, { outages }: Availability, allowedMs = 0): string[] =>
   outages
@@ -80,7 +80,7 @@ export interface FaultSummary {
 /** How long after its end a fault can still cause an outage, as when a returning replica disturbs the others. */
 const aftermathMs = 2000;
 
-/** Attributes a gap to a single fault: among the faults around it, the one that started closest to the gap's start. */
+/** Returns the cause of a write gap: among the nearby faults, the one that started closest to the gap's start. */
 export function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecord | undefined {
   const distance = ({ fromMs }: FaultRecord): number => Math.abs(fromMs - gap.fromMs);
   const around = faults.filter(({ fromMs, toMs }) => gap.toMs > fromMs && gap.fromMs < toMs + aftermathMs);
@@ -125,9 +125,7 @@ export interface Throughput {
 const bucketsAbout = 240;
 const bucketMsMin = 250;
 
-/**
- * Returns the throughput. The buckets are short enough to show a short outage in a short run, and longer in a long run.
- */
+/** Returns the throughput over time. A shorter run gets shorter buckets, so that its brief outages stay visible. */
 export function throughputOf(done: readonly Done[], endMs: number): Throughput {
   const bucketMs = Math.max(bucketMsMin, Math.round(endMs / bucketsAbout / bucketMsMin) * bucketMsMin);
   const counts = Array.from({ length: Math.max(1, Math.floor(endMs / bucketMs)) }, () => 0);

@@ -9,7 +9,7 @@ import { timelineSvg } from './timeline-svg.ts';
 
 const golden = fileURLToPath(new URL('testing/sample-timeline.svg', import.meta.url));
 
-void t.test('timelineSvg draws testing/sample-timeline.svg (KUORUM_REWRITE=1 updates it)', (t) => {
+void t.test('timelineSvg output equals testing/sample-timeline.svg (KUORUM_REWRITE=1 updates the file)', (t) => {
   const svg = `${timelineSvg(sampleResult)}\n`;
   if (process.env['KUORUM_REWRITE'] || !existsSync(golden)) writeFileSync(golden, svg);
   t.equal(svg, readFileSync(golden, 'utf8'));
@@ -44,7 +44,7 @@ void t.test('the time before the first fault is not an outage', (t) => {
   t.end();
 });
 
-void t.test('availabilityOf is 0 for a run without a write', (t) => {
+void t.test('availabilityOf reports an availability of 0 for a run without writes', (t) => {
   t.strictSame(availabilityOf([], 5000).available, 0);
   t.end();
 });

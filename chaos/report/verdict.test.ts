@@ -24,7 +24,7 @@ const cases: readonly (readonly [scenario: string, happened: string[], skipped: 
   ],
 ];
 
-void t.test("a run passes only if the scenario's own faults have happened", async (t) => {
+void t.test("a run passes only if the scenario's non-extra faults have happened", async (t) => {
   for (const [text, happened, skipped, problem] of cases) {
     const scenario = parseScenario(text, text === ours ? 'nodes' : 'my.yaml', '.');
     const entries = (names: string[]) => scenario.faults.filter(({ fault }) => names.includes(fault));
@@ -47,7 +47,7 @@ void t.test('junitReport has a failure for a failed check, and an error for an i
   t.match(report, 'name="a &lt; b"><failure message="wrong ?&quot;here&quot;">');
 });
 
-void t.test('judgeSpans names the fault before each long span, and ignores spans before any fault', async (t) => {
+void t.test('judgeSpans names the fault before each long outage, and ignores outages before any fault', async (t) => {
   const spans = [
     [0, 2000],
     [2000, 3500],

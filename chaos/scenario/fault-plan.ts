@@ -48,7 +48,7 @@ export function* planFaults(scenario: Scenario, replicas: number, random: Random
 }
 
 /**
- * How long our clients run before the first fault, and after the last one, whose effects may show late.
+ * How long the built-in load clients run before the first fault, and after the last one, whose effects may show late.
  */
 export const warmUpMs = 1500;
 export const coolDownMs = 2000;
@@ -67,7 +67,7 @@ export function planLines(run: {
 }): string[] {
   const lines: string[] = [];
   const unplanned = new Set(requiredFaults(run.scenario));
-  // only our own clients need time before and after the faults
+  // only the built-in load clients need a warm-up and a cool-down; a user's command does not
   const startMs = run.clients === undefined ? 0 : warmUpMs;
   const untilMs = run.durationMs - startMs - (startMs > 0 && run.scenario.isRandom ? coolDownMs : 0);
   let endMs = 0;

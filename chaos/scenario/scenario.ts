@@ -39,7 +39,7 @@ export interface Scenario {
   readonly runtime?: string;
   readonly durationMs?: number;
   readonly isRandom: boolean;
-  /** the time from the end of a fault (or from its start if they overlap) to the next */
+  /** the time from the end of a fault to the start of the next; if the two overlap, from start to start */
   readonly gapMs: TimeRange;
   /** the chance that a replica fault without a target hits the leader */
   readonly leaderChance: number;
@@ -66,7 +66,7 @@ export const hasNeed = ({ faults }: Scenario, need: Need): boolean =>
 
 /**
  * Returns the faults without which a run is incomplete.
- * The built-in random scenarios have more faults than fit into a short run, so any one of them is enough.
+ * The built-in random scenarios require no particular fault, because they have more faults than fit into a short run.
  */
 export const requiredFaults = ({ name, faults, isRandom }: Scenario): FaultEntry[] =>
   isRandom && builtInScenarios.has(name) ? [] : faults.filter(({ isExtra }) => !isExtra);
@@ -86,8 +86,8 @@ function lackOf({ fault, target }: FaultEntry, { replicas, nodes, lacks }: Clust
 
 /**
  * Returns the scenario without the faults that the cluster does not support, and reports which ones it has dropped.
- * Throws a UserError if an unsupported fault is part of an ordered list or names a target, or if only extra faults
- * remain.
+ * Throws a UserError if an unsupported fault is in a non-random scenario or names a target, or if only optional
+ * (`extra`) faults remain.
  */
 export function fitScenario(scenario: Scenario, offer: ClusterCapabilities, tell: (text: string) => void): Scenario {
   const faults = scenario.faults.filter((entry) => lackOf(entry, offer) === undefined);
@@ -106,8 +106,8 @@ export function fitScenario(scenario: Scenario, offer: ClusterCapabilities, tell
 }
 
 /**
- * Returns the scenario for mixed versions.
- * In a random scenario, about every fifth fault changes the version of a replica.
+ * Adapts a scenario for `--mix-with`. A random scenario gets the fault `change-version`, weighted so that it makes up
+ * about a fifth of all faults.
  */
 export function withVersionChanges(scenario: Scenario): Scenario {
   if (!scenario.isRandom || hasNeed(scenario, 'other-version')) return scenario;

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../client/types.ts';
 import { environmentOf } from '../../node/kubelet/sources/environment.ts';
 import type { PodSources } from '../../node/kubelet/sources/pod-sources.ts';
 
-/** The node that the operator's environment variables describe. It is this machine, where the process runs. */
+/** The node that downward API variables such as `spec.nodeName` refer to: this machine, where the operator runs. */
 const node = { name: 'localhost', ips: ['127.0.0.1'], allocatable: {} };
 
 /** Merges `stringData` into `data`, as the API server does. */

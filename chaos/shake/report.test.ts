@@ -12,7 +12,7 @@ const resultOf = (...plans: ShakePlan[]): ShakeResult => ({
   durationMs: 2000,
 });
 
-void t.test('a summary says first how many plans did not run', async (t) => {
+void t.test('a summary begins with the number of plans that did not run', async (t) => {
   const lines = (...plans: ShakePlan[]): string[] => summary(resultOf(...plans)).split('\n');
   const ran = '1 plan in 2 s, a median of 0.5 s each: 1 passed';
   t.strictSame(lines(passed), [ran, 'No findings.']);
@@ -25,7 +25,7 @@ void t.test('a summary says first how many plans did not run', async (t) => {
   ]);
 });
 
-void t.test('the JUnit report lists plans that did not run first, and includes the warnings', async (t) => {
+void t.test('the JUnit report begins with the plans that did not run, and includes the warnings', async (t) => {
   const text = junitReport({ ...resultOf(passed, notRun), warnings: ['a <warning>'] }, 'kuorum');
   t.match(text, /skipped="1".*name="notRun" value="1".*name="down:1".*name="crash:1".*a &\S+warning/s);
 });

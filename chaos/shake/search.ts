@@ -31,12 +31,15 @@ export interface SearchSettings {
   readonly onFinding: (finding: ShakeFinding) => void;
 }
 
-/** `isUrgent` experiments do not wait behind others. */
+/** Runs an experiment. With `isUrgent`, it goes to the front of the queue for a free testbed. */
 export type RunExperiment = (experiment: ExperimentOptions, isUrgent?: boolean) => Promise<Run>;
 
 type Mismatch = NonNullable<Run['mismatch']>;
 
-/** Thrown if the operator changes something after a step was considered settled, so the reference is incomplete. */
+/**
+ * Thrown if the operator changes something after a step was considered settled. The reference lacks that change, so it
+ * is incomplete.
+ */
 export class LateChange extends Error {
   readonly pauseMs: number;
   constructor(pauseMs: number) {
@@ -49,13 +52,17 @@ const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /**
- * Matches a whole id, or a prefix of at most three of its colon-separated parts. Longer prefixes do not match, because
- * the id of a write's first occurrence is a prefix of the ids of its later occurrences.
+ * Matches a whole id, or a prefix of at most three of its colon-separated parts. Longer prefixes do not match.
+ * Otherwise the plan id for a write's first occurrence would also select the plans for its later occurrences, whose ids
+ * start with that id.
  */
 const matchesId = ({ id }: Plan, wanted: string): boolean =>
   id === wanted || (id.startsWith(`${wanted}:`) && wanted.split(':').length < 4);
 
-/** Runs the plans that were derived from one reference. judge/order.ts picks them, and judge/verdict.ts judges them. */
+/**
+ * Runs the fault plans that were derived from the reference (the results of the clean runs). judge/order.ts decides the
+ * order of the plans, and judge/verdict.ts judges their results.
+ */
 export class Search {
   readonly #settings: SearchSettings;
   readonly #runExperiment: RunExperiment;
@@ -66,7 +73,7 @@ export class Search {
   readonly #waiting: Set<Plan>;
   readonly #turns: Turn[] = [];
   #reference: Reference;
-  /** by symptom */
+  /** the findings, keyed by symptom */
   readonly #findings = new Map<string, ShakeFinding & { plans: string[] }>();
   readonly #outcomes = new Map<Plan, Omit<ShakePlan, 'id' | 'text'>>();
   /** for each step, a run without faults that stops after that step and waits for late changes */
@@ -112,7 +119,7 @@ export class Search {
     const all = this.#plans.length;
     for (const line of describeUncomparedFields(this.#reference)) note(line);
     note(
-      `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} without faults; ${counted(all, 'plan')}, ${Math.min(jobs, all)} at a time`,
+      `${counted(this.#clean[0]?.writes.length ?? 0, 'write')} in a run without faults; ${counted(all, 'plan')}, ${Math.min(jobs, all)} at a time`,
     );
     const beganMs = systemClock.monotonicMs();
     const confirmations: Promise<void>[] = [];
@@ -139,7 +146,10 @@ export class Search {
     return this.#runExperiment({ reference: this.#reference, timing: this.#settings.timing, ...options }, isUrgent);
   }
 
-  /** Runs the next plans in one experiment. The confirmation of a suspect runs in parallel with later turns. */
+  /**
+   * Takes a turn: runs the next plans together in one experiment. If a plan seems to have failed, it is repeated for
+   * confirmation, in parallel with later turns.
+   */
   async #takeTurn(onSuspect: (confirmation: Promise<void>) => void): Promise<void> {
     const waiting = this.#plans.filter((plan) => this.#waiting.has(plan));
     const plans = nextTurn(waiting, this.#turns);
@@ -169,7 +179,7 @@ export class Search {
     return confirmation;
   }
 
-  /** Confirms or clears a suspect plan by running it again, unless its symptom is already known. */
+  /** Decides whether a suspect plan has really failed. It runs the plan again, unless its symptom is already known. */
   async #confirm(plan: Plan, first: Mismatch): Promise<void> {
     const sort = `${plan.fault.type} ${symptomOf(first)}`;
     if (this.#isOver) return;
@@ -185,7 +195,8 @@ export class Search {
   }
 
   /**
-   * Runs a plan alone and with the long timeouts (`timeoutMs`, `retryTimeoutMs`), while a clean run waits equally long.
+   * Runs a plan alone and with the long timeouts (`timeoutMs`, `retryTimeoutMs`), in parallel with a clean run that
+   * uses the same timeouts.
    */
   async #repeat(plan: Plan, first: Mismatch): Promise<Run> {
     const recording = this.#settings.recordingOf(plan.id);
@@ -193,7 +204,7 @@ export class Search {
     const [run] = await Promise.all([repeat(), this.#observe(first)]);
     if (run.mismatch === undefined) return run;
     await this.#observe(run.mismatch);
-    // repeat once more if a further clean run has shown the same symptom, because the reference now allows it
+    // if a further clean run has shown the same symptom, the reference now allows that symptom, so run the plan again
     return run.mismatch.differences.some(({ symptom }) => this.#byChance.has(symptom)) ? repeat() : run;
   }
 
@@ -214,7 +225,7 @@ export class Search {
     return running;
   }
 
-  /** Adds the plan to the finding with its symptom, or reports a new one. */
+  /** Adds the plan to the finding that has the same symptom. If there is none, reports a new finding. */
   #fail(plan: Plan, mismatch: Mismatch): void {
     const { scenario, recordingOf, repeatOf, onFinding } = this.#settings;
     this.#decide(plan, 'failed');

@@ -43,7 +43,7 @@ void t.test('readScenario asks which ServiceAccount is meant if several have rol
 });
 
 void t.test(
-  'readScenario reads the variables of the operator’s Deployment, and reports those that it cannot resolve',
+  'readScenario reads the env variables of the operator’s Deployment, and reports those that it cannot resolve',
   async (t) => {
     const env = [
       { name: 'SHOP_NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
@@ -70,7 +70,7 @@ void t.test(
   },
 );
 
-void t.test('canned answers apply from their step on, and later files take precedence', async (t) => {
+void t.test('canned answers apply from the step number in their file name onward, and later files win', async (t) => {
   const folder = t.testdir({
     'answers.yaml':
       '\ufeffexec:\r\n- {command: size, stdout: 1}\r\nports:\r\n- {port: 80, pod: db-*, path: /a/*, body: x}',

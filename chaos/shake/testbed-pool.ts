@@ -61,7 +61,7 @@ export class TestbedPool {
     this.#release(testbed, 'unshift');
   }
 
-  /** `isUrgent` experiments do not wait behind others. */
+  /** Runs an experiment. With `isUrgent`, it goes to the front of the queue for a free testbed. */
   async run(experiment: ExperimentOptions, isUrgent = false): Promise<Run> {
     const testbed =
       this.#free.shift() ??

@@ -19,7 +19,7 @@ interface Running {
   applied: boolean;
 }
 
-/** Returns a random history of a correct cluster, in which each operation takes effect at one moment. */
+/** Returns a random history of a correct cluster, in which each operation takes effect atomically. */
 export function randomHistory(
   random: Random,
   shape: Shape,

@@ -14,7 +14,7 @@ import type {
 type Refusal = { readonly error: StateError };
 type Content = Map<Key, Kv>;
 
-/** A naive etcd with a whole map of keys for each revision. It shares no code with the checkers' model. */
+/** A naive etcd that copies the whole keyspace for each revision. It shares no code with the checkers' model. */
 export class ReferenceStore {
   readonly states: Content[] = [new Map(), new Map()];
   readonly revisions: RevisionRecord[] = [];

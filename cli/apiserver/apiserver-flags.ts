@@ -4,7 +4,7 @@ import type { FlagGroup, TableFlag } from '../flags/flag-table.ts';
 const generic: readonly TableFlag[] = [
   file(
     'advertise-address',
-    'IP address that pods use to reach this server, in the endpoints of the service kubernetes (default --bind-address)',
+    'IP address at which pods reach this server, published as an endpoint of the "kubernetes" Service (default --bind-address)',
   ),
   file('external-hostname', 'host name of this server in discovery documents'),
   list(
@@ -32,7 +32,7 @@ const admission: readonly TableFlag[] = [
   list('admission-control', 'complete list of admission plugins (deprecated: use the two flags above)'),
   file(
     'admission-control-config-file',
-    'AdmissionConfiguration file with settings of PodSecurity, and folders with policies and webhooks',
+    'AdmissionConfiguration file, which configures PodSecurity and names the folders of policy and webhook manifests',
   ),
   count('default-not-ready-toleration-seconds', 300, 'seconds that pods stay on a node that is not ready'),
   count('default-unreachable-toleration-seconds', 300, 'seconds that pods stay on a node that is unreachable'),
@@ -43,14 +43,14 @@ const load: readonly TableFlag[] = [
   count(
     'max-requests-inflight',
     400,
-    'maximum number of concurrent read requests; priority and fairness uses the sum of this limit and the next',
+    'maximum number of concurrent read requests; with priority and fairness, this limit and the write limit are added up',
   ),
   count('max-mutating-requests-inflight', 200, 'maximum number of concurrent write requests'),
   time('request-timeout', '1m', 'time limit for requests other than watches and streams'),
   count(
     'min-request-timeout',
     1800,
-    'minimum lifetime of a watch in seconds; each one ends at a random time up to twice as long',
+    'minimum lifetime of a watch in seconds; each watch lasts a random time between this and twice this',
     1,
   ),
   {
@@ -158,7 +158,7 @@ const auditing: readonly TableFlag[] = [
 const authentication: readonly TableFlag[] = [
   toggle(
     'anonymous-auth',
-    'accept requests without credentials, as the user system:anonymous. Unless you set this flag, they can reach only the health and version endpoints',
+    'accept requests without credentials, as the user system:anonymous. Unless you set this flag explicitly, they can reach only the health and version endpoints',
     true,
   ),
   file('client-ca-file', 'CA for client certificates, whose common name is the user name'),
@@ -171,7 +171,7 @@ const authentication: readonly TableFlag[] = [
   file('oidc-client-id', "client ID, which must be in the token's audience"),
   file('oidc-ca-file', "CA certificate that signed the issuer's certificate (default the public CAs)"),
   { ...file('oidc-username-claim', 'claim with the user name'), fallback: 'sub' },
-  file('oidc-username-prefix', 'prefix for user names (default the issuer URL and #); - for no prefix'),
+  file('oidc-username-prefix', 'prefix for user names (default ISSUER_URL#); "-" for no prefix'),
   file('oidc-groups-claim', "claim with the user's groups"),
   file('oidc-groups-prefix', 'prefix for group names'),
   list('oidc-signing-algs', 'accepted signing algorithms', 'RS256'),
@@ -191,7 +191,7 @@ const authentication: readonly TableFlag[] = [
   list('requestheader-extra-headers-prefix', 'prefix of headers with other user attributes', 'X-Remote-Extra-'),
   file(
     'proxy-client-cert-file',
-    'client certificate for extension API servers, which lets them trust the user headers of this server',
+    'client certificate that this server presents to extension API servers, so that they trust its user headers',
   ),
   file('proxy-client-key-file', 'private key of that certificate'),
   file('token-auth-file', 'CSV file of static tokens: token,user,uid,"group,..."'),
@@ -206,7 +206,7 @@ const authentication: readonly TableFlag[] = [
   time('service-account-max-token-expiration', '0s', 'maximum lifetime of service account tokens; 0 means no limit'),
   toggle(
     'service-account-extend-token-expiration',
-    'accept tokens of pods for up to a year, and report those that should have been renewed',
+    'keep the tokens of pods valid for up to a year, for programs that do not reload them',
     true,
   ),
   toggle('service-account-lookup', 'refuse tokens whose service account was deleted', true),
@@ -220,14 +220,14 @@ const authorization: readonly TableFlag[] = [
   ),
   file('authorization-webhook-config-file', 'kubeconfig of the webhook for the mode Webhook'),
   choice('authorization-webhook-version', ['v1beta1', 'v1'], 'API version of SubjectAccessReview requests'),
-  time('authorization-webhook-cache-authorized-ttl', '5m', 'how long to cache permissions that the webhook grants'),
-  time('authorization-webhook-cache-unauthorized-ttl', '30s', 'how long to cache permissions that the webhook denies'),
+  time('authorization-webhook-cache-authorized-ttl', '5m', 'how long to cache "allowed" responses of the webhook'),
+  time('authorization-webhook-cache-unauthorized-ttl', '30s', 'how long to cache "denied" responses of the webhook'),
 ];
 
 const kubelets: readonly TableFlag[] = [
   file('kubelet-client-certificate', 'client certificate for kubelets, used for logs, exec and port-forward'),
   file('kubelet-client-key', 'private key of that certificate'),
-  file('kubelet-certificate-authority', "CA that signed the kubelets' certificates (default they are not verified)"),
+  file('kubelet-certificate-authority', "CA for verifying the kubelets' certificates (default no verification)"),
   list(
     'kubelet-preferred-address-types',
     'order in which to choose among the addresses of a node',

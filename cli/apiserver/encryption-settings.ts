@@ -17,7 +17,7 @@ export function encryptionFrom(values: FlagValues, log: Log, admit?: AdmitKeys):
     path,
     parse: (text) => {
       const document = readYamlFile(text);
-      // validate first, because a typo such as `{secret:abc}` puts a secret into a field's name
+      // validate before logging unknown fields, because a typo such as `{secret:abc}` puts a secret into a field name
       const transformers = readEncryptionConfiguration(document);
       warnOfUnknownFields(flag, document, log);
       return transformers;

@@ -24,7 +24,7 @@ const accepted: readonly ForeignFlag[] = [
   ...named(
     'duration',
     'livez-grace-period',
-    'the start hooks wait only for the store, without which /livez fails anyway',
+    'the post-start hooks wait only for the store, and /livez fails anyway while the store is unavailable',
   ),
   ...named(
     'duration',
@@ -59,7 +59,7 @@ const accepted: readonly ForeignFlag[] = [
     'coordinated-leadership-lease-duration coordinated-leadership-renew-deadline coordinated-leadership-retry-period',
     'controllers elect their leader with their own Lease',
   ),
-  ...named('number', 'kubelet-read-only-port', 'the server uses the port in the status of the node'),
+  ...named('number', 'kubelet-read-only-port', 'the server reads the kubelet port from the Node status'),
 ];
 
 const refused: readonly ForeignFlag[] = [
@@ -85,7 +85,7 @@ const refused: readonly ForeignFlag[] = [
     empty,
   ),
   ...named('text', 'endpoint-reconciler-type', 'the servers maintain the endpoints with leases', ['', 'lease']),
-  ...named('number', 'kubernetes-service-node-port', 'the service kubernetes is of type ClusterIP', ['0']),
+  ...named('number', 'kubernetes-service-node-port', 'the "kubernetes" Service is always of type ClusterIP', ['0']),
   ...named(
     'text',
     'service-account-signing-endpoint',

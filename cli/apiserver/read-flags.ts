@@ -50,7 +50,7 @@ function flagOf(arg: string): { name: string; value: string | undefined } {
   return { name: (long[1] ?? '').replaceAll('_', '-'), value: long[2] };
 }
 
-/** Parses a command line as Go's pflag does: `--name value`, `--name=value`, `--yes-or-no`, `-v2`. */
+/** Parses a command line as Go's pflag does: `--name value`, `--name=value`, `--boolean-flag`, `-v2`. */
 function readLine(args: readonly string[]): GivenFlag[] {
   const given: GivenFlag[] = [];
   for (let i = 0; i < args.length; i++) {

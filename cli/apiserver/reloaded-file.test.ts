@@ -28,5 +28,5 @@ void t.test('a changed file takes effect only when admit() accepts it, and is re
   await look();
   text = 'newest';
   admitted = 'dropped';
-  t.equal(await look(), 'NEW', 'a later edit replaces the pending one');
+  t.equal(await look(), 'NEW', 'a pending edit is discarded when the file changes again');
 });

@@ -45,7 +45,7 @@ function checkIssuers(issuers: readonly string[]): void {
 
 const secondsOf = (ms: number): number => Math.floor(ms / 1000);
 
-/** The limits of --service-account-max-token-expiration. */
+/** The next two constants are the minimum and maximum of --service-account-max-token-expiration. */
 const hourMs = 3_600_000;
 const longestMs = 2 ** 32 * 1000;
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
 
-void t.test('targetOfKubeconfig reads the server and the identity of a kubeconfig', (t) => {
+void t.test('targetOfKubeconfig reads the server URL and the credentials from a kubeconfig', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-webhook-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const path = join(folder, 'config');

@@ -57,7 +57,7 @@ void t.test('backUp saves and verifies a backup, keeps the newest few, and leave
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
 });
 
-void t.test('concurrent backups get files of their own, and concurrent snapshots of one file succeed', async (t) => {
+void t.test('concurrent backups get separate files, and concurrent snapshots to the same path succeed', async (t) => {
   const address = addressOf((await oneMember(t)).clientUrl(0));
   const to = join(directory, 'concurrent');
   const backups = await Promise.all([1, 2, 3].map(() => backUp({ address, directory: to, keep: 9, signal: never })));
@@ -97,11 +97,11 @@ void t.test('backUpEvery reports a failed backup and continues', async (t) => {
   const abort = new AbortController();
   const address = { endpoints: [gone], tls: {} };
   const running = backUpEvery({ address, directory: to, everyMs: 20, keep: 3, once: false, signal: abort.signal });
-  await eventually('it failed twice', () => said.length >= 2, timeoutMs);
+  await eventually('two backups have failed', () => said.length >= 2, timeoutMs);
   t.match(said[0], new RegExp(`backup failed, the next one runs as planned: ${gone} cannot be reached`));
   address.endpoints[0] = cluster.clientUrl(0);
   await eventually(
-    'it saved three',
+    'three backups are saved',
     () => readdirSync(to).filter((name) => name.endsWith('.db')).length === 3,
     timeoutMs,
   );
@@ -119,7 +119,7 @@ void t.test('backUpEvery reports a failed backup and continues', async (t) => {
     backUpEvery({ address, directory: to, everyMs: 20, keep: 3, once: true, signal: AbortSignal.abort() }),
     { name: 'UserError', exitCode: 1, message: /^interrupted; no backup was saved$/ },
   );
-  t.equal(readdirSync(to).length, 3, 'a failure removes nothing');
+  t.equal(readdirSync(to).length, 3, 'a failed backup removes no older backup');
 });
 
 void t.test('without a leader, saving a snapshot works but backUp fails', async (t) => {
@@ -135,7 +135,7 @@ void t.test('without a leader, saving a snapshot works but backUp fails', async 
   t.ok(statSync(file).size > 4096);
 });
 
-void t.test('a snapshot of a stopped local cluster fails with the command that starts it', async (t) => {
+void t.test('if the local cluster is stopped, the error of saveSnapshot says how to start it', async (t) => {
   const address = { ...addressOf(gone, gone), isLocal: true };
   await t.rejects(saveSnapshot({ address, file: join(directory, 'stopped.db'), signal: never }), {
     message: /^no replica is running; start them with `kuorum up`$/,

@@ -51,7 +51,8 @@ function refuseRunning(layout: Layout): void {
 /** Makes a new store for each replica beside the old one. The caller swaps them in once all are ready. */
 async function makeStores(layout: Layout, backup: string, options: RestoreClusterOptions): Promise<Restored[]> {
   const salt = randomBytes(16).toString('hex');
-  // an earlier restore has raised the revision. Clients have seen those revisions, so this restore must go above them
+  // An earlier restore may have bumped the revision. Clients have seen the bumped revision, so this restore must start
+  // at a higher one.
   const bumpFrom = restoredRevisionOf(layout.dataDir);
   const made: Restored[] = [];
   for (const replica of layout.replicas) {
@@ -64,14 +65,14 @@ async function makeStores(layout: Layout, backup: string, options: RestoreCluste
 }
 
 /**
- * Replaces a whole cluster's store by a backup. Certificates and configuration stay, so kubeconfigs and service
- * account tokens remain valid. The replicas' old data is moved aside.
+ * Replaces the store of every replica with the data of a backup. Certificates and configuration are kept, so
+ * kubeconfigs and service account tokens remain valid. The replicas' old data is moved aside.
  */
 export async function restoreCluster(backup: string, options: RestoreClusterOptions): Promise<void> {
   checkBackupFile(backup);
   const place = findFolder(options, 'project');
   const restore = async (dataDir: string): Promise<void> => {
-    // the existing cluster, or the one in cluster.yaml if its folder is lost
+    // restore into the existing cluster; if its data folder is lost, into the cluster that cluster.yaml describes
     const existing = findState(dataDir);
     const wanted = existing ? undefined : wantedFor({ file: options.file, dataDir: options.dataDir }, place, dataDir);
     const layout = existing ?? layoutOf(wanted!.config);
@@ -100,7 +101,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
   await withClusterFolder(place, restore, notice);
 }
 
-/** Makes the stores of all replicas, or of none. */
+/** Makes the new stores of all replicas. If one fails, all new stores are removed. */
 async function makeAll(layout: Layout, backup: string, options: RestoreClusterOptions): Promise<Restored[]> {
   const removeNew = (): void => {
     for (const { name } of layout.replicas) rmSync(restoredDirOf(layout, name), { recursive: true, force: true });

@@ -16,9 +16,9 @@ export interface Saved {
 export interface SaveOptions {
   readonly address: StoreAddress;
   readonly file: string;
-  /** the file's name until it is complete; by default a new part */
+  /** the temporary path of the file until it is complete; by default a new `.part` file next to it */
   readonly part?: string;
-  /** takes the snapshot only from a member that has all acknowledged writes */
+  /** if true, the snapshot must come from a member that has all acknowledged writes */
   readonly upToDate?: boolean;
   /** checks the file before it is renamed; rejects if it is damaged */
   readonly check?: (part: string) => Promise<void>;

@@ -30,7 +30,7 @@ export async function save(file: string, address: StoreAddress, signal: AbortSig
 
 /** Returns the notice that changes were recovered from the write-ahead log of a killed etcd. */
 export const fromLogText = (count: number): string =>
-  `Recovered ${count} ${count === 1 ? 'change' : 'changes'} from etcd's write-ahead log that the database did not have yet`;
+  `Recovered ${count} ${count === 1 ? 'change' : 'changes'} that etcd had written to its write-ahead log but not yet to its database`;
 
 /** Wraps backup errors in a UserError. Their messages are clear without a stack trace. */
 export async function withUserErrors<T>(action: () => Promise<T>): Promise<T> {
@@ -61,7 +61,7 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
   const { name, initialClusterToken, bumpRevision, markCompacted = false, skipHashCheck = false } = flags;
   if (bumpRevision > 0 !== markCompacted) {
     throw new UserError(
-      'use --bump-revision and --mark-compacted together, so that clients restart watches of revisions that the backup does not have',
+      'use --bump-revision and --mark-compacted together, so that clients that have seen newer revisions than the backup restart their watches',
     );
   }
   checkBackupFile(file);

@@ -16,7 +16,7 @@ void t.test('--data-dir selects the cluster; without it, the configuration file 
   t.end();
 });
 
-void t.test('every command for a cluster accepts --data-dir and --file, like up', (t) => {
+void t.test('every cluster command accepts --data-dir and --file, as `kuorum up` does', (t) => {
   const program = createProgram();
   const member = program.commands.find((command) => command.name() === 'member')!;
   const commands = [...member.commands, ...program.commands];

@@ -25,7 +25,7 @@ void t.test('a mistake in a key other than dataDir is a warning, except for up, 
   t.end();
 });
 
-void t.test('broken YAML in a key other than dataDir is a warning that names the folder', (t) => {
+void t.test('broken YAML in a key other than dataDir is a warning that names the chosen data folder', (t) => {
   const documented = readFileSync('cluster.yaml', 'utf8');
   const mistakes = ['tls: [a', 'name: "a', 'replicas 3', 'nodes:\n\tcount: 1', 'port: 1\nport: 2', 'cloud: a: b\r'];
   for (const mistake of mistakes) {
@@ -38,7 +38,7 @@ void t.test('broken YAML in a key other than dataDir is a warning that names the
   t.end();
 });
 
-void t.test('a mistake that may concern dataDir selects no cluster', (t) => {
+void t.test('a mistake that may affect dataDir is an error, so no cluster is selected', (t) => {
   const random = seededRandom(1);
   const typos = Array.from({ length: 40 }, () => {
     const letters = 'dataDir'.split('');

@@ -14,7 +14,7 @@ export interface KubeAccess extends ClusterPlace {
   readonly context?: string;
 }
 
-/** Adds the flags that choose any Kubernetes cluster. */
+/** Adds `--kubeconfig` and `--context`, so that the command also works with clusters other than Kuorum. */
 export const withKubeAccess = (command: Command): Command =>
   command
     .option('--kubeconfig <file>', 'a kubeconfig, for any Kubernetes cluster')
@@ -27,7 +27,7 @@ export const withKubeAccess = (command: Command): Command =>
 export function clusterOf(access: KubeAccess): UsersCluster {
   const { kubeconfig, context, dataDir, file } = access;
   const isNamed = dataDir !== undefined || file !== undefined;
-  // the folder's own cluster has only one context, so `--context` alone refers to another kubeconfig
+  // the kubeconfig of this folder's cluster has only one context, so `--context` alone must mean another kubeconfig
   const own = isNamed || (kubeconfig ?? context) === undefined ? join(dataDirOf(access), 'kubeconfig') : undefined;
   const paths = chosenKubeconfigs(kubeconfig ?? (isNamed ? own : undefined), own);
   try {

@@ -16,7 +16,7 @@ const wholeNumber =
     return Number(text);
   };
 
-/** Adds the flags for a store, with etcdctl's names. */
+/** Adds the flags for connecting to a store. They have the same names as in etcdctl. */
 const withStore = (command: Command): Command =>
   command
     .option(
@@ -29,7 +29,7 @@ const withStore = (command: Command): Command =>
     .option('--user <name>', 'name:password, or only the name with --password; the user needs the role root')
     .option('--password <password>', "the user's password")
     .option('--data-dir <dir>', dataDirText)
-    .option('-f, --file <cluster.yaml>', 'configuration file of that cluster (default: ./cluster.yaml)');
+    .option('-f, --file <cluster.yaml>', 'configuration file of the local cluster (default: ./cluster.yaml)');
 
 async function addressOf(options: StoreOptions): Promise<StoreAddress> {
   const { storeAddress } = await import('../backup/store-connection.ts');
@@ -85,7 +85,7 @@ function registerSnapshot(program: Command): void {
     )
     .option(
       '--bump-revision <n>',
-      'number to add to the revision, so that it is higher than any that clients have seen',
+      'number to add to the revision, so that clients never see the revision go backwards',
       wholeNumber('--bump-revision'),
       0,
     )
@@ -143,7 +143,7 @@ function registerRestore(program: Command): void {
     )
     .option(
       '--bump-revision <n>',
-      'number to add to the revision, so that it is higher than any that clients have seen',
+      'number to add to the revision, so that clients never see the revision go backwards',
       wholeNumber('--bump-revision'),
       defaultRevisionBump,
     )

@@ -29,7 +29,7 @@ function registerUpgrade(program: Command): void {
     .description(
       "restart a running cluster with this command's version, one component at a time; containers keep running",
     )
-    .option('--allow-outage', 'restart replicas even if the others do not form a majority, as in a cluster of one')
+    .option('--allow-outage', 'restart a replica even if that loses the quorum, as it does with a single replica')
     .option('--dry-run', 'print the steps, and change nothing')
     .action(async (options: UpgradeOptions & ClusterPlace) => {
       await (await import('./upgrade.ts')).upgrade(dataDirOf(options), options);
@@ -43,7 +43,7 @@ function registerService(program: Command): void {
     withCluster(service.command(name))
       .description(text)
       .option('--system', 'use a system unit, which needs root (default: a user unit)')
-      .option('--unit <name>', "the unit's name (default: kuorum, or kuorum-NAME for a cluster with another name)");
+      .option('--unit <name>', "the unit's name (default: kuorum-CLUSTER, or kuorum if the cluster is named kuorum)");
   const actions = () => import('../service/service-actions.ts');
   const install = command('install', 'write and enable a systemd unit that starts the cluster')
     .option('--dry-run', 'print the unit, and change nothing')

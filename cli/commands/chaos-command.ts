@@ -15,9 +15,9 @@ export function registerChaosCommand(program: Command): void {
   program
     .command('chaos [command...]')
     .description(
-      'inject faults while your command runs; without one, check under load that a new cluster loses no data',
+      'inject faults while your command runs; with no command, check that a new cluster under load loses no data',
     )
-    .option('--scenario <name>', 'a scenario file, or a name from below (default: mixed, or failover with a command)')
+    .option('--scenario <name>', 'a scenario file or a name below (default: failover if given a command, else mixed)')
     .option('--print', "print the scenario's file, as a template for your own")
     .option('--dry-run', 'check the scenario and print the plan of its faults, without starting anything')
     .option(
@@ -28,14 +28,14 @@ export function registerChaosCommand(program: Command): void {
     .option('--replicas <n>', 'number of control plane replicas: 1, 3 or 5 (default: 3)')
     .option(
       '--runtime <runtime>',
-      'simulated or oci (default: oci for faults of nodes, pod-pause and pod-cut, else simulated)',
+      'simulated or oci (default: oci if the scenario has node faults, pod-pause or pod-cut, else simulated)',
     )
     .option('--clients <n>', 'number of etcd API clients; five more use the Kubernetes API (default: 5)')
     .option('--period <time>', 'average pause between two calls of a client (default: 25ms)')
     .option('--auth', "turn the store's authentication on, and keep changing a user's permissions")
     .option(
       '--mix-with <version>',
-      'switch replicas between this version and another: the folder of its package, or a commit of this checkout',
+      'switch replicas between this Kuorum version and another: a package folder, or a commit of this checkout',
     )
     .option('--report <dir>', 'write report.html, report.json and timeline.svg to this directory')
     .option('--junit <file>', 'write each check as a test case in JUnit XML')

@@ -13,8 +13,8 @@ const refused: readonly (readonly [flags: ChaosFlags, command: string[], told: R
   [{ period: '1h' }, [], /--period must be a duration from 1ms to 1m,/],
   [{ seed: 'x' }, [], /--seed must be a whole number/],
   [{ runtime: 'oci' }, [], /--runtime has no effect without a command/],
-  [{ scenario: 'disk' }, ['true'], /slow-disk needs a scenario file to run with a command/],
-  [{ scenario: 'clock' }, ['true'], /clock-jump needs a scenario file to run with a command/],
+  [{ scenario: 'disk' }, ['true'], /slow-disk needs a scenario file if you pass a command/],
+  [{ scenario: 'clock' }, ['true'], /clock-jump needs a scenario file if you pass a command/],
   [{ clients: '2' }, ['true'], /--clients has no effect with a command/],
 ];
 

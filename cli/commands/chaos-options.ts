@@ -64,10 +64,10 @@ function planNewCluster(flags: ChaosFlags, scenario: Scenario, hasCommand: boole
   const lacks: ClusterCapabilities['lacks'] = {
     ...(runtime !== 'oci' && { containers: `real containers (the runtime oci, not ${runtime})` }),
     ...(flags.mixWith === undefined && { 'other-version': '--mix-with' }),
-    // with a user's command, built-in scenarios must not damage data
+    // a built-in scenario must not damage the data of a cluster that the user's command works with
     ...(hasCommand &&
       builtInScenarios.has(scenario.name) && {
-        'own-cluster': `a scenario file to run with a command (kuorum chaos --scenario ${scenario.name} --print)`,
+        'own-cluster': `a scenario file if you pass a command (kuorum chaos --scenario ${scenario.name} --print)`,
       }),
   };
   const offer = { replicas: numbered('replica', replicasOf(flags, scenario)), nodes: numbered('node', nodes), lacks };
@@ -78,7 +78,7 @@ function offerOfRunning(flags: ChaosFlags, scenario: Scenario, tell: (text: stri
   refuseFlags(flags, ['replicas', 'runtime'], 'on a running cluster');
   const ignored = (['replicas', 'nodes', 'runtime'] as const).filter((key) => scenario[key] !== undefined);
   if (ignored.length > 0)
-    tell(`the running cluster stays as it is, so these keys have no effect: ${ignored.join(', ')}`);
+    tell(`the running cluster stays as it is, so these keys of the scenario have no effect: ${ignored.join(', ')}`);
   const layout = loadState(resolve(flags.dataDir!));
   const nodes = layout.nodes.map(({ name }) => name);
   const hasContainers = nodes.some((name) => namespacesOf(layout).initOf(name).pid !== undefined);

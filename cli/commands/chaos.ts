@@ -43,7 +43,7 @@ function report({ result, history }: ChaosOutcome, { report: dir, junit }: Chaos
     writeFileSync(join(dir, 'report.html'), htmlReport(result));
     writeFileSync(join(dir, 'report.json'), `${JSON.stringify(result, null, 1)}\n`);
     if (hasFigures(result)) writeFileSync(join(dir, 'timeline.svg'), `${timelineSvg(result)}\n`);
-    // keep the history, so that a developer can check it again
+    // save the history of client calls, so that a developer can run the consistency checks on it again
     if (result.violations?.length) writeFileSync(join(dir, 'history.json'), JSON.stringify(history));
     print(`Report: ${resolve(dir, 'report.html')}`);
   }
@@ -78,7 +78,7 @@ async function clusterFor(settings: ChaosSettings, flags: ChaosFlags, signal: Ab
 /** Resolves with the exit code. */
 async function runWith(command: readonly string[], settings: ChaosSettings, flags: ChaosFlags): Promise<number> {
   for (const dir of [flags.report, flags.junit && dirname(flags.junit)]) if (dir) mkdirSync(dir, { recursive: true });
-  // output to a closed terminal fails, but the cluster must still stop
+  // ignore write errors: if the terminal has been closed, this process must still go on to stop the cluster
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name} before anything was checked`));
   const guard = killDescendantsOnExit(couldNotRun);

@@ -28,13 +28,13 @@ interface Component {
   readonly name: string;
   readonly text: string;
   readonly flags: readonly Flag[];
-  /** flags of the real component that are accepted without effect */
+  /** flags of the upstream component that are accepted but have no effect */
   readonly foreign?: readonly ForeignFlag[];
   readonly example: string;
   readonly run: (values: FlagValues) => Promise<void>;
 }
 
-/** The components that can run alone. Their flags have the names of the real component's flags. */
+/** The components that can run standalone. Their flags have the same names as upstream. */
 const components: readonly Component[] = [
   {
     name: 'controller-manager',

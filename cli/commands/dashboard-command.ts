@@ -9,7 +9,7 @@ import type { WhyFlags } from './why.ts';
 function registerWhy(program: Command): void {
   const command = withKubeAccess(withCluster(program.command('why [object...]')))
     .description('say what is wrong in a cluster, or with one object, and what to do; exits with 1 on any problem')
-    .option('-n, --namespace <name>', 'only this namespace (default: all; for an object, that of the context)')
+    .option('-n, --namespace <name>', 'only this namespace (default: all; with an object, the current namespace)')
     .addOption(new Option('-A, --all-namespaces', 'all namespaces, which is the default').conflicts('namespace'))
     .option('-o, --output <format>', 'json (default: text)')
     .action(async (args: string[], flags: WhyFlags) => (await import('./why.ts')).why(args, flags));
@@ -24,12 +24,12 @@ export function registerDashboardCommand(program: Command): void {
     .description('show a cluster in the browser: what is wrong, what changed, and every object')
     .option(
       '--kubeconfig <file>',
-      "any cluster's kubeconfig (default: $KUBECONFIG, this folder's cluster, ~/.kube/config)",
+      "a kubeconfig, for any cluster (default: $KUBECONFIG, then this folder's cluster, then ~/.kube/config)",
     )
     .option('--context <name>', 'a context of the kubeconfig (default: the current one)')
     .option('--port <port>', 'port on 127.0.0.1 (default: any free port)', wholeNumber('--port'))
     .option('--read-only', 'show everything, but change nothing')
-    .option('--teach', 'add buttons that kill and pause replicas, for courses')
+    .option('--teach', 'add buttons that kill and pause replicas, for teaching')
     .option('--no-open', 'print the link without opening a browser')
     .action(async (flags: DashboardFlags) => (await import('./dashboard.ts')).dashboard(flags));
   examples(command, 'kuorum dashboard\nkuorum dashboard --read-only --port 8080\nkuorum dashboard --context staging');

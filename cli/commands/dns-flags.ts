@@ -5,7 +5,7 @@ export const dnsFlags: readonly Flag[] = [
   {
     name: 'kubeconfig',
     type: 'text',
-    text: "file with the address and credentials of the API server (default the pod's service account)",
+    text: "file with the address and credentials of the API server (default: the pod's service account)",
   },
   {
     name: 'bind',
@@ -17,13 +17,13 @@ export const dnsFlags: readonly Flag[] = [
   {
     name: 'upstream',
     type: 'list',
-    text: 'IP addresses of the nameservers for all other names (default those currently in /etc/resolv.conf)',
+    text: 'IP addresses of the nameservers for names outside the cluster (default: those now in /etc/resolv.conf)',
   },
   {
     name: 'status-bind-address',
     type: 'list',
     fallback: '127.0.0.1:9153',
-    text: 'IP addresses and ports of /health, /ready and /metrics; "" for none',
+    text: 'IP addresses and ports on which to serve /health, /ready and /metrics; "" for none',
   },
   ...loggingFlags,
 ];

@@ -15,7 +15,7 @@ const readers = [
   (text: string) => sinceSecondsOf(text)! * 1000,
 ];
 
-void t.test("Kuorum's own flags and keys share one grammar of durations", (t) => {
+void t.test("Kuorum's own flags and config keys all accept the same duration syntax", (t) => {
   const random = seededRandom(1);
   for (let round = 0; round < 20; round++) {
     const days = (1 + random.below(20)) / 2;
@@ -28,6 +28,6 @@ void t.test("Kuorum's own flags and keys share one grammar of durations", (t) =>
   for (const text of ['', 'd', '1d0', '-1d', '1day'])
     for (const read of readers) t.throws(() => read(text), /must be a duration/, text);
   t.equal(flag('--drain-timeout')('5'), 5000, 'a number means seconds');
-  t.throws(() => readDuration('node-monitor-period', '1d'), /invalid argument/, "Kubernetes' flags have no days");
+  t.throws(() => readDuration('node-monitor-period', '1d'), /invalid argument/, "Kubernetes' flags do not accept days");
   t.end();
 });

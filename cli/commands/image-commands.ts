@@ -17,7 +17,7 @@ export function registerImageCommands(program: Command): void {
   examples(load, 'kuorum image load app:dev\nkuorum image load app.tar\ndocker save app:dev | kuorum image load -');
   const pull = image
     .command('pull <name...>')
-    .description('pull images from their registries, with the proxies and logins of your shell')
+    .description('pull images from their registries, using your proxy settings and registry logins')
     .action(async (names: string[]) => (await actions()).pull(names));
   examples(pull, 'kuorum image pull nginx:1.27');
   const list = image
@@ -41,8 +41,8 @@ export function registerImageCommands(program: Command): void {
     .action(async (name: string) => (await actions()).loadShared(name));
   const prune = image
     .command('prune')
-    .description('remove images without a name that no container uses')
-    .option('-a, --all', 'remove images with a name too, if no container uses them')
+    .description('remove unnamed images that no container uses')
+    .option('-a, --all', 'also remove named images that no container uses')
     .action(async (options: { all?: boolean }) => (await actions()).prune(options));
   examples(prune, 'kuorum image prune\nkuorum image prune --all');
 }

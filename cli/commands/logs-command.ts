@@ -13,16 +13,16 @@ kuorum logs job/import -n shop --context production
 kuorum logs replica-1 --tail 50
 kuorum logs node-2 -f`;
 
-/** `kuorum logs`: of a component, or of pods. */
+/** Registers `kuorum logs`, which prints the logs of a component or of pods. */
 export function registerLogs(program: Command): void {
   const logs = withKubeAccess(withCluster(program.command('logs [what]'), '--file'))
     .description(
       'print the logs of pods, merged by time: deployment/web, pod/web-1, or all whose names match a pattern. ' +
-        'Or the log of a component of this cluster: a replica, a node or front (the balancer that kubectl connects to)',
+        'Or print the log of a cluster component: a replica, a node, or "front" (the load balancer for kubectl)',
     )
     .option('-f, --follow', 'keep printing new lines, including those of new pods')
     .option('--tail <lines>', 'print only the last lines of each container', wholeNumber('--tail'))
-    .option('--since <duration>', 'print only lines of the last 30s, 10m or 2h')
+    .option('--since <duration>', 'print only lines newer than a duration such as 30s, 10m or 2h')
     .option('-i, --include <pattern>', 'print only lines that match; repeatable', all)
     .option('-e, --exclude <pattern>', 'leave out lines that match; repeatable', all)
     .option('-o, --output <format>', 'text, json or raw (default: text; for components json, if not on a terminal)')
@@ -30,12 +30,12 @@ export function registerLogs(program: Command): void {
     .option('-A, --all-namespaces', 'pods of all namespaces')
     .option('-l, --selector <labels>', 'pods with these labels')
     .option('-c, --container <pattern>', 'only containers whose names match')
-    .option('-p, --previous', 'the run before the last restart of each container')
+    .option('-p, --previous', 'print the logs of the previous instance of each restarted container')
     .option('--deleted', 'include pods that were deleted within the last hour (Kuorum nodes only)')
     .option('-t, --timestamps', 'print the time of each line')
     .option(
       '--max-log-requests <n>',
-      'containers to read at the same time (default: 250)',
+      'the maximum number of container logs to read at once (default: 250)',
       wholeNumber('--max-log-requests'),
     )
     .action(async (what: string | undefined, options: PodLogsFlags) => {

@@ -49,14 +49,14 @@ export interface RemovalFlags extends ClusterPlace {
 const lifeMsMax = 168 * 3_600_000;
 const pollMs = 200;
 /**
- * The time limit for connecting to a machine that was found. Two pending dials to stale addresses may have to time out
- * first: one to that machine, and one to another machine with the same address.
+ * How long `find` waits for a connection to a machine that it has found. Two pending dials to stale addresses may have
+ * to time out first: one to that machine, and one to another machine with the same address.
  */
 const connectMs = 15_000;
 const undoMs = 5000;
 const settleMs = 120_000;
 
-/** Prints only the command to standard output, so that `ssh b "$(kuorum invite)"` works. */
+/** Creates a token. Standard output gets only the join command, so that `ssh b "$(kuorum invite)"` works. */
 export async function invite(dataDir: string, flags: InviteFlags): Promise<void> {
   const lifeMs = ownDurationMs(flags.ttl) ?? 0;
   if (lifeMs < 1000 || lifeMs > lifeMsMax) {
@@ -66,7 +66,7 @@ export async function invite(dataDir: string, flags: InviteFlags): Promise<void>
   const token = await changeCluster(dataDir, (layout) => machines.invite(layout, options, notice));
   if (process.stdout.isTTY)
     print(
-      pc.dim(`Run this on the other machine. It works once, within ${flags.ttl}, and makes its user an administrator:`),
+      pc.dim(`Run this on the other machine. It works once, within ${flags.ttl}, and grants cluster admin rights:`),
     );
   print(`${commandName()} join ${token}`);
 }
@@ -143,7 +143,7 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
 function printLostClaims(claims: readonly string[]): void {
   if (claims.length === 0) return;
   print(
-    pc.yellow(`The volumes of ${claims.join(', ')} are gone. Delete these claims and their pods to get empty ones`),
+    pc.yellow(`The volumes of ${claims.join(', ')} are gone. Delete these claims and their pods to get empty volumes`),
   );
 }
 
@@ -167,7 +167,7 @@ export async function find(dataDir: string, addresses: readonly string[]): Promi
   const layout = loadState(dataDir);
   if (answeringMachines(layout).length === 0) {
     if (found.length > 0) return print('This machine is stopped. `kuorum up` connects it');
-    throw new UserError("no machine answers on the local network. Name another machine's address");
+    throw new UserError("no machine answers on the local network. Pass another machine's address as an argument");
   }
   const missing = (): string[] =>
     otherMachines(layout.config.machines).flatMap(({ key, name }) =>
@@ -179,7 +179,7 @@ export async function find(dataDir: string, addresses: readonly string[]): Promi
   };
   await longWaits.during(() => `a connection with ${missing().join(', ')}`, connect());
   if (missing().length === 0) return print('All machines are connected');
-  const advice = `No answer yet from ${missing().join(', ')}. Name their addresses, or run this command there with the address of this machine`;
+  const advice = `No answer yet from ${missing().join(', ')}. Pass their addresses as arguments, or run this command there with the address of this machine`;
   if (found.length === 0) throw new UserError(advice);
   print(advice);
 }

@@ -72,7 +72,7 @@ export function registerMembershipCommands(program: Command): void {
   program
     .command('recover')
     .description(
-      'rebuild the store from the most up-to-date surviving replica after the quorum is permanently lost; lists possible data loss and asks before it changes anything',
+      'after a permanent loss of quorum, rebuild the store from the most up-to-date surviving replica; shows what data may be lost and asks before it changes anything',
     )
     .option('--data-dir <dirs...>', `${dataDirText}, or the data directories of all surviving \`kuorum etcd\` members`)
     .option('--yes', 'recover without asking')

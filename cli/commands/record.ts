@@ -5,5 +5,5 @@ import { recordCluster } from '../recording/record-cluster.ts';
 
 export async function record(dataDir: string, file: string): Promise<void> {
   await recordCluster(loadState(dataDir), resolve(file));
-  print(`Recorded the cluster with its history and logs in ${file}. It contains the cluster's Secrets`);
+  print(`Recorded the cluster with its history and logs in ${file}. The file contains the cluster's Secrets`);
 }

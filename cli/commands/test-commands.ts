@@ -15,7 +15,7 @@ const listed = (path: string, paths: readonly string[] = []): readonly string[] 
 
 function registerRecordings(program: Command): void {
   const record = withCluster(program.command('record <file>'))
-    .description('write a running cluster into one file: its objects with their history, and all logs')
+    .description('save the objects of a running cluster, their history and all logs in one file')
     .action(async (file: string, options: ClusterPlace) => {
       await (await import('./record.ts')).record(dataDirOf(options), file);
     });
@@ -26,9 +26,9 @@ function registerRecordings(program: Command): void {
     .description('open a recording as a cluster on this machine, until Ctrl-C or until a given command exits')
     .option(
       '--at <moment>',
-      'open the cluster as it was at this time in UTC or revision: 14:05:09, 2026-01-02T14:05:09Z or 318',
+      'open the cluster as it was at this time (UTC) or at this revision: 14:05:09, 2026-01-02T14:05:09Z or 318',
     )
-    .option('--history [object]', 'print what changed, in all objects or in one, and exit')
+    .option('--history [object]', 'print the change history of all objects, or of the given object, and exit')
     .option('--port <port>', 'port of the Kubernetes API on 127.0.0.1 (default: any free port)', wholeNumber('--port'))
     .action(async (file: string, command: string[], options: ReplayOptions) => {
       await (await import('./replay.ts')).replay(file, command, options);
@@ -54,7 +54,7 @@ export function registerTestCommands(program: Command): void {
     .option('--runtime <runtime>', 'simulated (default), oci or the socket of a CRI runtime')
     .option(
       '--record <file>',
-      "where to keep a failed command's cluster for `kuorum replay` (default: a temporary file)",
+      'if the command fails, record the cluster in this file for `kuorum replay` (default: a temporary file)',
     )
     .passThroughOptions()
     .action(async (command: string[], options: RunOptions) => {
@@ -70,7 +70,7 @@ export function registerTestCommands(program: Command): void {
   const envtest = program
     .command('envtest')
     .description("print the folder to set as KUBEBUILDER_ASSETS, so that controller-runtime's envtest uses Kuorum")
-    .option('--controllers', 'also collect garbage and finish the deletion of namespaces')
+    .option('--controllers', 'also run the garbage collector and the controller that finishes deleting namespaces')
     .action(({ controllers }: { controllers?: boolean }) => {
       print(resolve(assetsFolder(), controllers ? 'controllers' : ''));
     });

@@ -40,7 +40,7 @@ const statusPeriodMs = 2000;
 /** The lock timeout. Long enough for another `up` to start the cluster. */
 const timeoutMs = 200_000;
 
-/** Reads the cluster again, because `kuorum scale` may have changed it. */
+/** Reloads the cluster's layout, because `kuorum scale` may have changed it. */
 const current = ({ layout }: Cluster): Cluster => new Cluster(findState(layout.dataDir) ?? layout);
 
 /** Lets the key `d` open the dashboard. The dashboard's code is loaded only at that key press. */
@@ -53,7 +53,7 @@ async function listenForDashboard({ layout }: Cluster): Promise<void> {
     await open();
   };
   const hasKeys = listenToKeys((key) => {
-    if (key === 'd') show().catch((error: unknown) => print(`The dashboard does not start: ${messageOf(error)}`));
+    if (key === 'd') show().catch((error: unknown) => print(`Could not start the dashboard: ${messageOf(error)}`));
   });
   if (hasKeys) print(pc.dim('Press d to open the dashboard, Ctrl-C to stop the cluster'));
 }
@@ -93,11 +93,11 @@ async function watchStatus(cluster: Cluster, signal: AbortSignal, isService: boo
 interface Running {
   readonly cluster: Cluster;
   readonly interrupted: AbortSignal;
-  /** true if the cluster was already running. Interrupting the start then does not stop it */
+  /** true if the cluster was already running, in which case interrupting this command leaves it running */
   readonly ranBefore: boolean;
   /** true if this command has started the balancer */
   readonly isBalancerNew: boolean;
-  /** the faults of components; undefined if the user interrupted the start */
+  /** messages about the components that failed; undefined if the user interrupted the start */
   readonly faults: readonly string[] | undefined;
 }
 
@@ -115,7 +115,7 @@ async function startAll(plan: Plan): Promise<Running> {
   const starting = cluster.run(plan, { progress: printProgress, say: print, signal: interrupted });
   const faults = await Promise.race([starting, untilAborted(interrupted).then(() => undefined)]);
   if (faults === undefined) {
-    starting.catch(() => {}); // the start fails because the components stop now
+    starting.catch(() => {}); // expected, because the components are being stopped
     if (!ranBefore) await stopAll(cluster, interrupted);
   }
   return { cluster, interrupted, ranBefore, isBalancerNew: plan.stopped.includes('front'), faults };
@@ -138,7 +138,7 @@ async function dryRun(options: UpOptions, place: FoundFolder): Promise<void> {
   const original = originalOf(place.folder);
   if (original !== undefined) {
     const from = dirname(original);
-    return printDryRun([`copy the cluster of ${from}, of which this project is a copy, then plan the other steps`]);
+    return printDryRun([`copy the cluster of the original project ${from}, then plan the other steps`]);
   }
   refuse(clusterFolderFault(place.folder));
   printSteps(await planFor(options, place, dataDirFor(place)));

@@ -43,8 +43,8 @@ const argsOf = (flags: Flags): string[] =>
   );
 
 /**
- * Returns the authorizers to put before the user's. The cluster needs Node and RBAC, so they are added unless the user
- * lists them or passes `--authorization-config`.
+ * Returns the authorization modes that go before the user's modes. The cluster needs Node and RBAC, so they are added
+ * unless the user lists them or passes `--authorization-config`.
  */
 function ownAuthorizers(flags: Flags = {}): string[] {
   const given = [flags['authorization-mode'] ?? []].flat().join(',').split(',');
@@ -121,7 +121,7 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
 
 /**
  * Refuses unknown flags and invalid values. It works even if the cluster's files do not exist yet.
- * Returns a message for each flag without an effect.
+ * Returns a message for each flag that has no effect.
  */
 export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {
   const { loops } = readClusterFlags(layout, { flags: { ...options.flags, 'kube-apiserver': undefined } }, silentLog);

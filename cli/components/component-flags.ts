@@ -65,8 +65,8 @@ const nodeRangeFlags: readonly Flag[] = [
   },
   { name: 'service-cluster-ip-range', type: 'list', text: 'IP ranges of Services, which are never assigned to nodes' },
   { name: 'node-cidr-mask-size', type: 'number', text: "prefix length of a node's range (default 24, or 64 for IPv6)" },
-  { name: 'node-cidr-mask-size-ipv4', type: 'number', text: 'the same for IPv4, in clusters with two ranges' },
-  { name: 'node-cidr-mask-size-ipv6', type: 'number', text: 'the same for IPv6' },
+  { name: 'node-cidr-mask-size-ipv4', type: 'number', text: 'IPv4 prefix length for nodes in a dual-stack cluster' },
+  { name: 'node-cidr-mask-size-ipv6', type: 'number', text: 'IPv6 prefix length for nodes in a dual-stack cluster' },
 ];
 
 /** https://kubernetes.io/docs/reference/command-line-tools-reference/kube-controller-manager/ */
@@ -110,21 +110,21 @@ export const controllerManagerFlags: readonly Flag[] = [
     fallback: '12500',
     text: 'number of finished pods to keep',
   },
-  { name: 'cluster-cidr', type: 'list', text: 'IP ranges of pods: one, or one of IPv4 and one of IPv6' },
+  { name: 'cluster-cidr', type: 'list', text: 'IP range of pods, or one IPv4 and one IPv6 range' },
   ...nodeRangeFlags,
   ...autoscalingFlags,
   ...electionFlags,
 ];
 
-/** Like cloud-controller-manager's flags, but the provider is a file. */
+/** Like cloud-controller-manager's flags, but --cloud-provider names a module to load. */
 export const cloudControllerManagerFlags: readonly Flag[] = [
   { ...kubeconfigFlag, required: false },
-  { name: 'cloud-provider', type: 'text', required: true, text: "the provider's file, such as ./my-provider.ts" },
+  { name: 'cloud-provider', type: 'text', required: true, text: 'module of the provider, such as ./my-provider.ts' },
   {
     name: 'check-provider',
     type: 'boolean',
     fallback: 'false',
-    text: 'run the conformance checks against the provider instead, and exit; needs no cluster',
+    text: 'only run the conformance checks against the provider, and exit; needs no cluster',
   },
   controllersFlag,
   { name: 'cluster-name', type: 'text', fallback: 'kubernetes', text: 'name of the cluster, which providers can use' },
@@ -177,7 +177,7 @@ export const kubeletFlags: readonly Flag[] = [
   {
     name: 'bootstrap-kubeconfig',
     type: 'text',
-    text: 'credentials to request a client certificate with; used to create the --kubeconfig file if it does not exist',
+    text: 'kubeconfig for requesting a client certificate; used to create the --kubeconfig file if that is missing',
   },
   { name: 'cert-dir', type: 'text', text: 'directory for requested certificates (default pki in --root-dir)' },
   {
@@ -188,7 +188,7 @@ export const kubeletFlags: readonly Flag[] = [
   {
     name: 'rotate-server-certificates',
     type: 'boolean',
-    text: "request the server's certificate from the cluster, and renew it; somebody has to approve the requests",
+    text: "request the kubelet's serving certificate from the cluster, and renew it; somebody has to approve the requests",
   },
   { name: 'pod-manifest-path', type: 'text', text: 'directory of static pod manifests, or a single manifest' },
   { name: 'hostname-override', type: 'text', text: "name of the node (default the host's name)" },
@@ -221,14 +221,14 @@ export const kubeletFlags: readonly Flag[] = [
   {
     name: 'cloud-provider',
     type: 'text',
-    text: 'external: a new node takes no pods until a cloud controller manager has initialized it',
+    text: 'if set to external, a new node takes no pods until a cloud controller manager has initialized it',
   },
   { name: 'root-dir', type: 'text', fallback: '/var/lib/kubelet', text: 'directory for volumes, logs and state' },
   {
     name: 'container-runtime-endpoint',
     type: 'text',
     fallback: 'embedded',
-    text: 'socket of a CRI runtime (unix:///…), oci to run containers with runc or crun, or embedded to simulate them',
+    text: 'socket of a CRI runtime (unix:///…), "oci" to run containers with runc or crun, or "embedded" to simulate them',
   },
   {
     name: 'cluster-dns',
@@ -274,7 +274,7 @@ export const criFlags: readonly Flag[] = [
     name: 'network',
     type: 'text',
     fallback: 'own',
-    text: 'network namespace for the pod bridge: own creates a new one, current uses that of this process',
+    text: 'network namespace for the pod bridge: "own" creates a new one, "current" uses that of this process',
   },
   {
     name: 'pod-cidr',

@@ -17,7 +17,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { servePulls } from '../../cluster/balancer/sockets/pull-socket.ts';
 import { runUntilSignal } from '../../cluster/process.ts';
 
-/** The connections from a runtime in its own namespaces to this machine's network. */
+/** The sockets that connect a container runtime, which runs in its own Linux namespaces, to the host's network. */
 export interface Outside {
   /** the socket of the process that pulls images */
   readonly pullsThrough: string;
@@ -30,7 +30,7 @@ const variable = 'KUORUM_CRI_OUTSIDE';
 export const outside = (): Outside | undefined =>
   process.env[variable] === undefined ? undefined : (JSON.parse(process.env[variable]) as Outside);
 
-/** Reuses the namespaces of an earlier run, with their containers, or creates new ones. */
+/** Reuses the Linux namespaces of an earlier run, including the containers in them, or creates new namespaces. */
 async function namespacesIn(folder: string): Promise<InitProcess> {
   const init = new InitProcess(join(folder, 'namespaces'));
   if (init.pid !== undefined) return init;
@@ -61,7 +61,7 @@ export interface CriPlaces {
   readonly endpoint: string;
 }
 
-/** The default folders, which an ordinary user may write. */
+/** Returns the default data folder and socket address, in locations that an unprivileged user can write to. */
 export function placesOfUser({ XDG_DATA_HOME, XDG_RUNTIME_DIR, HOME }: NodeJS.ProcessEnv = process.env): CriPlaces {
   const folder = join(XDG_DATA_HOME || join(HOME || homedir(), '.local/share'), 'kuorum/cri');
   return { folder, endpoint: `unix://${join(XDG_RUNTIME_DIR || folder, 'kuorum-cri.sock')}` };
@@ -69,7 +69,8 @@ export function placesOfUser({ XDG_DATA_HOME, XDG_RUNTIME_DIR, HOME }: NodeJS.Pr
 
 /**
  * Runs `kuorum cri` for an unprivileged user, as root inside a user namespace.
- * Containers keep running after it exits. `flags` are all flags except `--listen` and `--root`.
+ * Containers keep running after the command exits. `flags` holds the command's flags other than `--listen` and
+ * `--root`.
  */
 export async function runCriAsUser({ folder, endpoint }: CriPlaces, flags: readonly string[], log: Log): Promise<void> {
   await mkdir(folder, { recursive: true, mode: 0o700 });

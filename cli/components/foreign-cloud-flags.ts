@@ -1,15 +1,15 @@
 import { foreignLogFlags, withoutEffect, type ForeignFlag } from '../flags/foreign-flag.ts';
 
-const noPort = 'this process serves no port';
+const noPort = 'this process does not listen on any port';
 const alwaysConcurrent = 'each controller works on several objects at a time';
 
 /**
  * Flags of cloud-controller-manager that `kuorum cloud-controller-manager` accepts without effect, so that manifests
- * for real ones work.
+ * written for other cloud controller managers work.
  */
 export const foreignCloudFlags: readonly ForeignFlag[] = [
   ...withoutEffect('the provider reads its own settings', 'text', 'cloud-config', 'external-cloud-volume-plugin'),
-  ...withoutEffect('the provider decides that', 'boolean', 'allow-untagged-cloud'),
+  ...withoutEffect('the provider decides whether it needs a cluster ID', 'boolean', 'allow-untagged-cloud'),
   ...withoutEffect(alwaysConcurrent, 'number', 'concurrent-node-syncs', 'concurrent-node-status-updates'),
   ...withoutEffect(alwaysConcurrent, 'number', 'concurrent-node-lifecycle-syncs', 'concurrent-service-syncs'),
   ...withoutEffect('controllers react to each change immediately', 'duration', 'node-sync-period', 'min-resync-period'),

@@ -31,7 +31,7 @@ function configFrom(path: string): ClientConfig {
   }
 }
 
-/** Returns a kubeconfig with the bootstrap server and CA. `pem` is the path of the issued certificate and its key. */
+/** Returns a kubeconfig with the server and CA of the bootstrap kubeconfig. `pem` is the certificate and key file. */
 const kubeconfigText = ({ servers, ca }: ClientConfig, pem: string): string =>
   `${JSON.stringify(
     {

@@ -16,7 +16,7 @@ import { componentLog } from '../log-format.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import type { Part } from '../../cluster/process.ts';
 
-/** Reads `embedded`, `oci`, or a socket with or without its scheme. */
+/** Parses --container-runtime-endpoint: `embedded`, `oci`, or a socket path with or without `unix://`. */
 export function runtimeEndpoint(text: string): KubeletOptions['runtimeEndpoint'] {
   if (text === 'embedded' || text === 'oci') return text;
   if (text.startsWith('unix:///')) return text as `unix://${string}`;

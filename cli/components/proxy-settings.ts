@@ -21,7 +21,7 @@ export interface ProxySettings {
   readonly nodeName: string;
   readonly podCidrs: readonly string[];
   readonly nodePortAddresses: readonly string[];
-  /** undefined: nftables if it is installed, else iptables */
+  /** undefined selects nftables if it is installed, else iptables */
   readonly mode: ProxyMode | undefined;
   readonly masqueradesAll: boolean;
   /** such as `0.0.0.0:10256`, or '' for none */
@@ -100,7 +100,7 @@ function fromFile(path: string, nodeName: string): ProxySettings {
   };
 }
 
-/** Reads the settings. As in kube-proxy, a configuration file replaces all flags but the node's name. */
+/** Reads the settings. As in kube-proxy, the file in --config overrides all flags except --hostname-override. */
 export function proxySettings(values: FlagValues): ProxySettings {
   const own = values.optional('hostname-override');
   const nodeName = (own ?? hostname()).toLowerCase();

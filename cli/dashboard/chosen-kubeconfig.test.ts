@@ -14,7 +14,7 @@ void t.test('chosenKubeconfigs prefers the kubeconfig that the user has named', 
   t.strictSame(
     chosenKubeconfigs(undefined, undefined, home),
     [join(home.HOME, '.kube', 'config')],
-    'the file of kubectl',
+    "kubectl's default kubeconfig",
   );
   t.end();
 });

@@ -24,7 +24,7 @@ function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): Repl
 }
 
 /**
- * Merges the leader changes of all replicas. It prefers the new leader's record, which has the most accurate reason.
+ * Merges the replicas' records of leader changes. Prefers the new leader's record, whose reason is the most accurate.
  */
 function electionsOf({ replicas }: ClusterStatus): Election[] {
   const byTerm = new Map<string, Election>();
@@ -57,7 +57,7 @@ export function replicasOf(
   };
 }
 
-/** `teaches` allows the page to kill, pause and cut off replicas. */
+/** `teaches` is the flag `--teach`. It lets the dashboard's user kill, pause and cut off replicas. */
 export function clusterReplicas(dataDir: string, teaches: boolean): ReplicaSource {
   const actions: readonly ReplicaAction[] = teaches ? replicaActions : [];
   return {

@@ -8,10 +8,10 @@ const commands: Readonly<Partial<Record<NodeJS.Platform, readonly string[]>>> = 
   darwin: ['open'],
   win32: ['rundll32', 'url.dll,FileProtocolHandler'],
 };
-/** A browser has this long to start and read the page. */
+/** The redirect page is deleted after this time, so the browser must start and read it before then. */
 const pageMs = 60_000;
 
-/** Writes a page that forwards to `url`, and that only this user can read. Returns its URL. */
+/** Writes an HTML file that redirects to `url` and that only this user can read. Returns the file's URL. */
 function forwardingPage(url: string): string {
   // a browser in a snap has its own /tmp, and cannot read hidden folders
   const parent = existsSync(join(homedir(), 'snap')) ? homedir() : tmpdir();
@@ -28,8 +28,8 @@ function forwardingPage(url: string): string {
 }
 
 /**
- * Opens a secret URL in the user's browser, through a redirect file, because all users can read the arguments of a
- * process. Resolves with false if this machine has no browser, or no screen.
+ * Opens a secret URL in the user's browser. The URL is passed in a redirect file, because all users can read the
+ * arguments of a process. Resolves with false if this machine has no browser or no display.
  */
 export function openBrowser(url: string, environment: NodeJS.ProcessEnv = process.env): Promise<boolean> {
   const [command = '', ...args] = environment['BROWSER']

@@ -15,7 +15,7 @@ function nearestFolder(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
 }
 
-/** Tries to open a socket. It often fails in folders that a virtual machine or a container shares with its host. */
+/** Listens on a Unix socket and returns any error. Folders that a VM or container shares with its host often fail. */
 async function socketError(path: string): Promise<string | undefined> {
   if (Buffer.byteLength(path) > socketPathBytesMax) return undefined; // Node.js would truncate or refuse the path
   const server = createServer();

@@ -8,7 +8,7 @@ import { openFilesLimit } from '../../base/system/descriptor-reserve.ts';
 import { fault, faultOf, ok, warning } from '../../base/system/finding.ts';
 import type { Finding } from '../../base/system/finding.ts';
 
-/** The oldest version that the HTTP client library supports. */
+/** The oldest Node.js version that the HTTP client library supports. */
 const oldestNode = [20, 18, 1] as const;
 
 export function checkNode(version = process.versions.node): Finding {
@@ -42,13 +42,13 @@ const filesRecommended = 8192;
 export function checkOpenFiles(files = openFilesLimit()): Finding {
   if (files === Infinity) return ok('open files', 'this system reports no limit');
   if (files >= filesRecommended) return ok('open files', `a process may open ${files} files`);
-  const text = `a process may open only ${files} files, and each connection counts as one`;
+  const text = `a process may open only ${files} files, and each connection counts as a file`;
   return (files < filesMin ? fault : warning)('open files', text, `ulimit -n ${filesRecommended}`);
 }
 
 const processBytes = 150 * 1024 * 1024;
 
-/** Checks that there is enough free memory for the `processes` that must still start. */
+/** Checks that there is enough free memory to start this many more processes. */
 export function checkMemory(processes: number, freeBytes = freemem()): Finding {
   const mebibytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MiB`;
   const needed = processes * processBytes;

@@ -27,8 +27,8 @@ const openSslNames: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the suites for Node.js, or undefined for its defaults.
- * As in Go, this does not change TLS 1.3, which has other suites.
+ * Returns the `ciphers` option for Node.js, or undefined to use its defaults. As in Go, the suites of TLS 1.3 always
+ * stay enabled.
  */
 export function ciphersOf(suites: readonly string[], flag = 'cipher-suites'): string | undefined {
   if (suites.length === 0) return undefined;

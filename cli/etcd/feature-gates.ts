@@ -2,7 +2,7 @@ import { UserError } from '../../base/user-error.ts';
 import { goBoolean } from '../flags/go-values.ts';
 import { featureGates } from './foreign-flags.ts';
 
-/** Reads `A=true,B=false`. Throws a UserError for an unknown gate, or one that cannot have this value here. */
+/** Reads `A=true,B=false`. Throws a UserError for an unknown gate, or a value that Kuorum does not support. */
 export function readFeatureGates(text: string): Map<string, boolean> {
   const gates = new Map<string, boolean>();
   for (const part of text.split(',').filter((each) => each.trim() !== '')) {

@@ -11,8 +11,8 @@ export interface GivenFlag {
 const otherPrograms: ReadonlySet<string> = new Set(['gateway', 'grpc-proxy']);
 
 /**
- * Reads a command line like Go's flag package: `-name` is `--name`, `--name=value` is `--name value`, and a boolean has
- * its value after `=` or is true:
+ * Reads a command line like Go's flag package: `-name` is `--name`, `--name=value` is `--name value`, and a boolean
+ * flag is true unless `=` gives it a value:
  *
  *     --name m1 -data-dir=/d --client-cert-auth --pre-vote=false
  *

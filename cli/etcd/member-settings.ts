@@ -73,13 +73,16 @@ function listenUrls(values: FlagValues, flag: string): string[] {
 
 function requiredListenUrls(values: FlagValues, flag: string): string[] {
   const urls = listenUrls(values, flag);
-  if (urls.length === 0) throw new UserError(`--${flag} names no URL`);
+  if (urls.length === 0) throw new UserError(`--${flag} needs at least one URL`);
   return urls;
 }
 
 type Compaction = EtcdMemberOptions['autoCompaction'];
 
-/** Reads the retention. As in etcd, a number without a unit means hours, or revisions in the mode `revision`. */
+/**
+ * Parses --auto-compaction-retention. As in etcd, a number without a unit means revisions in the mode `revision`, and
+ * hours otherwise.
+ */
 export function autoCompactionOf(mode: string, retention: string): Compaction {
   if (retention === '') return undefined;
   const invalid = (problem: string): UserError =>

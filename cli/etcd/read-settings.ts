@@ -72,7 +72,7 @@ function fromEnvironment(environment: Environment, line: readonly GivenFlag[], n
   return given;
 }
 
-/** Converts an older flag to `Gate=true|false`. `resolveFlags` refuses such flags together with --feature-gates. */
+/** Converts a legacy flag to its feature gate, `Gate=true|false`. Such flags cannot be mixed with --feature-gates. */
 function gateOf(name: string, text: string): string {
   return `${olderGates[name]}=${String(readFlag({ name, type: 'boolean' }, text))}`;
 }
@@ -114,7 +114,7 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values:
 }
 
 /**
- * Reads the settings of `kuorum etcd` from its command line, otherwise from environment variables `ETCD_<FLAG>`. A
+ * Reads the settings of `kuorum etcd` from its command line and from the environment variables `ETCD_<FLAG>`. A
  * configuration file replaces both. Throws a UserError that names the invalid flag, variable or key.
  */
 export function readSettings(args: readonly string[], environment: Environment): Settings {

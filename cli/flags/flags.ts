@@ -4,18 +4,18 @@ import { goDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 import { goBoolean, goInteger } from './go-values.ts';
 
-/** One flag of a component, with the name and meaning of the real component's flag. */
+/** One flag of a component. It has the same name and meaning as in Kubernetes or etcd. */
 export interface Flag {
   readonly name: string;
   /**
    * `number` is an integer, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a string
-   * such as `5s` or `100ms`. Both become milliseconds
+   * such as `5s` or `100ms`. Both are parsed into milliseconds
    */
   readonly type: 'text' | 'number' | 'float' | 'boolean' | 'list' | 'ms' | 'duration';
   readonly text: string;
   readonly fallback?: string | undefined;
   readonly required?: boolean;
-  /** true if repeating the flag extends its list, as for most lists of Kubernetes. Otherwise the last value counts */
+  /** true if repeating the flag extends its list, as for most Kubernetes list flags. Otherwise the last value wins */
   readonly accumulates?: boolean;
 }
 
@@ -38,7 +38,7 @@ export class FlagValues {
     this.#given = given;
   }
 
-  /** Throws for an unknown name. Otherwise a misspelt name would look like a flag that is not set. */
+  /** Throws for an unknown name, so that a misspelt name does not look like a flag that is not set. */
   #valueOf(name: string): FlagValue {
     if (!this.#known.has(name)) throw new Error(`this command has no flag --${name}`);
     return this.#values.get(name);
@@ -119,10 +119,7 @@ const readers: Readonly<Record<Flag['type'], (flag: string, text: string) => Fla
 export const readFlag = (flag: Pick<Flag, 'name' | 'type'>, text: string): FlagValue =>
   readers[flag.type](flag.name, text);
 
-/**
- * Adds the flags to a command, and `hidden` ones that its help leaves out.
- * The returned function reads them after parsing.
- */
+/** Adds `flags` and `hidden` to a command; the help omits `hidden`. Call the returned getter after parsing. */
 export function addFlags(
   command: Command,
   flags: readonly Flag[],

@@ -42,7 +42,7 @@ function warnAboutOwnership({ keepsOwnership }: ImageStore): void {
 }
 
 async function loadInto(store: ImageStore, { content, name, done }: ImageSource): Promise<StoredImage[]> {
-  // if both fail, report the error of the program that exports the image
+  // if both the export and the load fail, report the error of the exporting program
   const [loaded, saved] = await Promise.allSettled([store.load(content, name), done]);
   if (saved.status === 'rejected') throw saved.reason;
   if (loaded.status === 'rejected') throw loaded.reason;
@@ -63,7 +63,7 @@ export async function load(sources: readonly string[]): Promise<void> {
   });
 }
 
-/** Loads the archive of another machine from standard input. `name` may be ''. */
+/** Loads an image archive that another machine sends to standard input. `name` may be ''. */
 export async function loadShared(name: string): Promise<void> {
   await withStore((store) => store.load(process.stdin, name || undefined));
 }
@@ -73,7 +73,7 @@ async function stopSharing(images: readonly StoredImage[]): Promise<void> {
   if (clusters.length > 0) (await import('./share-image.ts')).stopSharing(clusters, images);
 }
 
-/** Shows the progress in one line of the terminal. The returned function removes it. */
+/** Shows the progress of a pull in one line of the terminal. The returned function clears that line. */
 function showProgress(name: string): () => void {
   const progress = new ProgressLine(process.stderr);
   if (!progress.isShown) return () => {};
@@ -126,7 +126,7 @@ export async function remove(references: readonly string[]): Promise<void> {
   await withStore(async (store) => {
     for (const reference of references) {
       const image = await store.resolve(reference);
-      if (image === undefined) throw new UserError(`no image ${reference}; kuorum image list shows all`);
+      if (image === undefined) throw new UserError(`no image ${reference}; kuorum image list shows all images`);
       await store.remove(reference);
       await stopSharing([image]);
       print(`Removed ${nameOf(image)}`);

@@ -24,7 +24,7 @@ void t.test(
       return execute('sh', ['-c', `${[command, ...args].map(shellQuote).join(' ')} | head -n 1`], { env });
     };
     t.match(await first(), { stdout: line, stderr: '' });
-    t.hasStrict(await first('-t'), { stdout: line, stderr: '' }, 'its lines have their times anyway');
+    t.hasStrict(await first('-t'), { stdout: line, stderr: '' }, '-t has no effect: the lines have timestamps');
     t.hasStrict(await first('-o', 'text'), { stdout: '03:04:05.678 INFO  front: ready\n', stderr: '' });
   },
 );

@@ -36,7 +36,7 @@ function lineCopy(format: (line: string) => string | undefined): Copy {
 export interface ComponentLogFlags extends LineFilter {
   readonly follow?: boolean;
   readonly tail?: number;
-  /** json or text; without it, text on a terminal */
+  /** json or text; the default is text on a terminal, and json elsewhere */
   readonly output?: string;
 }
 

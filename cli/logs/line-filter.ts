@@ -26,7 +26,7 @@ export function textFilter({ include = [], exclude = [] }: LineFilter): (text: s
     (included.length === 0 || included.some((each) => each.test(text))) && !excluded.some((each) => each.test(text));
 }
 
-/** Returns the seconds in a duration such as `10m`; undefined without one. */
+/** Converts a duration such as `10m` to seconds; undefined if `--since` is not given. */
 export function sinceSecondsOf(since: string | undefined): number | undefined {
   if (since === undefined) return undefined;
   const ms = ownDurationMs(since);

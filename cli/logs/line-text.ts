@@ -45,10 +45,10 @@ const levelColors = lookupTable<Paint>({
 });
 
 const escape = '\u001b';
-/** Matches colour escape sequences, which are allowed, and all other control characters except tabs. */
+/** Matches either a whole colour escape sequence, or a single control character other than a tab. */
 const control = new RegExp(`${escape}\\[[\\d;]*m|(?!\\t)[\\p{Cc}\\u2028\\u2029\\u202a-\\u202e\\u2066-\\u2069]`, 'gu');
 
-/** Sanitizes a log line for the terminal: it may set colours, but other control characters are escaped. */
+/** Sanitizes a log line for the terminal: keeps colour sequences if `isColored`, and escapes other control codes. */
 function terminalText(text: string, isColored: boolean): string {
   const safe = text.replace(control, (found) => {
     if (found.length === 1) return printable(found);
@@ -74,11 +74,11 @@ function messageText(text: string, isColored: boolean): string {
     .join(' ');
 }
 
-/** Returns a function that formats lines, and gives each pod the next colour. */
+/** Returns a function that formats lines, and gives each new pod the next colour of `podColors`. */
 export function lineText({ format, isColored, timestamps, namespaces }: LineTextOptions): (line: LogLine) => string {
   if (format === 'raw') return ({ text }) => text;
   if (format === 'json') {
-    // the same field names as stern
+    // the field names are those of the log tool `stern`
     return ({ source, time, text }) =>
       JSON.stringify({
         time,

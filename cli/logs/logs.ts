@@ -44,7 +44,7 @@ export async function logs(what: string | undefined, flags: PodLogsFlags): Promi
   }
   const components = componentsHere(flags);
   if (components.includes(what) || componentName.test(what)) return componentLog(dataDirOf(flags), what, flags);
-  // treat `balancer` and `router` as pod names, and mention the component's name if no pod matches
+  // treat `balancer` and `router` as pod names. If no pod matches, suggest the component `front` or `boundary`
   if (releasedName(what) !== what) {
     return printPodLogs(what, flags, `. For the cluster's own ${what}, use \`kuorum logs ${releasedName(what)}\``);
   }

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { fieldChanges } from './field-changes.ts';
 
-void t.test('fieldChanges names the fields that differ, and elements of lists by their type or name', (t) => {
+void t.test('fieldChanges lists changed fields, and identifies list items by their type or name', (t) => {
   const before = { replicas: 1, conditions: [{ type: 'Ready', status: 'False' }], args: ['a'], same: { a: 1 } };
   const after = {
     replicas: 2,

@@ -19,8 +19,8 @@ import type { RecordingMetadata } from './recording-file.ts';
 import { writeTrimmed } from './trimmed-store.ts';
 
 /**
- * Lets the API read custom resources although their conversion webhook is not running: each such CRD serves only its
- * stored version.
+ * Changes each CRD that has a conversion webhook to serve only its storage version. The webhook does not run during a
+ * replay, so the custom resources could not be read otherwise.
  */
 async function withoutConversion(client: KubeClient): Promise<void> {
   const definitions = client.resource(customResourceDefinitions);
@@ -56,7 +56,7 @@ export interface ReplayOptions {
   readonly about: RecordingMetadata;
   /** 0 or undefined for any free port */
   readonly port?: number | undefined;
-  /** opens the cluster as it was after this change, by default after the last one */
+  /** opens the cluster as it was at this store revision; by default at the last recorded one */
   readonly revision?: number | undefined;
 }
 

@@ -33,7 +33,7 @@ export function compactionFor(changes: readonly ChangeSize[], bytesMax: number):
 }
 
 export interface StoreCut {
-  /** leaves out later changes */
+  /** leaves out the changes after this revision */
   readonly revisionMax?: number;
   /**
    * leaves out the oldest changes so that the rest fit in this size. The last state of each object always stays

@@ -78,7 +78,7 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
   await withRun(layout, { say: print }, (run) => performSteps([step], run));
   const others =
     step.lost.length > 0
-      ? `. To add ${step.lost.join(', ')} again, run \`kuorum reset\` there, and \`kuorum invite --replica\` here`
+      ? `. To add ${step.lost.join(', ')} again, run \`kuorum reset\` on each, and \`kuorum invite --replica\` on this machine`
       : '; the other replicas then copy its data and join';
   print(`${step.replica} is now the only member. Run \`kuorum up\` to start it${others}.`);
 }

@@ -2,7 +2,7 @@ import { colors as pc } from '../colors.ts';
 import { pullsText } from './image-text.ts';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
 
-/** Returns the variants of each part, from the longest to the shortest. '' omits the part. */
+/** Returns the variants of each part of the status line, from longest to shortest. '' omits the part. */
 function partsOf(status: ClusterStatus): readonly (readonly string[])[] {
   const healthy = status.replicas.filter((r) => r.health === 'healthy').length;
   const ready = status.nodes.filter((n) => n.ready === 'True').length;
@@ -33,7 +33,7 @@ export function statusLine(status: ClusterStatus, columns = Infinity): string {
   const parts = partsOf(status);
   const step = parts.map(() => 0);
   const texts = (): string[] => parts.map((variants, i) => variants[Math.min(step[i] ?? 0, variants.length - 1)] ?? '');
-  // leave room for the mark and a space, and keep the last column free, because some terminals wrap when it is full
+  // leave room for the health dot, and keep the last column free, because some terminals wrap when it is filled
   const widthMax = columns - '●  '.length - 1;
   for (const index of shorteningOrder) {
     if (join(texts()).length <= widthMax) break;

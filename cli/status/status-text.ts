@@ -50,7 +50,7 @@ function healingLines({ name, healing, change }: ReplicaStatus): string[] {
   return [pc.yellow(`  ${name} will join as a new member when the other replicas are healthy: ${healing.cause}`)];
 }
 
-/** Returns lines that list the healing replicas, and the commands that repair the other damaged ones. */
+/** Returns lines about damaged replicas: those that are healing, then the others with their repair commands. */
 export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
   const toRepair = replicas.filter(({ damage }) => damage?.repair);
   const commands = [...new Set(toRepair.map(({ damage }) => `\`${damage?.repair}\``))].join(' and ');
@@ -64,7 +64,7 @@ export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
   ];
 }
 
-/** Returns why components do not run, and how to start them. */
+/** Returns lines that list the stopped components, why they stopped, and how to start them. */
 function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [], losses }: ClusterStatus): string[] {
   const elsewhere = machines.flatMap((each) =>
     each.state === 'this machine' ? [] : [...each.replicas, ...each.nodes],

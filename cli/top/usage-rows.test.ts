@@ -45,7 +45,7 @@ void t.test('each bar of sparkLine shows the highest of the values that it cover
   t.end();
 });
 
-void t.test('top reports the error of the metrics API if no node has a history', async (t) => {
+void t.test('top reports the error of the metrics API if no node provides a usage history', async (t) => {
   const server = new FakeApiServer([nodes]);
   const config = JSON.stringify({
     'current-context': 'c',

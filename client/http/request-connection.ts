@@ -23,7 +23,7 @@ export const keepAliveMs = 30_000;
 const streamWindow = 1024 * 1024;
 const headerListBytesMax = 256 * 1024;
 
-/** The client's half of one request. */
+/** The client side of one HTTP/2 stream: a request and its response. */
 class Exchange extends SendingStream implements ServedStream, ReceivingStream {
   readonly body: AnswerBody;
   /** Always false, because the connection drops an exchange as soon as the response has ended. */
@@ -42,7 +42,9 @@ class Exchange extends SendingStream implements ServedStream, ReceivingStream {
     return this.body.backlogBytes;
   }
 
-  /** Rejects the pending response with the error, or passes it to the reader of the body. */
+  /**
+   * Rejects the pending response with the error. If the headers have already arrived, the body's reader gets the error.
+   */
   fail(error: Error): void {
     this.waiting?.fail(error);
     this.body.end(error);
@@ -80,7 +82,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
   #listeners: ((error?: Error) => void)[] = [];
   #isClosing = false;
 
-  /** `socket` is connected, and both sides speak HTTP/2. */
+  /** `socket` must already be connected to a server that speaks HTTP/2. */
   constructor(socket: TLSSocket, authority: string) {
     this.#socket = socket;
     this.#authority = authority;
@@ -108,13 +110,13 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     socket.unref();
   }
 
-  /** Resolves when the server has sent its settings, which limit the number of requests. */
+  /** Resolves when the server has sent its settings, which limit the number of concurrent requests. */
   async ready(): Promise<this> {
     while (!this.#connection.started) await this.#waitForData();
     return this;
   }
 
-  /** True if it is open and the server accepts another request. */
+  /** True if the connection is open and the server accepts another concurrent request. */
   get hasRoom(): boolean {
     return !this.#isClosing && this.#connection.hasRoom;
   }
@@ -170,7 +172,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     this.#forget(exchange);
   }
 
-  // The connection calls the methods below.
+  // The methods below implement StreamTable, and `#connection` calls them.
 
   get size(): number {
     return this.#exchanges.size;
@@ -226,7 +228,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
   }
 
   #finish(exchange: Exchange): void {
-    // the server does not need the rest of the request
+    // the response is complete, so stop sending the request body if part of it is still queued
     if (exchange.outbound.length > 0) this.#writer.reset(exchange.id, errorCode.cancel);
     this.#forget(exchange);
     exchange.body.end();
@@ -242,7 +244,9 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
     if (this.#isClosing) this.#closeSoon();
   }
 
-  /** Handles GOAWAY: the server finishes the requests up to `lastStreamId`, so later ones fail as not sent. */
+  /**
+   * Handles GOAWAY: the server will only process requests up to `lastStreamId`, so later ones fail with NotSentError.
+   */
   #goAway(lastStreamId: number): void {
     this.#isClosing = true;
     for (const exchange of this.#exchanges.values()) {

@@ -60,7 +60,7 @@ function pathOf({ source, range, position, follow, previous }: ContainerLogReque
   return `/api/v1/namespaces/${namespace}/pods/${pod}/log?${query.toString()}`;
 }
 
-/** Reads a container's log from `position`, and advances the position. Throws an ApiError. */
+/** Reads a container's log from `position`, and advances the position. Throws an ApiError if the request fails. */
 export async function* containerLog(request: ContainerLogRequest): AsyncGenerator<LogLine[], void, void> {
   const { client, source, position, signal } = request;
   if (client.stream === undefined) throw new Error('this client cannot read logs');

@@ -22,7 +22,7 @@ export interface DeletedLog {
 
 const requestsMax = 16;
 
-/** Returns true if the pod was in the scope. */
+/** Returns true if the deleted pod matches the scope's namespace and filters. */
 export function wasInScope(metadata: ObjectMeta, scope: PodScope): boolean {
   const { namespace, labelSelector, fieldSelector, includes = () => true } = scope;
   if (namespace !== undefined && metadata.namespace !== namespace) return false;

@@ -16,10 +16,10 @@ export interface PodLogsOptions {
   /** reads each container's previous run */
   readonly previous?: boolean;
   readonly signal: AbortSignal;
-  /** the number of logs that are read at the same time; default 250 */
+  /** the maximum number of logs to read at the same time; default 250 */
   readonly sourcesMax?: number;
   readonly clock?: Clock;
-  /** called when a log is found at the start, is found for a deleted pod, appears while following, or ends */
+  /** reports logs: `found` at the start, `deleted` if from a deleted pod, `joins` if new while following, or `ends` */
   readonly onSource?: (source: LogSource, change: 'found' | 'deleted' | 'joins' | 'ends') => void;
   readonly onProblem?: (message: string, source?: LogSource) => void;
   /**

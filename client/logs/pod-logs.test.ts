@@ -56,7 +56,7 @@ void t.test('podLogs merges the logs of matching pods, then follows them and new
   const logs = withLogs(
     client,
     {
-      // the history, a stream that breaks, and its continuation, which repeats the last second
+      // three responses: the earlier lines, a stream that breaks, and the resumed stream, which repeats the last second
       a: [line(1, 'a1') + line(4, 'a4'), line(4, 'a4') + line(5, 'a5'), `${line(5, 'a5')}${line(6, 'a6')}…`],
       b: [line(2, 'b2') + line(3, 'b3')],
       c: [`${line(7, 'c7')}…`],
@@ -97,7 +97,7 @@ void t.test('podLogs reports a log that cannot be read, and refuses to read too 
   await t.rejects(podLogs({ ...options, sourcesMax: 1 }).next(), TooManyLogsError);
 });
 
-void t.test('podLogs follows a restarted container only once', async (t) => {
+void t.test('podLogs does not duplicate the lines of a restarted container', async (t) => {
   const server = new FakeApiServer([pods]);
   const client = createKubeClient({ servers: [await server.listen()] });
   t.teardown(async () => {

@@ -42,7 +42,7 @@ export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[
   const sources = found.flatMap((each) => (previous ? each.previous : each.current));
   const sourcesMax = options.sourcesMax ?? sourcesMaxDefault;
   if (sources.length > sourcesMax) {
-    throw new TooManyLogsError(`${sources.length} containers match, and at most ${sourcesMax} are read at once`);
+    throw new TooManyLogsError(`${sources.length} containers match, but only ${sourcesMax} can be read at once`);
   }
   const positions = new Map(sources.map((source) => [source, new Position()]));
   // `--tail 0 -f`: nothing but new lines

@@ -15,7 +15,7 @@ export function parseLine(raw: string, source: LogSource, previousMs: number): L
   return { source, time: stamp.trimEnd(), atMs, text: raw.slice(stamp.length) };
 }
 
-/** Returns the lines of each chunk of a log that was requested with timestamps. */
+/** Yields a log's lines, in one batch per chunk. The log must have been requested with timestamps. */
 export async function* readLines(
   chunks: AsyncIterable<Uint8Array>,
   source: LogSource,

@@ -9,7 +9,7 @@ export interface ContainerChoice {
 }
 
 export interface PodSources {
-  /** the current run of each container, or the last one */
+  /** the current run of each container, or its last run if it is not running */
   readonly current: readonly LogSource[];
   /** the run before that */
   readonly previous: readonly LogSource[];
@@ -22,7 +22,7 @@ function statusesOf({ status }: Pod, { includes = () => true, init = true }: Con
     .filter(({ name }) => includes(name));
 }
 
-/** Returns the logs that the API server can return for a pod. Containers that have not run yet have none. */
+/** Lists the logs that the API server can serve for a pod. Containers that have not run yet have none. */
 export function sourcesOfPod(pod: Pod, choice: ContainerChoice = {}): PodSources {
   const { name = '', namespace = '', uid = '' } = pod.metadata ?? {};
   const current: LogSource[] = [];

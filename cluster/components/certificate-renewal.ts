@@ -19,7 +19,7 @@ async function renew({ dataDir }: Layout, log: Log): Promise<void> {
     const change = async (now: Layout): Promise<void> => {
       noteStarted(now); // a command that started a replica may have died before it recorded the start
       const renewed = await ensurePki(now);
-      renewKubeconfigs(now); // always do this, because another command may have renewed the certificates
+      renewKubeconfigs(now); // even if `renewed` is empty: another command may have renewed the certificates
       if (renewed.length > 0) log.info({ renewed }, 'renewed certificates');
     };
     await changeCluster(dataDir, change, (line) => log.info({}, line));
@@ -29,8 +29,8 @@ async function renew({ dataDir }: Layout, log: Log): Promise<void> {
 }
 
 /**
- * Renews the certificates of a running cluster. It runs in the balancer, because each machine has exactly one such
- * process.
+ * Renews the certificates of a running cluster. This runs in the balancer process, because each machine has exactly one
+ * balancer.
  */
 export function certificateRenewal(layout: Layout, log: Log, everyMs = periodMs): Part {
   let renewing: Promise<void> | undefined;

@@ -15,21 +15,21 @@ export interface ComponentFlags {
 
 /** The options that `startCluster()` passes to the cluster's components. */
 export interface ComponentOptions {
-  /** false: neither controllers nor a scheduler, and the API server accepts pods without service accounts */
+  /** if false, no controllers and no scheduler run, and the API server accepts pods without service accounts */
   readonly controllers?: boolean;
   readonly flags?: ComponentFlags;
 }
 
-/** Settings that the flags change. */
+/** The component settings that result from parsing the flags. */
 export interface ComponentSettings {
   readonly apiServer?: Partial<ApiServerOptions>;
   readonly loops?: LoopSettings;
 }
 
-/** Receives the changed encryption configuration, and rejects if an API server must not use it yet. */
+/** Called with the text of a reloaded encryption configuration. Rejects if the API server must not use it yet. */
 export type AdmitKeys = (text: string) => Promise<void>;
 
-/** Reads flags like the real components. Throws a UserError that names an invalid one. */
+/** Parses flags as Kubernetes' own components do. For an invalid flag, throws a UserError that names it. */
 export type FlagReader = (
   layout: Layout,
   options: ComponentOptions,
@@ -42,7 +42,7 @@ export const componentOptionsVariable = 'KUORUM_COMPONENT_OPTIONS';
 
 /**
  * Returns the library's options from the environment, merged with the flags of cluster.yaml. If the library passes
- * flags for a component, they replace that component's flags.
+ * flags for a component, they replace that component's flags in cluster.yaml.
  */
 export function componentOptionsOf(config: ClusterConfig, environment: NodeJS.ProcessEnv = {}): ComponentOptions {
   const options = JSON.parse(environment[componentOptionsVariable] || '{}') as ComponentOptions;

@@ -6,8 +6,8 @@ import type { Layout } from '../state/layout/layout.ts';
 import { servingPair } from '../state/pki/renewed-pair.ts';
 
 /**
- * Returns the kubelet's server settings. It listens on any free port, and reports that in the node's status.
- * Undefined if the component has no serving certificate, as in clusters of older versions.
+ * Returns the kubelet's server settings. The kubelet listens on any free port, and reports the port in the node's
+ * status. Undefined if the component has no serving certificate, as in clusters of older versions.
  */
 export async function kubeletServerOf(
   layout: Layout,

@@ -18,11 +18,11 @@ import { kubeletServerOf } from './kubelet-server-of.ts';
 import { serviceProxyOf } from './node-service-proxy.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
-/** For `kuorum shake`: a node that fits all pods and runs them without delays. */
+/** For `kuorum shake`: a node that has room for all pods and runs them without delays. */
 const instantNode = { capacity: { cpu: '1000', memory: '10Ti', pods: '250' }, adaptPod: withoutDelays };
 
 /**
- * Returns the kubelet options of a node in this machine's network. Its pods are simulated, or run in an external CRI
+ * Returns the kubelet options of a node that uses the host network. Its pods are simulated, or run in an external CRI
  * runtime.
  */
 async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletSettings, log: Log) {
@@ -43,15 +43,15 @@ async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletS
 
 /**
  * The standard kubelet port, at which Prometheus expects kubelets.
- * Nodes in this machine's network share their addresses, so they use any free port instead.
+ * Nodes that use the host network all have the same addresses, so each uses any free port instead.
  */
 const kubeletPort = 10_250;
 /** How long pods get to terminate when the node stops. Less than the grace period of the node's process. */
 const podsEndWithinMs = 5000;
 
 /**
- * Returns the options of a node with real containers. Such a node has its own namespaces, which end when the node
- * stops.
+ * Returns the options of a node with real containers. Such a node has its own Linux namespaces, which are destroyed
+ * when the node stops.
  */
 const realNode = ({ config, pkiDir, runDir, dnsServiceAddresses }: Layout, { addresses, dir }: NodePlace) =>
   ({
@@ -61,7 +61,7 @@ const realNode = ({ config, pkiDir, runDir, dnsServiceAddresses }: Layout, { add
     clusterDns: dnsServiceAddresses,
     clusterDomain,
     podsEndWithinMs,
-    // the CA certificate's mtime gives the cluster's age
+    // the CA certificate's mtime is the time when the cluster was created
     ...(config.nodes.offline === 'simulate' && { simulatesOfflineSinceMs: statSync(join(pkiDir, 'ca.crt')).mtimeMs }),
     dataDir: '/var/lib/kubelet',
     nodeLogs: '/var/log',
@@ -93,7 +93,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
   });
   const server = await kubeletServerOf(layout, node.name, log);
   const configured = kubeletConfigurationOf(node);
-  // register with the taints: `up` also sets them, but a pod could be scheduled before that
+  // register the node with its taints: `kuorum up` also sets them, but a pod could be scheduled before it does
   const { taints } = marksOf(layout.config.nodes.groups, node.name);
   const settings = { ...configured, registerWithTaints: [...configured.registerWithTaints, ...taints] };
   const anyAddress = familiesOf(node.podCidr).includes('IPv6') ? '::' : '0.0.0.0';

@@ -10,8 +10,8 @@ import { hasLostProject } from '../state/project/origin.ts';
 const checkMs = 2000;
 
 /**
- * Stops the cluster when its project is deleted or moved, so that a forgotten cluster does not keep holding its ports.
- * It runs in the balancer.
+ * Stops the cluster when its project folder is deleted or moved, so that a forgotten cluster does not keep holding its
+ * ports. This guard runs in the balancer's process.
  */
 export function projectGuard({ dataDir }: Layout): Part {
   let cancel = (): void => {};

@@ -24,7 +24,7 @@ const hasWork = (layout: Layout): boolean =>
 
 /**
  * Heals replicas that detect damaged data while they run, or that could not heal at their start for lack of a healthy
- * majority. Only the balancer does this.
+ * majority. It runs only in the balancer's process.
  */
 export function replicaHealer(layout: Layout, log: Log): Part {
   const { dataDir } = layout;

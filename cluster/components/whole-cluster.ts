@@ -32,7 +32,7 @@ async function makeFirstObjects(layout: Layout): Promise<void> {
 
 /**
  * Runs a whole cluster in this process, which takes half the CPU time of separate processes.
- * Meant for clusters that are deleted when they stop. Resolves when its API is ready; the nodes join a moment later.
+ * Meant for clusters that are deleted when they stop. Resolves when the API server is ready; nodes join soon after.
  */
 export async function runWholeCluster(
   several: Layout,

@@ -21,10 +21,10 @@ export const isAddresses = list(
   machinesMax,
 );
 
-/** The user's choices for this machine's port. */
+/** The user's settings for the port and addresses at which other machines reach this one. */
 export interface Listening {
   readonly port: number;
-  /** names and addresses that reach this machine, besides those of its network interfaces */
+  /** extra host names and IP addresses of this machine, besides those of its network interfaces */
   readonly named: readonly string[];
 }
 

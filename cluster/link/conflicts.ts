@@ -1,21 +1,21 @@
-/** Decides which side continues when two sides claim to be the cluster, or the same machine. Pure. */
+/** Pure functions that decide who keeps running after a split brain, or when two machines have the same key. */
 import { isMajority } from '../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../state/config/machine-table.ts';
 
 export interface RecoveryFacts {
   /** the time since another machine ran `kuorum recover` to continue alone */
   readonly recoveredAgoMs: number;
-  /** the time since this machine last served without the recovered machine; Infinity if it never did */
+  /** the time since this machine last served requests without the recovered machine; Infinity if it never did */
   readonly servedAgoMs: number;
   readonly isServing: boolean;
-  /** false if the report comes from a worker, which cannot stop another machine */
+  /** false if the recovery is reported by a worker (a machine without replicas), which may not stop other machines */
   readonly isFromReplica: boolean;
 }
 
 /**
  * Decides how to react to another machine's `kuorum recover`, which assumes that the majority is gone. If this machine
- * is serving, the assumption was wrong and the recovered side must stop (`overrule`). If it has served since the
- * recovery, or only a worker reports the recovery, it waits. Otherwise this machine is outdated, and stops.
+ * is serving, the assumption was wrong and the recovered side must stop (`overrule`). If this machine has served since
+ * the recovery, or the report is from a worker, it waits. Otherwise it is outdated and stops.
  */
 export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'stop' {
   if (news.isServing) return 'overrule';
@@ -24,7 +24,7 @@ export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'st
 
 /**
  * Called when `sender` tells this machine to stop. Returns true if a majority still works without the sender. In that
- * case the sender is wrong: after a real removal, the other machines would have disconnected from this one too.
+ * case the sender is wrong: after a real removal, the other machines would have disconnected from this machine.
  */
 export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== sender.key && works(machine));
@@ -38,8 +38,8 @@ export interface DuplicateKeyFacts {
 }
 
 /**
- * True if this machine must stop in favour of a twin with the same key: it started later than the twin, or no other
- * machine accepts it.
+ * Decides between this machine and a twin with the same key. Returns true if this machine must stop, because it started
+ * later than the twin or no other machine accepts it.
  */
 export const yieldsToDuplicate = ({ ownAgeMs, twinAgeMs, isAccepted }: DuplicateKeyFacts): boolean =>
   !isAccepted || ownAgeMs < twinAgeMs;

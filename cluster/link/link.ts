@@ -47,18 +47,18 @@ export interface LinkOptions {
   /** the time after which a machine that sends nothing counts as silent */
   readonly silentMs: number;
   readonly log: Log;
-  /** this machine's only address; by default it has those of its network interfaces */
+  /** if set, the only address that this machine uses; by default it uses the addresses of all its network interfaces */
   readonly host?: string;
   hasVxlan?(): boolean;
-  /** serves a stream of a machine in the table */
+  /** serves a stream opened by a machine in the table */
   serve(socket: Socket, from: Machine, opening: OpeningMessage): void;
-  /** serves a stream of a client whose key is not in the table */
+  /** serves a stream opened by a client whose key is not in the table */
   serveStranger(socket: Socket, key: string, opening: OpeningMessage): void;
   /** false if none of this machine's replicas runs */
   hasVote?(): boolean;
   /** called repeatedly while another machine claims that a recovery has removed this machine */
   onRecovered?(sender: Machine, agoMs: number): void;
-  /** called when a machine that a recovery assumed lost reports that it still serves */
+  /** called when machine `name`, which `kuorum recover` assumed was lost, reports that it still serves */
   onOverruled?(name: string): void;
   /** called when the table has changed, or a machine has started or stopped answering */
   onChange(): void;
@@ -69,7 +69,7 @@ const interfacePollMs = 2000;
 
 export const addressFileOf = (dataDir: string): string => linkFileOf(dataDir, 'addresses.json');
 
-/** Keeps this machine connected with all others in the table, and keeps the table and the addresses on its disk. */
+/** Keeps this machine connected to all others in the table of machines, and saves that table and their addresses. */
 export class Link {
   readonly #options: LinkOptions;
   readonly #remotes = new Map<string, RemoteMachine>();
@@ -79,7 +79,7 @@ export class Link {
   #table: Machines;
   #file: AddressFile;
   #port: Port | undefined;
-  /** the UDP socket that answers `kuorum machine find`; open only while another machine does not answer */
+  /** the UDP socket that answers `kuorum machine find`; open only while at least one other machine is unreachable */
   #searchPort: UdpSocket | undefined;
   #cancels: (() => void)[] = [];
 
@@ -144,8 +144,8 @@ export class Link {
   }
 
   /**
-   * `kuorum recover` assumes that the majority is lost. This tells a machine of the recovered cluster that the
-   * majority still serves.
+   * `kuorum recover` assumes that the majority is lost. This method tells a machine of the recovered cluster that the
+   * assumption was wrong: the majority still serves.
    */
   async overrule({ key }: Machine): Promise<void> {
     const socket = await this.#dial(key);
@@ -198,7 +198,7 @@ export class Link {
     const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
     const port = this.#port?.port ?? this.#file.port;
     const own = { key: this.#table.own, hosts, port, ...(this.#options.hasVxlan?.() === true && { hasVxlan: true }) };
-    // keep the addresses of machines that a recovery assumed lost, so that `kuorum status` can check that they are gone
+    // keep the addresses of machines that `kuorum recover` dropped: `kuorum status` checks that they are down
     const lost = this.#table.recovery?.lost.toReversed() ?? [];
     const keys = [...this.#table.machines.map(({ key }) => key), ...lost].slice(0, machinesMax);
     const addresses = mergeAddresses([...this.#file.addresses, ...heard], keys, own);
@@ -310,7 +310,7 @@ export class Link {
       if (service === 'channel') sendMessage(socket, { isRemoved: true });
     } else if (service === 'overrule') this.#options.onOverruled?.(checked(isMachineName, opening['name']));
     else if (service === 'channel') {
-      // do not send `isRemoved`: a machine with an older Kuorum would stop, even if it still serves
+      // do not send `isRemoved`: an older Kuorum would obey it and stop, even if it still serves with a majority
       sendMessage(socket, { recoveredAgoMs: Math.max(0, Math.round(systemClock.nowMs() - recovery.atMs)) });
     }
     socket.destroySoon();

@@ -4,7 +4,7 @@ import type { networkInterfaces } from 'node:os';
 import t from 'tap';
 import { answerSearches, broadcastAddresses, searchFor } from './local-search.ts';
 
-void t.test('a search goes to the broadcast address of each non-loopback IPv4 network', (t) => {
+void t.test('a search for machines is broadcast on each non-loopback IPv4 network', (t) => {
   const interfaces = {
     lo: [{ family: 'IPv4', internal: true, address: '127.0.0.1', netmask: '255.0.0.0' }],
     eth0: [

@@ -73,7 +73,7 @@ void t.test('machine tables and address records with any one invalid value are r
   t.end();
 });
 
-void t.test('messages arrive whole however the bytes are split, and later bytes stay unread', async (t) => {
+void t.test('messages arrive whole however the bytes are split, and the bytes after them stay unread', async (t) => {
   const random = seededRandom(2);
   for (let round = 0; round < 20; round++) {
     const messages = Array.from({ length: 3 }, () => ({ text: 'ü'.repeat(random.below(round * 2000 + 1)) }));

@@ -4,8 +4,8 @@
  */
 export const silentTicks = 5;
 /**
- * Whenever a machine counts as silent, new TLS handshakes follow. Their load can make a busy machine miss further
- * messages. So `Presence.silentTicks` doubles after each short silence, up to this maximum.
+ * A machine that counts as silent is dialed again. The load of these TLS handshakes can make a busy machine miss
+ * further messages. So `Presence.silentTicks` doubles after each short silence, up to this maximum.
  */
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;
@@ -34,7 +34,7 @@ export class Presence {
     }
   }
 
-  /** Changes the state. Returns true if the machine has thereby started or stopped answering. */
+  /** Enters `state` if that is a change to or from `up`, and returns true. Ignores any other change. */
   enter(state: PresenceState): boolean {
     if ((state === 'up') === (this.state === 'up')) return false;
     const endsShortSilence = this.state === 'silent' && this.ticks < 2 * this.silentTicks;
@@ -45,7 +45,7 @@ export class Presence {
     return true;
   }
 
-  /** The pause before the next dial grows with the time without an answer. */
+  /** Schedules the next dial. The longer the machine has not answered, the longer the pause. */
   noteDial(): void {
     this.#dialAtTick = this.ticks + Math.min(this.ticks, pauseTicksMax);
   }

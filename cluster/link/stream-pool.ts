@@ -1,7 +1,7 @@
 /**
- * Reuses connections for successive streams. Clients try a dead or busy server many times a second, and a handshake for
- * each try would keep both machines busy. A connection carries one stream at a time, so that no stream waits for
- * another. Each side sends:
+ * Reuses connections for successive streams. Clients retry a dead or overloaded server many times a second, and a new
+ * handshake for each attempt would keep both machines busy. A connection carries one stream at a time, so that no
+ * stream waits for another. Each side sends:
  *
  *     {name} (client only)  ──▶  length and bytes, …  ──▶  0 at its socket's EOF  ──▶  -1 when its socket has closed
  */
@@ -26,7 +26,7 @@ const drained = (socket: Socket): Promise<void> =>
 
 /**
  * Copies bytes in both directions with backpressure, until the sockets at both ends have closed. The connection can
- * then be reused, unless it has ended.
+ * then carry another stream, if it is still open.
  */
 async function carry(connection: Socket, socket: Socket): Promise<void> {
   const send = (frame: Buffer): boolean => !connection.writable || connection.write(frame);
@@ -66,7 +66,10 @@ export class StreamPool {
     this.#dial = dial;
   }
 
-  /** Connects a client to the target with this name on the other machine. Resolves when both have closed. */
+  /**
+   * Connects a client to the target with this name on the other machine. Resolves when the client's socket and the
+   * target's socket have closed.
+   */
   async pass(client: Socket, name: string): Promise<void> {
     this.#idle = this.#idle.filter(({ readable }) => readable);
     const connection = this.#idle.pop() ?? (await this.#connect().catch(() => undefined));
@@ -77,7 +80,7 @@ export class StreamPool {
     else this.#idle.push(connection);
   }
 
-  /** Ends the idle connections, and the others when their streams end. */
+  /** Closes the idle connections now. Each busy connection is closed when its stream ends. */
   close(): void {
     this.#isClosed = true;
     for (const connection of this.#idle.splice(0)) connection.destroy();

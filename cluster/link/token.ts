@@ -2,13 +2,13 @@ import { UserError } from '../../base/user-error.ts';
 import { hostsMax, isCount, isHost, isKey, isPort, list, object, yesOrNo } from './shapes.ts';
 
 /**
- * The content of a token of `kuorum invite`. The inviter keeps its own record of the role and the expiry, so tampering
- * with a token has no effect.
+ * The content of a token that `kuorum invite` prints. The inviting machine keeps its own record of `isReplica` and
+ * `untilMs`, so changing them in a token has no effect.
  */
 export interface Token {
   readonly hosts: readonly string[];
   readonly port: number;
-  /** the inviter's key. The secret is sent only to a machine with this key */
+  /** the hash of the inviter's public key. The joining machine sends the secret only to a peer with that key */
   readonly key: string;
   readonly secret: string;
   readonly isReplica: boolean;
@@ -30,7 +30,7 @@ const isToken = object<Token>({
 export const tokenText = ({ hosts, port, key, secret, isReplica, untilMs }: Token): string =>
   prefix + Buffer.from(JSON.stringify([hosts, port, key, secret, isReplica, untilMs])).toString('base64url');
 
-/** Accepts the line breaks and quotes that mail and chat add, and the whole line of `kuorum invite`. */
+/** Parses a token, or a whole `kuorum join TOKEN` command. Ignores line breaks and quotes that mail or chat added. */
 export function parseToken(text: string): Token {
   const bare = text.length > lengthMax ? '' : text.replace(/[\s'"`]/g, '').replace(/^(npx)?kuorumjoin/, '');
   try {
@@ -51,7 +51,7 @@ export interface Invitation {
   readonly id: string;
   readonly isReplica: boolean;
   readonly untilMs: number;
-  /** the key of the machine that has used it. Only that machine may use it again, to continue its join */
+  /** the key of the machine that used the token. Only that machine may reuse it, to resume an interrupted join */
   readonly usedBy?: string;
   /** true once that machine's link has connected, which shows that its join is complete */
   readonly hasArrived?: boolean;

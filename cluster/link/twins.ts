@@ -8,9 +8,9 @@ import type { Identity } from './identity.ts';
 import { sendMessage } from './messages.ts';
 import { dialMachine } from './port.ts';
 
-/** A copy that this machine has refused. */
+/** A copy of some machine whose connection this machine has refused. */
 export interface RefusedCopy {
-  /** the name of the original */
+  /** the name of the machine that was copied */
   readonly of: string;
   readonly host: string;
   readonly atMs: number;
@@ -30,8 +30,8 @@ export function noteCopy(dataDir: string, of: string, host: string): void {
 }
 
 /**
- * Returns a former address of this machine at which another machine with the same key responds. Call it before this
- * machine opens its port.
+ * Checks whether this machine is a copy: if another machine with the same key responds at one of this machine's former
+ * addresses, returns that address. Call this function before this machine starts to listen.
  */
 export async function findOriginal(identity: Identity, file: AddressFile): Promise<string | undefined> {
   const own = file.addresses.find(({ key }) => key === identity.key);

@@ -1,4 +1,4 @@
-/** The inviter's side of a join. `offer` changes nothing, so that the newcomer can check everything before `admit`. */
+/** The inviter's side of a join. `offer` is a dry run that lets the joining machine run its checks before `admit`. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
@@ -27,7 +27,7 @@ export interface Offer {
   readonly founders: number | undefined;
   /** absent if the inviter runs an older version */
   readonly keys?: KeyHashes | undefined;
-  /** the table as it would be with the newcomer */
+  /** the table of machines as it would be after the join */
   readonly table: MachineTable;
 }
 
@@ -38,7 +38,7 @@ export interface Admission {
   readonly pki: Readonly<Record<string, string>>;
 }
 
-/** The state that all services and duties of this machine's link process share. */
+/** The state that all request handlers and background tasks of this machine's link process share. */
 export interface Host {
   readonly link: Link;
   readonly identity: Identity;
@@ -74,13 +74,13 @@ function observeInviter({ link, layout }: Host, { secret }: OpeningMessage): Obs
   return { invitation, nowMs: systemClock.nowMs(), table: link.table, network: config.network };
 }
 
-/** Connects to a newcomer, to check that this machine can reach it. */
+/** Connects to a joining machine, to check that this machine can reach it. */
 export async function probe({ identity }: Host, opening: OpeningMessage): Promise<void> {
   const probed = checked(isProbed, opening);
   (await dialMachine(identity, probed.key, probed, probeMs)).destroy();
 }
 
-/** Asks each machine with a replica to dial the newcomer. Returns the first failure, if any. */
+/** Asks each machine with a replica to dial the joining machine. Returns the first failure, if any. */
 async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInviter['unreachedBy']> {
   const { link } = host;
   const ask = (machine: Machine) =>
@@ -96,8 +96,8 @@ async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInvit
 }
 
 /**
- * Returns the cluster's settings and table for a newcomer. If the newcomer sends its port, this also runs all checks of
- * `admit`: a majority must answer, and must be able to reach a new replica.
+ * Returns the cluster's settings and machine table to a joining machine. If that machine sends its port, this also runs
+ * the checks of `admit`: the store must have a quorum, and the running replicas must reach a joining replica.
  */
 export async function offer(host: Host, key: string, opening: OpeningMessage): Promise<Offer> {
   const layout = host.layout();
@@ -119,7 +119,7 @@ export async function admit(host: Host, key: string, opening: OpeningMessage): P
   const layout = host.layout();
   await offer(host, key, opening);
   const { hosts, port } = checked(object<Place>(place), opening);
-  // no `await` lies between this check and saving the invitation, so two machines cannot use one token at once
+  // check the invitation and mark it as used with no `await` between, so two machines cannot use one token at once
   const observed = observeInviter(host, opening);
   const { used } = planAdmission(key, opening, observed);
   saveInvitation(layout.dataDir, used);

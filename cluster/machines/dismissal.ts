@@ -27,7 +27,7 @@ const servedAgoMs = (layout: Layout): number =>
   systemClock.nowMs() - (readLinkFile<number>(servedFileOf(layout)) ?? -Infinity);
 
 const toKeep = ({ dataDir }: Layout, others: string): string =>
-  `Its data is unchanged: to continue with it instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. Without a majority of its own, it also needs \`kuorum recover\``;
+  `The data on this machine is unchanged. To continue with that data instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. If this machine has no majority, also run \`kuorum recover\``;
 
 /**
  * Responds to `sender`'s claim that a recovery has removed this machine. Rejects if it is not yet clear which side must
@@ -49,7 +49,7 @@ export async function answerRecovery({ layout, link }: Host, sender: Machine, re
   );
 }
 
-/** A recovery assumed that the majority was lost, but machine `name` reports that it serves. Stops this machine. */
+/** Stops this machine: its recovery assumed a lost majority, but machine `name` reports that the majority serves. */
 export function yieldToMajority({ layout, link }: Host, name: string): void {
   // keep running if the recovered cluster has gained new voters, because it has its own majority then
   if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;

@@ -35,13 +35,13 @@ const signMs = 30_000;
 const withLock = (layout: Layout, log: Log, work: (layout: Layout) => Promise<void>): Promise<void> =>
   changeCluster(layout.dataDir, work, (line) => log.info({}, line));
 
-/** Stops this process the same way a command would stop it. */
+/** Stops this link process so that it counts as stopped by a command, not as crashed. */
 function endLink(layout: Layout): void {
   forgetRun(layout, linkName);
   process.kill(process.pid, 'SIGTERM');
 }
 
-/** Performs a membership change. Plans it first without the lease, because there is seldom anything to do. */
+/** Performs a membership change. Takes the lease only if the plan has steps, which is rare. */
 async function performMemberRequest(host: Host, wish: MemberRequest, what: string, log: Log): Promise<void> {
   const options = {
     ...optionsOfLink(host, what),
@@ -73,7 +73,7 @@ const tidyInvitations: Duty = async (host) => {
     if (key !== undefined && !hasArrived && host.link.isUp({ key })) {
       saveInvitation(dataDir, { ...invitation, hasArrived: true });
     } else if (systemClock.nowMs() >= untilMs) {
-      // the machine's link has run at least once if its address record has a stamp
+      // a stamp above 0 in a machine's address record shows that its link process has run at least once
       const hasRun = host.link.addresses.some((address) => address.key === key && address.stamp > 0);
       if (key !== undefined && !hasArrived && !hasRun) await removeMachine(host, key);
       deleteInvitation(dataDir, invitation);
@@ -94,7 +94,7 @@ const closeIfAlone: Duty = ({ layout, link }, own, log) => {
   });
 };
 
-/** Runs a duty only on a machine with a voter, and only once an API server is ready. */
+/** Runs a duty only on a machine with a voting member, and only once an API server is ready. */
 const onVotersOnly =
   (duty: Duty): Duty =>
   async (host, own, log) => {
@@ -104,7 +104,7 @@ const onVotersOnly =
     await duty(host, own, log);
   };
 
-/** Skips a duty for `pauseMs` after each success, unless the table changes. */
+/** Skips a duty for `pauseMs` after each success, unless the machine table changes. */
 function throttled(pauseMs: number, duty: Duty): Duty {
   let version = 0;
   let dueMs = 0;
@@ -138,7 +138,7 @@ const stopRemoved = (layout: Layout, why: string, log: Log): Promise<void> =>
     endLink(now);
   });
 
-/** Runs each duty every second, and none twice at once. */
+/** Starts each duty every second, unless its previous run is still in progress. */
 export function startPeriodicTasks(host: Host, log: Log, more: Readonly<Record<string, Duty>>): Part {
   const duties: Record<string, Duty> = {
     'choose the voters': chooseVoters,

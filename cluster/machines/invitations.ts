@@ -1,4 +1,4 @@
-/** The inviter's records of its tokens: a file for each, named by the hash of the secret. */
+/** The folder of the join tokens that this machine has issued: one file per token, named by the hash of its secret. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';

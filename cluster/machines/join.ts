@@ -1,6 +1,6 @@
 /**
- * The newcomer's side of a join. cluster.json is written last.
- * Until then, an interrupted join resumes with the same token and key. After that, `kuorum up` resumes it:
+ * The joining machine's side of a join. If it is interrupted before cluster.json is written, a retry with the same
+ * token resumes it with the same key. If it is interrupted later, `kuorum up` resumes it. The steps:
  *
  *     make a key ──▶ offer ──▶ check ──▶ admit ──▶ certificates ──▶ cluster.json
  */
@@ -66,7 +66,7 @@ async function callInviter<T>(identity: Identity, token: Token, request: Request
     const advice =
       systemClock.nowMs() > token.untilMs
         ? `The token expired at ${rfc3339(token.untilMs)}. Get a new one with \`kuorum invite\``
-        : `Check that its cluster runs, and that its firewall lets TCP port ${token.port} in`;
+        : `Check that its cluster runs, and that its firewall allows incoming connections to TCP port ${token.port}`;
     throw new UserError(`cannot reach the machine that has invited this one (${messageOf(error)}). ${advice}`);
   });
   sendMessage(socket, request);
@@ -179,7 +179,7 @@ async function enter(identity: Identity, options: JoinOptions, say: ReportProgre
   return saveState(layout.config, [], founders);
 }
 
-/** Joins the token's cluster with this data folder, but starts nothing. A refusal leaves no file. */
+/** Joins this data folder to the token's cluster, but starts nothing. A refused join leaves no files behind. */
 export async function joinCluster(options: JoinOptions, say: ReportProgress): Promise<Layout> {
   const layout = layoutOf(options.own.config);
   const { dataDir } = layout;

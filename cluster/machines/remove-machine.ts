@@ -1,6 +1,6 @@
 /**
- * `kuorum machine remove` and `kuorum leave`. The command calls the link process of a machine, which plans and performs
- * the removal.
+ * `kuorum machine remove` and `kuorum leave`. The command asks the link process of a remaining machine to plan and
+ * perform the removal.
  */
 import { UserError } from '../../base/user-error.ts';
 import { otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
@@ -33,12 +33,12 @@ function removalOptions(host: Host, key: string): RunOptions {
   return optionsOfLink(host, `the removal of ${name}`);
 }
 
-/** Removes the machine with this key. It runs in the link of a remaining machine that has a replica. */
+/** Removes the machine with this key. It runs in the link process of a remaining machine that has a replica. */
 export async function removeMachine(host: Host, key: string): Promise<void> {
   await changeMembers(host.layout(), { do: 'remove-machine', key }, removalOptions(host, key));
 }
 
-/** Describes the steps that `removeMachine` would take. Rejects if it would refuse. */
+/** Describes the steps that `removeMachine` would take. Rejects if the removal would be refused. */
 export const describeRemoval = async (host: Host, key: string): Promise<string[]> =>
   (await planMemberRequest(host.layout(), { do: 'remove-machine', key }, removalOptions(host, key))).map(stepText);
 
@@ -60,9 +60,9 @@ export async function planRemoval(layout: Layout, name: string): Promise<{ gone:
   const gone = others.find((machine) => machine.name === name.toLowerCase());
   if (gone !== undefined) return { gone, steps: [await askingStep(layout, gone)] };
   const isOwn = machines !== undefined && ownMachine(machines)?.name === name.toLowerCase();
-  if (isOwn) throw new UserError(`${name} is this machine. Run \`kuorum leave\`, or remove it on another machine`);
+  if (isOwn) throw new UserError(`${name} is this machine. Run \`kuorum leave\`, or run this on another machine`);
   const known =
-    others.length === 0 ? 'It has only this one' : `Choose one of ${others.map((each) => each.name).join(', ')}`;
+    others.length === 0 ? 'This is its only machine' : `Choose one of ${others.map((each) => each.name).join(', ')}`;
   throw new UserError(`the cluster has no machine "${name}". ${known}`);
 }
 
@@ -76,7 +76,7 @@ export async function planLeave(layout: Layout): Promise<Step[]> {
   }
   const own = ownMachine(machines);
   if (own === undefined) return [];
-  refuseRemoved(layout.config); // a copy of a machine must not remove the original
+  refuseRemoved(layout.config); // a clone of a machine has the same key, and must not remove the original
   const nodes = layout.nodes.map(({ name }) => name).filter((name) => stateOf(layout, name).state === 'running');
   return [...(nodes.length > 0 ? [{ do: 'drain', nodes } as const] : []), await askingStep(layout, own)];
 }

@@ -18,7 +18,7 @@ import { serveCommands, serveSimulatedNodes, serveUnknownPeer, servicesOf } from
 import { ImageFetcher } from './shared-images.ts';
 import type { Service } from './services.ts';
 
-/** Starts the parts of the process that connects this machine with the others. */
+/** Starts the parts of the link process, which connects this machine with the cluster's other machines. */
 export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]> {
   const { dataDir, config } = initialLayout;
   if (config.machines === undefined) throw new UserError('this cluster has one machine; `kuorum invite` adds another');

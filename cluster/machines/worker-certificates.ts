@@ -1,6 +1,6 @@
 /**
- * A worker generates its own keys, and a machine with a replica signs the certificates. Only the signing machine
- * decides their contents.
+ * A worker generates its own keys, and a machine with a replica signs the certificates. The signing machine alone
+ * decides what the certificates contain.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';
@@ -42,7 +42,7 @@ export async function signForWorker(
   return Promise.all(checked(isSigningRequests, opening['wishes']).map(async (wish) => sign(wish)));
 }
 
-/** Gets the certificates that are missing or old. Resolves with their names; none on a machine with a replica. */
+/** On a worker, requests the certificates that are missing or need renewal. Resolves with their names. */
 export async function renewWorkerCertificates(
   layout: Layout,
   ask: (request: Request) => Promise<string[]>,

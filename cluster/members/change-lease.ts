@@ -15,7 +15,7 @@ import type { ReportProgress } from './set-aside.ts';
 import { StoreAdmin } from './store-admin.ts';
 
 const key = Buffer.from('/kuorum/change');
-/** Long enough for the lease to survive a restart of the holder's link. */
+/** Long enough for the lease to survive a restart of the link process on the holder's machine. */
 const ttlSeconds = 30;
 const renewMs = 5000;
 const pollMs = 500;
@@ -31,13 +31,13 @@ interface Holder {
   readonly what: string;
   readonly pid: number;
   readonly started: string | undefined;
-  /** distinguishes the changes of one process */
+  /** a random id that tells apart several changes made by the same process */
   readonly id: string;
 }
 
 /**
- * Repeats `attempt` while it throws a BusyError, and tells the user who holds the lease. The error may come from
- * another machine.
+ * Repeats `attempt` while it throws a BusyError, and reports the lease's holder to the user. The BusyError may have
+ * been passed on from another machine.
  */
 export async function retryWhileLeaseHeld<T>(
   attempt: () => Promise<T>,
@@ -83,7 +83,7 @@ export class ChangeLease {
     this.#value = Buffer.from(JSON.stringify(this.#own));
   }
 
-  /** Takes the lease, or confirms that it is still held. A worker needs no lease, because it has no voting member. */
+  /** Takes the lease, or confirms that it is still held. A worker machine needs none, as it has no voting member. */
   async hold(): Promise<void> {
     if (this.#layout.config.machines === undefined || this.#layout.replicas.length === 0) return;
     if (this.#stopRenewals === undefined) {

@@ -13,7 +13,7 @@ void t.test('damageIn recognizes errors about damaged data, even when another er
   t.end();
 });
 
-void t.test('damageIn ignores errors that a new member would not fix', (t) => {
+void t.test('damageIn ignores errors that replacing the member would not fix', (t) => {
   const full = new DiskError('writing', '/d/1.wal', Object.assign(new Error('full'), { code: 'ENOSPC' }));
   const others = [
     new WrongDataDirError('another'),

@@ -3,8 +3,8 @@ import { healingObstacle } from './healing-obstacle.ts';
 import type { MemberView } from './healing-obstacle.ts';
 
 /**
- * Takes a letter for each member: `L` leader, `f` follower, `o` in an old term, `n` knows no leader, `d` damaged,
- * `s` stopped, `j` a joining learner.
+ * Takes a letter for each member: `L` leader, `f` follower, `o` follower in an old term, `n` follower with no leader,
+ * `d` damaged, `s` stopped, `j` a joining learner.
  */
 function obstacleOf(letters: string, alarms: string[] = []): string | undefined {
   const all = letters.split('').map((letter, i) => ({ letter, name: `r${i + 1}` }));

@@ -5,9 +5,9 @@ import { mayAnswer } from '../processes/other-machines.ts';
 import { memberEndpoint } from './call-member.ts';
 import { missingMajority } from './majority.ts';
 
-/** The client port of a member, on this machine or another one. */
+/** A handle for calling a store member's client API, on this machine or another one. */
 export interface ReachedMember {
-  /** identifies the member in the store's list */
+  /** identifies the member in the store's member list */
   readonly peerUrl: string;
   /** rejects with a GrpcError */
   call<T>(call: (client: Pick<GrpcClient, 'unary'>) => Promise<T>): Promise<T>;
@@ -15,13 +15,13 @@ export interface ReachedMember {
 
 /** How a command reaches the members of a store. */
 export interface StoreConnector {
-  /** returns the members that may answer now */
+  /** returns the members that might be reachable now */
   members(): readonly ReachedMember[];
   /** returns why calls cannot succeed until the user acts; undefined if waiting may help */
   obstacle(): string | undefined;
 }
 
-/** Reaches the replicas that run on this machine, and those of other machines through its link. */
+/** Reaches the replicas that run on this machine, and those of other machines through this machine's link. */
 export const localStoreConnector = (layout: Layout): StoreConnector => ({
   members: () =>
     allReplicas(layout)

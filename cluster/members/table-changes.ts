@@ -18,8 +18,8 @@ const freeNumbers = (taken: readonly number[], max: number): number[] =>
   Array.from({ length: max }, (_, i) => i + 1).filter((number) => !taken.includes(number));
 
 /**
- * Adds a machine to the table, with the lowest free replica and node numbers. A key that is already in the table keeps
- * its entry, so that a join can be retried.
+ * Adds a machine to the table, with the lowest free replica and node numbers. Changes nothing if the machine's key is
+ * already in the table, so that a join can be retried.
  */
 export function withMachine(
   table: MachineTable,
@@ -32,7 +32,7 @@ export function withMachine(
   if (machines.some((machine) => machine.name === name)) {
     throw new UserError(
       `the cluster already has a machine named ${name}. Choose another name with --name. If this machine was ` +
-        `reinstalled, first run \`kuorum machine remove ${name}\` on another one`,
+        `reinstalled, first run \`kuorum machine remove ${name}\` on another machine`,
     );
   }
   if (machines.length >= machinesMax) throw new UserError(`a cluster has at most ${machinesMax} machines. Remove one`);

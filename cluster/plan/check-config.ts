@@ -26,8 +26,8 @@ function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
   const ignored = fieldsWithoutEffect(document);
   if (config.nodes.count > nodeProcessesMax) {
     say(
-      `nodes.kubeletConfig and flags.kubelet have no effect on more than ${nodeProcessesMax} nodes, ` +
-        'which have no kubelets',
+      `nodes.kubeletConfig and flags.kubelet have no effect with more than ${nodeProcessesMax} nodes, ` +
+        'because such a large cluster runs no kubelets',
     );
   } else if (ignored.length > 0) say(`These settings of the kubelets have no effect here: ${ignored.join(', ')}`);
 }
@@ -59,15 +59,15 @@ export function checkCanLink({ config, fleet }: Layout): void {
   }
   if (config.nodes.runtime.startsWith('unix:')) {
     throw new UserError(
-      `pods of ${config.nodes.runtime} cannot reach other machines. Set nodes.runtime to auto, oci or simulated`,
+      `pods run by ${config.nodes.runtime} cannot reach other machines. Set nodes.runtime to auto, oci or simulated`,
     );
   }
 }
 
 /**
  * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a
- * failed attempt does not permanently record the cluster's ports. An existing cluster repeats the runtime and network
- * checks only if those settings change or it gains nodes.
+ * failed attempt does not permanently record the cluster's ports. For an existing cluster, it checks the runtime only
+ * if it changes, and the network only if it changes or nodes are added.
  */
 export async function checkConfig(layout: Layout, existing: Layout | undefined, say: ReportProgress): Promise<void> {
   const { config } = layout;
@@ -79,7 +79,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   const { count, runtime } = config.nodes;
   checkKubelets(config, say);
   if (existing?.config.machines !== undefined && !isDeepStrictEqual(existing.config.tls, config.tls)) {
-    say('A change of tls applies only to the certificates that this machine signs. Workers keep theirs until renewal');
+    say('A tls change affects only certificates that this machine signs. Workers keep their old ones until renewal');
   }
   checkMachinePaths(config);
   await checkApiAddress(config);

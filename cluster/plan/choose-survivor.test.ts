@@ -13,7 +13,7 @@ interface Given {
   readonly commit: number;
   readonly revisions: [commit: number, last: number];
   readonly cluster?: string;
-  /** the members of the committed configuration, if it differs */
+  /** the members of the committed configuration, if they differ from `members` */
   readonly committed?: string;
 }
 
@@ -64,7 +64,7 @@ void t.test('chooseSurvivor: the report for one survivor of three', (t) => {
     '    store revision 9 with all entries, 7 with only the committed ones',
     '',
     'What may be lost: writes after revision 7 (log entry 9) that only a (aaaaaaaaaaaaaaaa), c (cccccccccccccccc) received.',
-    '  Their number is unknown. All earlier writes are safe.',
+    '  It is unknown how many such writes exist. All earlier writes are safe.',
     '  Kept, although possibly never committed: entries 10 to 12, revisions 8 to 9.',
     '  The lost members may have had other entries in their place.',
     'What happens next: b becomes the only member of the cluster, which had 3 voters.',
@@ -129,7 +129,7 @@ for (const [name, survivors, expected] of refusals) {
   });
 }
 
-void t.test('chooseSurvivor recovers a survivor that is alone only because of an uncommitted entry', (t) => {
+void t.test('chooseSurvivor accepts a sole voter if the removal of the other voter is uncommitted', (t) => {
   const { base } = plan(['a', { ...usual, members: 'a', committed: 'ab', last: [6, 2] }]);
   t.equal(base?.memberId, idOf('a'));
   t.end();

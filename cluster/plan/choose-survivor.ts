@@ -10,7 +10,7 @@ export interface Finding {
 }
 
 export interface SurvivorChoice {
-  /** undefined if recovery is impossible or not needed; the report gives the reason */
+  /** the member to recover from; undefined if recovery is impossible or not needed, and the report then says why */
   readonly base: Survivor | undefined;
   /** lines for the user */
   readonly report: readonly string[];
@@ -64,7 +64,7 @@ function losses(base: Survivor, baseName: string, left: ReadonlySet<string>): st
         ];
   return [
     `What may be lost: writes after revision ${commitRevision} (log entry ${commit}) that only ${named(gone) || 'the other members'} received.`,
-    '  Their number is unknown. All earlier writes are safe.',
+    '  It is unknown how many such writes exist. All earlier writes are safe.',
     ...tail,
     `What happens next: ${baseName} becomes the only member of the cluster, which had ${plural(confState.voters.length, 'voter')}.`,
     `  Permanently removed, and refused if they ever start again: ${named(others)}.`,
@@ -89,7 +89,7 @@ const foreignMemberLines = ({ clusterId }: Survivor, findings: readonly Finding[
       : [`${name} belongs to cluster ${found.clusterId}, not to ${clusterId}: replace it with a new member.`],
   );
 
-/** Chooses the member that continues alone, with the text that `kuorum recover` prints before it changes anything. */
+/** Chooses the member to recover from. Also returns the report that `kuorum recover` prints before any change. */
 export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
   const found = ['Surviving data:', ...findings.flatMap(describe), ''];
   const all = survivorsOf(findings);

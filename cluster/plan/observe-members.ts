@@ -16,7 +16,7 @@ import type { ObservedMembers } from './plan-members.ts';
 import { damagedReplicas } from '../members/lost-replicas.ts';
 
 const askTimeoutMs = 5000;
-/** The time that a replica gets to open its port and find the leader, if its process runs here. */
+/** How long to wait for a replica on this machine to open its port and find the leader. */
 const startMs = 10_000;
 const pauseMs = 200;
 
@@ -32,8 +32,8 @@ async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Remote
 }
 
 /**
- * Asks the store for its members, and each replica for its status. Needs a majority. The link process passes
- * `readTable`, which reads the table of machines from the store.
+ * Asks the store for its members, and each replica for its status. The store must have a quorum. When the link process
+ * calls this, it passes `readTable` to read the table of machines from the store.
  */
 export async function observeMembers(given: Layout, readTable?: () => Promise<Machines>): Promise<ObservedMembers> {
   const listed = await new StoreAdmin(given).list();

@@ -1,4 +1,7 @@
-/** Plans every change of the store's members that a command or a link asks for. Pure. */
+/**
+ * Plans every change of the store's membership that a command or a machine's link process requests. The functions here
+ * have no side effects.
+ */
 import { UserError } from '../../base/user-error.ts';
 import { isVoting, ownMachine } from '../state/config/machine-table.ts';
 import type { Machine, Machines } from '../state/config/machine-table.ts';
@@ -14,7 +17,8 @@ export type MemberRequest =
   | { readonly do: 'add' | 'promote' | 'remove' | 'replace'; readonly replica: string }
   | { readonly do: 'remove-machine'; readonly key: string }
   /**
-   * `tidy` reconciles the store's members with the table, and `choose-voters` keeps the number of voting machines odd
+   * `tidy` reconciles the store's members with the table of machines, and `choose-voters` keeps the number of voting
+   * machines odd
    */
   | { readonly do: 'heal' | 'tidy' | 'choose-voters' };
 
@@ -27,19 +31,19 @@ export interface StoreMember {
 
 /** The members of the store, as one machine sees them. */
 export interface ObservedMembers {
-  /** as reported by a majority */
+  /** the member list, as confirmed by a quorum of the store */
   readonly members: readonly StoreMember[];
-  /** each member's status, by name. Members that other tools have added are not asked */
+  /** each member's status, by name. Members that other tools have added are not queried, and have no entry */
   readonly views: Readonly<Record<string, RemoteResult<MemberView>>>;
   /** the roles of this machine's replicas, and of leaving replicas on other machines */
   readonly roles: ReplicaRoles;
-  /** the cause of the damage for each of this machine's replicas that must heal */
+  /** this machine's replicas whose data is damaged, each mapped to the cause of the damage */
   readonly damaged: Readonly<Record<string, string>>;
   /** this machine's replicas whose healing is unfinished */
   readonly healing: readonly string[];
-  /** read after `members`; undefined on a single machine */
+  /** the table of machines, which was read after `members`; undefined if the cluster runs on a single machine */
   readonly table: Machines | undefined;
-  /** the keys of the machines that answer */
+  /** the keys of the machines that are reachable */
   readonly answering: readonly string[];
 }
 
@@ -49,7 +53,7 @@ const memberIn = ({ members }: ObservedMembers, name: string) => members.find((m
 const votersIn = ({ members }: ObservedMembers): string[] =>
   members.filter(({ isLearner }) => !isLearner).map(({ name }) => name);
 
-/** A member that was not asked counts as up. If that is wrong, the store itself refuses an unsafe change. */
+/** A member whose status was not queried counts as up. If that is wrong, the store itself refuses an unsafe change. */
 function isDown({ views }: ObservedMembers, name: string): boolean {
   const view = answerOf(views[name]);
   if (view === undefined) return views[name]?.state === 'no answer';
@@ -76,7 +80,8 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
       throw refusal(`without ${name}, the healthy replicas would not form a majority. ${startAdvice(observed, down)}`);
     }
   }
-  // refuse if all remaining voters are leaving: a leaving replica runs no API server until its member is replaced
+  // refuse if all remaining voters are leaving, because no API server would be left: a leaving replica runs none until
+  // its member has been replaced
   if (order.length > 0 && voters.every((name) => observed.roles[name] === 'leaves')) {
     throw refusal(
       `the replacement of ${voters.join(', ')} was interrupted. First finish it with \`kuorum up\` on its machine`,
@@ -89,7 +94,7 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
 function admit(observed: ObservedMembers, replica: string, isNew: boolean): Step[] {
   const down = votersIn(observed).filter((name) => name !== replica && isDown(observed, name));
   if (isNew && down.length > 0) {
-    throw refusal(`the store accepts no new member while another is down. ${startAdvice(observed, down)}`);
+    throw refusal(`the store accepts no new member while an existing member is down. ${startAdvice(observed, down)}`);
   }
   return [
     { do: 'add-learner', replica },
@@ -115,7 +120,7 @@ function add(observed: ObservedMembers, replica: string): Step[] {
   if (member?.isLearner === false && role === undefined) {
     throw new UserError(`${replica} is already a member; see \`kuorum member list\``);
   }
-  // a former member's data cannot be reused, so remove it first
+  // a former member's data cannot be reused, so first remove that member and set its data aside
   const hasOldData = role === 'leaves' || replica in observed.damaged || (member === undefined && role === undefined);
   return [
     ...(hasOldData ? remove(observed, replica, 'joins') : []),
@@ -129,13 +134,13 @@ function promote(observed: ObservedMembers, replica: string): Step[] {
     throw new UserError(`${replica} is not a member. Add it with \`kuorum member add ${replica}\``);
   if (!member.isLearner) return [];
   if (isDown(observed, replica))
-    throw refusal(`${replica} does not run. \`kuorum member add ${replica}\` starts and promotes it`);
+    throw refusal(`${replica} is not running. \`kuorum member add ${replica}\` starts and promotes it`);
   return [{ do: 'promote', replicas: [replica] }];
 }
 
 /**
- * Removes all damaged members first. Then their replicas join one after another, because older versions allow only one
- * learner at a time.
+ * Removes all damaged members first. Then their replicas rejoin one after another, because older versions of Kuorum
+ * allow only one learner at a time.
  */
 function heal(observed: ObservedMembers): Step[] {
   const { damaged, healing, views } = observed;
@@ -164,7 +169,10 @@ function heal(observed: ObservedMembers): Step[] {
 
 const removeElsewhere = (replica: string): Step => ({ do: 'remove', replica, data: 'elsewhere', next: 'gone' });
 
-/** Removes the machine's members before its table entry, because the store may need their votes to remove them. */
+/**
+ * Removes the machine's members from the store before it removes the machine from the table, because the store may need
+ * the votes of those members to commit their removal.
+ */
 function removeMachine(observed: ObservedMembers, table: Machines, key: string): Step[] {
   const gone = table.machines.find((machine) => machine.key === key);
   if (gone === undefined) return [{ do: 'remove-nodes' }];
@@ -183,7 +191,7 @@ function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
   const left = observed.members
     .map(({ name }) => name)
     .filter((name) => /^replica-\d$/.test(name) && !known.includes(name));
-  // machines whose promotion was interrupted before the table recorded it
+  // machines that already vote in the store, but are still learners in the table because a promotion was interrupted
   const promoted = machines.filter(
     (each) => each.isLearner && replicasOf(each).some((name) => votersIn(observed).includes(name)),
   );
@@ -220,7 +228,7 @@ function chooseVoters(observed: ObservedMembers, table: Machines): Step[] {
   if (change === undefined || change.by !== ownMachine(table)) return [];
   if (change.do === 'keep-one') return keepOneReplica(observed, change.by);
   const replicas = change.machines.flatMap(replicasOf);
-  // a join may not have started its replica yet
+  // a machine that is still joining may not have started its replica yet
   if (!replicas.every((name) => memberIn(observed, name)?.hasStarted === true && !isDown(observed, name))) return [];
   return [
     { do: 'promote', replicas, isChosen: true },
@@ -230,7 +238,7 @@ function chooseVoters(observed: ObservedMembers, table: Machines): Step[] {
 
 /**
  * Returns the steps that carry out the request.
- * Throws a UserError with the cause and the fix if they would harm the cluster.
+ * If the steps would harm the cluster, throws a UserError that says why and what to do.
  */
 export function planMembers(request: MemberRequest, observed: ObservedMembers): Step[] {
   const { table } = observed;
@@ -263,8 +271,8 @@ export function planMembers(request: MemberRequest, observed: ObservedMembers): 
 }
 
 /**
- * Returns the machine that removes `gone`: this one if it can. Throws if the cluster cannot do without `gone`, or if no
- * other voting machine answers.
+ * Returns the machine that should carry out the removal of `gone`, and prefers the local machine. Throws if the cluster
+ * cannot do without `gone`, or if no other voting machine answers.
  */
 export function removerOf(table: Machines, gone: Machine, answering: readonly string[]): Machine {
   const able = withoutMachine(table, gone.key).machines.filter(isVoting);

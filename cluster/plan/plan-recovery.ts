@@ -9,9 +9,9 @@ import type { Step } from './steps/steps.ts';
 
 /** The data on this machine that a recovery can use. */
 export interface OwnData {
-  /** the number of its voters whose data is usable */
+  /** the number of voting replicas on this machine whose data is usable */
   readonly votes: number;
-  /** the last entry of its best log */
+  /** the highest last index among this machine's usable Raft logs */
   readonly lastIndex: number;
 }
 
@@ -19,8 +19,8 @@ const refusal = (why: string): UserError => new UserError(`Nothing was changed, 
 const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }) => name).join(' and ');
 
 /**
- * Throws if the answers of the other machines show that a recovery is not needed, or would lose writes that they have.
- * Otherwise returns the lines that tell the user what is known about them.
+ * Throws if the other machines' reports show that a recovery is unnecessary or would lose writes stored on them.
+ * Otherwise returns lines that tell the user the state of those machines.
  */
 export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnData): string[] {
   const others = otherMachines(table);
@@ -66,8 +66,8 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
 
 export interface ObservedForRecovery {
   /**
-   * this machine's running replicas and link.
-   * While any of them runs, the data is not read and other machines are not asked
+   * the names of this machine's running replica and link processes. If any is running, the caller does not collect
+   * `findings` or `reports`
    */
   readonly running: readonly string[];
   /** true if a replica has ever had data */
@@ -80,8 +80,8 @@ export interface ObservedForRecovery {
 }
 
 /**
- * Returns the lines for the user, and the step.
- * There is no step if recovery is impossible or unnecessary; the lines say why.
+ * Returns a report for the user and the recovery step to run. If recovery is impossible or unnecessary, there is no
+ * step and the report says why.
  */
 export function planRecovery(observed: ObservedForRecovery): {
   readonly report: readonly string[];

@@ -18,7 +18,7 @@ export interface UpgradePlanInput {
    * some of them as learners
    */
   readonly voting?: readonly string[];
-  /** restarts replicas even if the others are not a majority */
+  /** if true, a replica restarts even if the remaining ones have no quorum */
   readonly allowsOutage: boolean;
 }
 

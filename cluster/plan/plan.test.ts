@@ -35,7 +35,7 @@ const start = (names: string[]) => names.map((name) => `start ${name}`);
 const wait = (names: string[]) => `wait until these are ready: ${names.join(', ')}`;
 const healAny = 'heal any replica that finds its data damaged';
 const objects = "create the cluster's own objects where they are missing";
-const inApi = [objects, 'match the Node objects with nodes.count and nodes.groups'];
+const inApi = [objects, 'make the Node objects match nodes.count and nodes.groups'];
 const volumes = 'copy any volumes of the restored backup that are missing here';
 const saveNew = 'save the settings of a new cluster';
 const certificates = 'make 2 certificates: admin, sa';
@@ -265,7 +265,7 @@ const upgradeOf = (running: string[], outdated: string[], allowsOutage = false, 
     .map(stepText);
 
 void t.test('planUpgrade restarts the outdated replicas with their leader last, and then the others', (t) => {
-  const leader = 'restart replica-1, which leads now';
+  const leader = 'restart replica-1, the current leader';
   const others = ['restart front', 'restart boundary', 'restart the kubelet of node-1'];
   const every = [...all, 'boundary'];
   t.strictSame(upgradeOf(every, every), ['restart replica-2', 'restart replica-3', leader, ...others]);

@@ -25,7 +25,7 @@ const quiet = (): void => {};
 /** The key in `outcome.faults` for a failed membership change. The other keys are names of components. */
 const membersFault = 'members';
 
-/** Gives `work` the state of a new run, and releases the lease and the connection afterwards. */
+/** Calls `work` with a new `Run`. Afterwards, releases the membership lease and closes the API client. */
 export async function withRun<T>(
   layout: Layout,
   options: RunOptions,
@@ -46,7 +46,7 @@ export async function withRun<T>(
     outcome: new StartOutcome({ members: voters, quorum: quorumOf(layout.config, voters), isNew, progress }),
     starts: new Map(),
     oldData: new Map(),
-    // release the lease first, because the lock's holder may be waiting for the lease, which would deadlock
+    // release the lease before taking the cluster's lock, to avoid a deadlock: the lock's holder may need the lease
     withLock: (locked) => (withLock ? lease.release().then(() => withLock(locked)) : locked()),
     client: () => (connected ??= adminClient(layout, servers, 'kuorum-up')),
     heal: () => heal({ ...run, progress: quiet }),
@@ -82,7 +82,7 @@ export const planMemberRequest = async (
 
 /**
  * Takes the lease, and then plans and performs a membership change.
- * Resolves with the folders of the data that it has set aside.
+ * Resolves with the folder to which each removed replica's data was moved, by replica name.
  */
 export const changeMembers = (
   layout: Layout,
@@ -97,12 +97,12 @@ export const changeMembers = (
 
 /**
  * Heals one replica after another.
- * The long wait before a promotion is outside the lock, so that users can start and stop replicas.
+ * It does not hold the cluster's lock while a learner catches up, so users can start and stop replicas meanwhile.
  */
 async function heal(run: Run): Promise<void> {
   const { layout, lease, options } = run;
   if (Object.keys(damagedReplicas(layout)).length > 0) checkDamage(layout);
-  // if healing is blocked, this throws before the lock is taken
+  // plan once without the lock, only to throw early if healing is impossible
   if (options.withLock && replicasToHeal(layout).length > 0) await planMemberRequest(layout, { do: 'heal' });
   while (replicasToHeal(layout).length > 0) {
     const promotion = await run.withLock(async () => {
@@ -116,12 +116,12 @@ async function heal(run: Run): Promise<void> {
   }
 }
 
-/** Heals all damaged replicas. Throws a UserError with the obstacle if the others are not healthy enough. */
+/** Heals all damaged replicas. If the other replicas are not healthy enough, throws a UserError that says why. */
 export const healReplicas = (layout: Layout, options: RunOptions): Promise<void> =>
   withRun(layout, { ...options, what: 'the healing of a replica' }, heal);
 
 /**
- * Performs the steps of a start.
+ * Performs the steps that start a cluster.
  * After a membership step fails, it skips the remaining membership steps, and the cluster keeps running as it is.
  */
 async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise<readonly string[]> {
@@ -145,15 +145,15 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
     const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
     refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);
-    if (voters.length > 1) checkDamage(layout); // a single replica's own message has more details
+    if (voters.length > 1) checkDamage(layout); // with only one replica, `error` itself has more details
     throw error;
   }
   return [...faults.values()];
 }
 
 /**
- * Performs the plan of a start. If the cluster does not work, stops the components that the plan has started, and
- * rejects. Otherwise resolves with a message for each faulty component that tells the user what to do.
+ * Performs a plan that starts a cluster. If the cluster does not work, stops the components that the plan has started,
+ * and rejects. Otherwise resolves with one message per faulty component. Each message tells the user what to do.
  */
 export async function runPlan(given: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
   const { wanted } = planned;

@@ -17,7 +17,7 @@ export interface Resize {
 
 /** Compares the existing replicas with those that `layout.config` wants. */
 export function resizeOf({ config, replicas }: Layout, { stored, places, members }: Observed): Resize {
-  // on several machines, the links choose the replicas
+  // in a cluster of several machines, the link processes decide which replicas exist
   if (config.machines !== undefined) return { added: [], leaving: [] };
   const names = replicas.map(({ name }) => name);
   const kept = names.slice(0, config.replicas);
@@ -34,7 +34,7 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
 
 /**
  * Returns the steps that change the store's members.
- * New ones come first, so that the store never has fewer copies than wanted.
+ * Additions come before removals, so that the store never has fewer copies than wanted.
  */
 export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
   const { machines, replicas } = layout.config;
@@ -42,7 +42,7 @@ export function memberSteps(layout: Layout, { members }: Observed, { leaving }: 
   // with three or more voting machines, the link process reduces each machine to one replica. It also finishes those
   // removals itself
   const isLinksWork = machines !== undefined && kept.length > 1 && machines.machines.filter(isVoting).length >= 3;
-  // the member of an interrupted removal may be gone, so the removal must finish before the replica joins again
+  // an interrupted removal may already have removed the replica's member, so finish it before the replica rejoins
   const again = kept.filter((name) => !isLinksWork && (members[name] === 'leaves' || members[name] === 'left'));
   const joining = kept.filter((name) => members[name] === 'joins' || again.includes(name));
   const adding: Step[] = [

@@ -21,8 +21,8 @@ function mountedPathsOf(path: string): string[] {
 }
 
 /**
- * Returns the user's home folders. $HOME can differ from the home in /etc/passwd, where containers often have `/` or no
- * entry for the user.
+ * Returns the user's home folders. They come from $HOME and /etc/passwd, which can differ. In a container, /etc/passwd
+ * often gives `/` as the home, or has no entry for the user.
  */
 function homes(): string[] {
   const found = [homedir, () => userInfo().homedir].flatMap((homeOf) => {

@@ -32,11 +32,11 @@ interface RunFile {
   readonly damage?: string;
   /** true if the process is a shell that restarts the component, which is its only child */
   readonly restarts?: boolean;
-  /** the installation that the process runs, from `ownBuild`; absent if it runs another version */
+  /** identifies the Kuorum installation that the process runs (`ownBuild`); absent if it runs another version */
   readonly build?: string | undefined;
-  /** true if a replica runs only its member of the store */
+  /** true once a replica has stopped its API server and controllers, and runs only its store member */
   readonly hasNoClients?: boolean;
-  /** the values that the process started with, for the keys of cluster.yaml that have changed since then */
+  /** the old values of the cluster.yaml keys that have changed since the process started */
   readonly oldSettings?: KeyValues;
 }
 
@@ -98,7 +98,7 @@ function openLog(layout: Layout, component: string): number {
   return openSync(path, 'a', 0o600);
 }
 
-/** The program of a component's process. */
+/** The command line and environment of a component's process. */
 export interface ComponentProgram {
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
@@ -107,12 +107,12 @@ export interface ComponentProgram {
 /** V8 flags that keep the heap small by collecting garbage often, for a process with thousands of small objects. */
 const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
 /**
- * V8's memory reducer collects the whole heap once more 100 s after the start.
- * That costs each replica 0.3 s of CPU time, and frees little.
+ * Turns off V8's memory reducer, which would run an extra full garbage collection 100 s after the start. That
+ * collection costs each replica 0.3 s of CPU time, and frees little.
  */
 const steadyHeap = ['--no-memory-reducer'];
 
-/** V8 would let the young generation grow to 48 MB. Only a replica needs that much for its throughput. */
+/** Limits V8's young generation, which would grow to 48 MB. Only a replica needs that much for its throughput. */
 const smallNursery = '--max-semi-space-size=1';
 
 function heapFlagsOf(component: string): readonly string[] {
@@ -146,7 +146,7 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
   };
 }
 
-/** Opens the log for a component's start. Throws if the component runs. */
+/** Opens the log of a component that is about to start. Throws if the component is already running. */
 export function openLogToStart(layout: Layout, component: string): { readonly log: number; readonly logBytes: number } {
   const before = stateOf(layout, component);
   if (before.pid !== undefined) throw new UserError(`${component} is already ${before.state} (pid ${before.pid})`);
@@ -167,8 +167,8 @@ export function startProcess(layout: Layout, component: string): void {
 }
 
 /**
- * Records a component's start. `pid` is undefined if the process has already ended. `restarts` means that it is a shell
- * that restarts the component.
+ * Records a component's start. `pid` is undefined if the process has already ended. `restarts` means that the process
+ * is a shell that restarts the component.
  */
 export function noteStart(
   layout: Layout,
@@ -199,14 +199,14 @@ export function noteEnd(
       isDurable: false,
     });
   } catch {
-    // on a full disk, the process still ends, but `status` shows less
+    // ignore a full disk: the process must still end, even if `kuorum status` then cannot show why
   }
 }
 
 export const oldSettingsOf = (layout: Layout, component: string): KeyValues =>
   readRun(layout, component)?.oldSettings ?? {};
 
-/** Records the values that a change replaces, because running components keep them until their next start. */
+/** Records the old values of changed settings, because running components use them until their next start. */
 export function noteOldSettings(layout: Layout, replaced: KeyValues): void {
   for (const component of runningComponents(layout)) {
     const run = readRun(layout, component);
@@ -221,7 +221,7 @@ export const buildOf = (layout: Layout, component: string): string | undefined =
 export const hasNoClients = (layout: Layout, replica: string): boolean =>
   readRun(layout, replica)?.hasNoClients === true;
 
-/** Returns the damage that ended a replica's last run. */
+/** Returns the data damage that made a replica stop, if any. */
 export function notedDamageOf(layout: Layout, replica: string): string | undefined {
   const damage = readRun(layout, replica)?.damage;
   return damage !== undefined && stateOf(layout, replica).state === 'stopped' ? damage : undefined;
@@ -266,7 +266,7 @@ export async function untilGone(pid: number): Promise<void> {
   while (processStateOf(pid) !== 'gone') await sleep(5);
 }
 
-/** Sends SIGTERM to all, and SIGKILL after `graceMs`. It resumes paused ones, so that they can end. */
+/** Sends SIGTERM to the components, and SIGKILL after `graceMs`. It resumes paused ones, so that they can exit. */
 export async function stopProcesses(layout: Layout, components: readonly string[], graceMs: number): Promise<void> {
   const alive = (): ComponentState[] => components.map((c) => stateOf(layout, c)).filter((c) => c.pid !== undefined);
   const send = (states: ComponentState[], signal: NodeJS.Signals): void => {
@@ -293,7 +293,7 @@ export async function stopProcesses(layout: Layout, components: readonly string[
 export const forgetRun = (layout: Layout, component: string): void =>
   rmSync(runFileOf(layout, component), { force: true });
 
-/** Returns the current length of a component's log, to find later lines. */
+/** Returns the current size of a component's log, as an offset from which to read later lines. */
 export function logBytesOf(layout: Layout, component: string): number {
   const path = logFileOf(layout, component);
   return existsSync(path) ? statSync(path).size : 0;

@@ -18,7 +18,7 @@ void t.test('programText passes arguments and environment through a shell', (t) 
   t.end();
 });
 
-void t.test("programText removes the shell's variables that are undefined in the environment", async (t) => {
+void t.test("programText unsets an inherited variable if the program's value is undefined", async (t) => {
   const logFile = join(t.testdir(), 'log');
   const words = ['sh', '-c', 'echo "${NOTIFY_SOCKET-absent} $KEPT"'];
   const text = programText({ words, environment: { NOTIFY_SOCKET: undefined } }, logFile);

@@ -36,7 +36,7 @@ export async function stopComponents(
   ]);
   const others = components.filter((name) => !names.includes(name) && name !== linkName);
   await stopProcesses(layout, others, graceMs);
-  // stop the link last, because a replica transfers its leadership through it
+  // stop the link between the machines last, because a replica transfers its leadership through it
   if (components.includes(linkName)) await stopProcesses(layout, [linkName], graceMs);
   await Promise.all(components.map((name) => namespaces.initOf(name).kill()));
   await endUnusedNamespaces(layout, graceMs);
@@ -52,7 +52,7 @@ export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGrace
   await namespaces.end();
 }
 
-/** Sends SIGTERM to all processes, and waits up to 5 s until only init and this shell are left. */
+/** Sends SIGTERM to all processes in a node, and waits up to 5 s until only init and this shell are left. */
 const askToEnd = `
 kill -TERM -1
 for _ in $(seq 50); do

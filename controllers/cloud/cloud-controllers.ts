@@ -53,7 +53,7 @@ export interface Cloud {
   stop(): Promise<void>;
 }
 
-/** Creates the provider, and the controllers that connect the cluster with it. */
+/** Creates the cloud provider, and the factories of the controllers that use it. */
 export async function startCloud({ provider: make, client, clusterName, settings, log }: CloudOptions): Promise<Cloud> {
   const events = createEventRecorder({ client, component: 'service-controller', log });
   let known: Informer<Service> | undefined;
@@ -66,7 +66,7 @@ export async function startCloud({ provider: make, client, clusterName, settings
   const factories = Object.entries(makers).map(([name, maker]) => [
     name,
     (context: ControllerContext): Controller => {
-      // each term of leadership has its own informers
+      // update `known`, because the informers are recreated each time this process becomes the leader
       known = context.informers.informer(services);
       return maker(context, provider, { ...defaultCloudSettings, ...settings }) ?? idleController;
     },

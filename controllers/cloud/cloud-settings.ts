@@ -2,7 +2,7 @@
 export interface CloudSettings {
   /** how often to poll the provider for a node's addresses and labels; undefined: only once */
   readonly nodeStatusPeriodMs: number | undefined;
-  /** how often to poll the provider for the machine of a node that is not ready */
+  /** how often to ask the provider about the state of a NotReady node's machine */
   readonly nodeMonitorPeriodMs: number;
   /** time between checks of all routes; undefined: only when nodes change */
   readonly routePeriodMs: number | undefined;

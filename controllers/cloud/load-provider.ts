@@ -8,8 +8,8 @@ import type { CloudProvider, ProviderFactory } from './provider.ts';
 type ImportFile = (file: string) => Promise<{ default?: unknown }>;
 
 /**
- * Returns the function that imports a provider's file. The bundle cannot import files by itself, so a module in `bin`
- * does that. The path goes through `..`, so it also works for threads, whose program is in `dist`, next to `bin`.
+ * Returns the function that imports a provider's file. It comes from a module in `bin`, because the bundler turns
+ * import() into require(). The path `../bin` works both from `bin` and from `dist`, where worker threads start.
  */
 function importer(program = process.argv[1] ?? ''): ImportFile {
   const path = join(dirname(program), '..', 'bin', 'import-provider.cjs');

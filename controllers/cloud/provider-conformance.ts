@@ -26,7 +26,7 @@ const balanced: Service = {
   spec: { type: 'LoadBalancer', clusterIP: '10.96.0.99', ports: [{ port: 80, protocol: 'TCP', nodePort: 30099 }] },
 };
 
-/** Returns the checks for each part that the provider has. */
+/** Returns the checks for the interfaces that the provider implements: instances, loadBalancers and routes. */
 export function providerChecks(provider: CloudProvider, { node }: ConformanceSubjects = {}): ConformanceCheck[] {
   const { name, instances, loadBalancers, routes } = provider;
   const checks: ConformanceCheck[] = [
@@ -60,7 +60,7 @@ export function providerChecks(provider: CloudProvider, { node }: ConformanceSub
           const [ingress] = status.ingress ?? [];
           assert.ok(ingress?.ip ?? ingress?.hostname, 'ensure() must return an ip or a hostname');
           const known: Service = { ...balanced, status: { loadBalancer: status } };
-          assert.deepEqual(await loadBalancers.ensure(known, nodes), status, 'the address stays');
+          assert.deepEqual(await loadBalancers.ensure(known, nodes), status, 'the address must not change');
           await loadBalancers.update(known, []);
           assert.deepEqual(await loadBalancers.get(known), status);
         } finally {

@@ -54,7 +54,7 @@ export async function claimObjects<T extends KubeObject, O extends KubeObject>(c
     if (decision === 'keep') kept.push(object);
     else if (decision === 'release') await release(claim, object);
     else if (decision === 'adopt' && (claim.mayAdopt?.(object) ?? true)) {
-      // Read the owner live before the first adoption, because the cache may not show its deletion yet.
+      // Before the first adoption, get the owner from the API server: the cache may not show its deletion yet.
       ownerChecked ??= assertOwnerStays(claim);
       await ownerChecked;
       const adopted = await adopt(claim, object);
@@ -108,7 +108,7 @@ export async function patchOwners<T extends KubeObject>(
       namespace,
     );
   } catch (error) {
-    // 422 means that another object has the name, or that the server no longer accepts the owners.
+    // 422 means that the object was recreated with another uid, or that the server no longer accepts the owners.
     if (isNotFound(error) || isInvalid(error)) return undefined;
     throw error;
   }

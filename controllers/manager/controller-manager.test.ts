@@ -156,7 +156,7 @@ void t.test('a namespace gets its service account and CA, and is emptied before 
   const space = (): Namespace | undefined => store.find(namespaces, '', 'team');
   const remaining = () => space()?.status?.conditions?.find((c) => c.type === 'NamespaceFinalizersRemaining')?.message;
   await eventually('it waits for the pod', () => /example.com\/run in 1 resource instances/.test(remaining() ?? ''));
-  test.notOk(store.find(configMaps, 'team', 'held')?.metadata?.deletionTimestamp, 'a pod keeps its configuration');
+  test.notOk(store.find(configMaps, 'team', 'held')?.metadata?.deletionTimestamp, 'ConfigMaps outlive pods');
   store.patch(pods, 'team', 'runs', { metadata: { finalizers: null } }, '');
   await eventually('it waits for the other finalizer', () =>
     /example.com\/hold in 1 resource instances/.test(remaining() ?? ''),

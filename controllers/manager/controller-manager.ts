@@ -140,7 +140,7 @@ export interface ControllersOptions {
 export interface ControllerManagerOptions extends ControllersOptions {
   /** unique among all managers, even across restarts */
   readonly identity: string;
-  /** false starts the controllers at once, for a single manager; default true */
+  /** false skips the leader election, for when only one manager runs; default true */
   readonly leaderElect?: boolean;
   /** the name of the Lease in kube-system; default kube-controller-manager */
   readonly lease?: string;
@@ -161,7 +161,7 @@ export interface ControllerManager {
 const namesOf = ({ controllers = ['*'], factories }: ControllersOptions): string[] =>
   chosenControllers(controllers, factories === undefined ? controllerNames : Object.keys(factories));
 
-/** Campaigns for kube-system/kube-controller-manager and runs the controllers while it leads. */
+/** Competes for the Lease kube-system/kube-controller-manager, and runs the controllers while it is the leader. */
 export function startControllerManager(options: ControllerManagerOptions): ControllerManager {
   void namesOf(options); // check the names now, because this throws for an unknown one
   if (options.leaderElect === false) {
@@ -188,8 +188,8 @@ export function startControllerManager(options: ControllerManagerOptions): Contr
 }
 
 /**
- * Runs the controllers until `signal` ends the term.
- * It creates everything again, so that no state of an earlier term remains.
+ * Runs the controllers for one term as leader, until `signal` aborts. Each call creates new informers and controllers,
+ * so that no state of an earlier term remains.
  */
 export async function runControllers(options: ControllersOptions, signal: AbortSignal): Promise<void> {
   const names = namesOf(options);

@@ -9,7 +9,7 @@ export interface KeyReconcilerOptions extends Pick<
   'name' | 'workers' | 'baseDelayMs' | 'maxDelayMs'
 > {
   readonly watches?: readonly Source[];
-  /** Returns keys to enqueue at the start, when the caches have synced, and again every `resyncMs`. */
+  /** Returns keys to enqueue. Called once after the caches have synced, and then every `resyncMs`. */
   readonly listKeys?: () => Keys;
   readonly resyncMs?: number;
   readonly reconcile: Reconcile;

@@ -2,12 +2,12 @@ import type { LabelMatcher } from '../../api/meta/labels.ts';
 import { controllerOf } from '../../client/types.ts';
 import type { Informer, KubeObject } from '../../client/types.ts';
 
-/** Finds the objects of one kind that own others, or that may adopt them. */
+/** Finds an object's owner, or the owners that could adopt it, among the objects of one kind. */
 export class Owners<O extends KubeObject> {
   readonly #informer: Informer<O>;
   readonly #matcherOf: ((owner: O) => LabelMatcher) | undefined;
 
-  /** Without `matcherOf`, orphans wake no owner. */
+  /** `matcherOf` returns an owner's label selector. Without it, `concernedBy` finds no adopters for an orphan. */
   constructor(informer: Informer<O>, matcherOf?: (owner: O) => LabelMatcher) {
     this.#informer = informer;
     this.#matcherOf = matcherOf;
@@ -21,8 +21,8 @@ export class Owners<O extends KubeObject> {
   }
 
   /**
-   * Returns the owners to wake for a new or changed object: its owner, its previous owner, and for an orphan all owners
-   * that could adopt it.
+   * Returns the owners to reconcile when an object is added or changed: its owner, its previous owner, and for an
+   * orphan all owners that could adopt it.
    */
   concernedBy(object: KubeObject, before?: KubeObject): O[] {
     const owner = this.of(object);

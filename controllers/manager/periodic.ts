@@ -4,7 +4,7 @@ import { messageOf } from '../../client/api-errors.ts';
 import type { Controller, ControllerContext } from './controller-context.ts';
 
 export interface PeriodicController extends Controller {
-  /** ends the pause, so that the next round begins */
+  /** starts the next run of `action` without waiting for the rest of the period */
   runSoon(): void;
 }
 

@@ -16,14 +16,14 @@ export interface Protection<T extends KubeObject> {
   readonly isOptional?: boolean;
   readonly isUsed: (object: T) => boolean | Promise<boolean>;
   /**
-   * Returns further sources of changes. `due` lists the keys of objects that may need to gain or lose the finalizer.
+   * Returns extra watches that trigger a reconcile. `due` lists the keys of objects whose finalizer may have to change.
    */
   readonly watches?: (due: (namespace?: string) => string[]) => Source[];
 }
 
 /**
  * Removes the protection finalizer from deleted objects that are no longer used.
- * Admission adds the finalizer to new objects, and this controller adds it to older ones.
+ * Admission adds the finalizer to new objects, and this controller adds it to existing ones that lack it.
  */
 export function protectionController<T extends KubeObject>(
   context: ControllerContext,

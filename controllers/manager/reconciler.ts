@@ -29,17 +29,17 @@ import type { Selection, Source } from './watch.ts';
  * events. After an error it runs again.
  */
 export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconcilerOptions, 'reconcile'> {
-  /** New and updated objects are reconciled. */
+  /** The objects to reconcile whenever they are created or updated. */
   readonly for: Selection<T>;
   /** False for objects that need nothing now; they are not reconciled. */
   readonly only?: (object: T) => boolean;
-  /** False for updates that need no run. `before` exists only for updates. */
+  /** False for changes that need no `reconcile` call. `before` is undefined for a new object. */
   readonly when?: (object: T, before?: T) => boolean;
-  /** how long to wait for more changes; default 0 */
+  /** how long to wait for more changes before calling `reconcile`; default 0 */
   readonly delayMs?: (object: T, before?: T) => number;
-  /** the resources that these objects own; changes wake the owner */
+  /** the resources that the reconciled objects own; a change of an owned object wakes its owner */
   readonly owns?: readonly (ResourceRef | Source)[];
-  /** Selects the orphans that an object could adopt; their changes wake it too. */
+  /** Selects the orphans that an owner could adopt. A change of such an orphan also wakes the owner. */
   readonly matcherOf?: (object: T) => LabelMatcher;
   /**
    * The key is `namespace/name`, or `name` for cluster-scoped objects. Pass a stored timestamp through `correct` before

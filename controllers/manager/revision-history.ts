@@ -17,7 +17,7 @@ import { templateHash } from './deployment/template-hash.ts';
 export const revisionLabel = 'controller-revision-hash';
 const nameMax = 223;
 
-/** The fields of StatefulSets and DaemonSets that their history needs. */
+/** The fields of StatefulSets and DaemonSets that `RevisionHistory` reads. */
 export interface RevisionedOwner extends KubeObject {
   readonly spec?: { readonly template: PodTemplateSpec; readonly revisionHistoryLimit?: number };
   readonly status?: { readonly collisionCount?: number; readonly observedGeneration?: number };
@@ -31,8 +31,8 @@ function withSortedKeys(value: unknown): unknown {
 }
 
 /**
- * A revision has the pod template as a patch, which `kubectl rollout undo` applies to the owner. Keys are sorted like
- * in Go, because clients and kube-controller-manager compare the bytes to find a template's revision.
+ * A revision stores the pod template as a patch, which `kubectl rollout undo` applies to the owner. Keys are sorted
+ * like in Go, because clients and kube-controller-manager compare the bytes to find a template's revision.
  */
 const patchOf = (template: PodTemplateSpec): Record<string, unknown> => ({
   spec: { template: withSortedKeys({ ...template, $patch: 'replace' }) },
@@ -67,7 +67,7 @@ export interface UpdateRevision {
   readonly collisionCount: number;
 }
 
-/** The ControllerRevisions of a kind of owner. */
+/** Manages the ControllerRevisions of either StatefulSets or DaemonSets. */
 export class RevisionHistory<O extends RevisionedOwner> {
   readonly #ref: ResourceRef<O>;
   readonly #ownerClient: ResourceClient<O>;
@@ -93,8 +93,8 @@ export class RevisionHistory<O extends RevisionedOwner> {
   }
 
   /**
-   * Returns the revision of the owner's template. If an older revision has this template, it becomes the newest again;
-   * if none has, a new one is created.
+   * Returns the revision of the owner's template. An older revision with the same template is renumbered to be the
+   * newest. If there is none, a new revision is created.
    */
   async ofTemplate(owner: O, revisions: readonly ControllerRevision[]): Promise<UpdateRevision> {
     const collisionCount = owner.status?.collisionCount ?? 0;
@@ -109,9 +109,9 @@ export class RevisionHistory<O extends RevisionedOwner> {
   }
 
   /**
-   * True if an earlier Kuorum release used the revision for this generation of the owner. That release ignored empty
-   * objects when it compared templates. The owner keeps the revision until its spec changes, so that an upgrade starts
-   * no rollout.
+   * True if an earlier Kuorum release used the revision for this generation of the owner. That release treated `{}` and
+   * an absent field as equal in templates. The owner keeps the revision until its spec changes, so that an upgrade
+   * starts no rollout.
    */
   async #wasAccepted(owner: O, revision: ControllerRevision): Promise<boolean> {
     const { metadata, spec, status } = owner;

@@ -4,7 +4,7 @@ const isZero = (value: unknown): boolean =>
   value === undefined || value === null || value === 0 || value === '' || value === false;
 
 /**
- * Compares statuses and treats missing counts as 0, because servers omit zeros.
+ * Compares statuses. A missing field equals a zero value (0, '' or false), because the API server omits those.
  * Otherwise we would write the same status again and again.
  */
 export function sameStatus(before: object | undefined, after: object): boolean {

@@ -10,7 +10,7 @@ import type { Source } from './watch.ts';
 const selects = (service: Service, pod: Pod): boolean =>
   matcherOfSet(service.spec?.selector ?? {}).matches(pod.metadata?.labels);
 
-/** Wakes the services that select a pod, or selected it before the change. */
+/** When a pod changes, enqueues the Services that select it now or selected it before the change. */
 export function podsOfServices(services: Lister<Service>): Source {
   const selecting = (...versions: (Pod | undefined)[]): string[] =>
     services

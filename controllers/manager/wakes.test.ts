@@ -50,7 +50,7 @@ const cluster: readonly [ResourceRef, KubeObject][] = [
   [pods, pod('Pending')],
 ];
 
-/** Returns the queues that get a key when an object of this cluster changes. */
+/** Applies the change to the objects in `cluster`, and returns the names of the work queues that get a key. */
 async function wokenBy(ref: ResourceRef, changed: KubeObject): Promise<string[]> {
   const informers = new FakeInformers();
   for (const [kind, existing] of cluster) informers.set(kind, existing);

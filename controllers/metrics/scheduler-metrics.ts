@@ -9,7 +9,7 @@ export class SchedulerMetrics {
   readonly #algorithm = new DurationHistogram();
   readonly #untilScheduled = new DurationHistogram();
 
-  /** Counts a decision. `profile` is the pod's `schedulerName`, and `waitedMs` the pod's age when it got its node. */
+  /** Records a scheduling attempt. `profile` is the pod's `schedulerName`, and `waitedMs` its age when scheduled. */
   decided(profile: string, result: AttemptResult, tookMs: number, waitedMs?: number): void {
     let attempts = this.#attempts.find((each) => each.profile === profile && each.result === result);
     if (attempts === undefined) this.#attempts.push((attempts = { profile, result, of: new DurationHistogram() }));

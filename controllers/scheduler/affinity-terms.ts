@@ -4,7 +4,7 @@ import type { Pod, PodAffinityTerm } from '../../api/types/core-v1.ts';
 import { podQuery } from './pod-query.ts';
 import type { PodQuery, PodSelection } from './pod-query.ts';
 
-/** A pod's affinity or anti-affinity to other pods in its domain. */
+/** A pod's affinity or anti-affinity to other pods in the same topology domain. */
 export interface AffinityTerm {
   /** equal for equivalent terms */
   readonly id: string;

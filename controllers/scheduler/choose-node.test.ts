@@ -351,7 +351,7 @@ void t.test('a pod gets a node that can use its volumes', (t) => {
     ['two claims that need different zones', ['on-a2', 'in-b'], "didn't match PersistentVolume's node affinity"],
     ['an unbound Immediate claim', ['now'], 'available: pod has unbound immediate PersistentVolumeClaims.'],
     [
-      'unbound immediate claim next to a lost one',
+      'an unbound Immediate claim, and a claim whose volume is gone',
       ['lost', 'now'],
       'available: pod has unbound immediate PersistentVolumeClaims.',
     ],
@@ -400,7 +400,7 @@ void t.test('a node accepts as many volumes of a CSI driver as its CSINode allow
   t.equal(place(using('a')), 'n1 n2');
   t.equal(place(using('a', 'b')), 'n1');
   t.equal(place(using('c'), on('n1', using('a')), on('n2', using('b'))), 'n1');
-  t.equal(place(using('a'), on('n1', using('a', 'b')), on('n2', using('b'))), 'n1', 'pods share a volume');
+  t.equal(place(using('a'), on('n1', using('a', 'b')), on('n2', using('b'))), 'n1', 'a shared volume counts once');
   const full = [on('n1', using('a', 'b')), on('n2', using('c'))];
   t.equal(place(using('new'), ...full), '0/2 nodes are available: 2 node(s) exceed max volume count.');
   t.equal(place({}, ...full), 'n1 n2', 'a pod without volumes fits on both nodes');

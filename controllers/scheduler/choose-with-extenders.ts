@@ -6,7 +6,7 @@ import type { Extender } from './extender.ts';
 import type { ClusterView, NodeInfo, PodInfo } from './framework.ts';
 import { extenderName } from './known-refusals.ts';
 
-/** Like `chooseNode`, but extenders remove nodes after the filters, and add their scores. */
+/** Like `chooseNode`, but extenders also filter the nodes that pass the plugins, and add scores of their own. */
 export async function chooseWithExtenders(
   pod: PodInfo,
   view: ClusterView,
@@ -43,7 +43,7 @@ export async function chooseWithExtenders(
 /** Extenders score up to 10, and plugins up to 100. */
 const extenderScoreFactor = 10;
 
-/** Adds an extender's scores to `totals`. If the extender fails, they stay unchanged. */
+/** Adds an extender's scores to `totals`. If the extender fails, `totals` stays unchanged. */
 async function addScores(
   extender: Extender,
   pod: PodInfo,

@@ -83,7 +83,7 @@ export class Extender {
     return new Map(result.map(lowerKeys).map(({ host, score }) => [String(host), Number(score) * weight]));
   }
 
-  /** Returns the nodes and victims that the extender accepts. */
+  /** Sends the preemption candidates to the extender, and returns the nodes and victims that it accepts. */
   async preempt(pod: Pod, plans: ReadonlyMap<string, Victims>, podsOn: (node: string) => readonly Pod[]) {
     const { preemptVerb = '', nodeCacheCapable } = this.settings;
     const shown = (podOf: (pod: Pod) => unknown): object =>

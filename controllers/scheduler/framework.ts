@@ -20,7 +20,7 @@ export interface PodInfo {
   /** namespace/name */
   readonly key: string;
   readonly requests: Amounts;
-  /** the requests, with Kubernetes' default values for containers without any */
+  /** like `requests`, but assumes Kubernetes' defaults where a container has no CPU or memory request */
   readonly assumedRequests: Amounts;
   readonly hostPorts: readonly HostPort[];
   readonly traits: PodTraits;
@@ -28,7 +28,7 @@ export interface PodInfo {
   readonly terms: readonly AffinityTerm[];
 }
 
-/** A node with its bound and assumed pods. Sums always match `pods`. */
+/** A node with its bound and assumed pods. `requested` and `assumedRequested` are always the sums over `pods`. */
 export interface NodeInfo {
   readonly node: Node;
   readonly name: string;
@@ -41,13 +41,13 @@ export interface NodeInfo {
   hasPodsBelow(priority: number): boolean;
 }
 
-/** The state of the cluster, which does not change during a decision. */
+/** The state of the cluster, which does not change during a scheduling decision. */
 export interface ClusterView {
   readonly nodes: readonly NodeInfo[];
   nodeNamed(name: string): NodeInfo | undefined;
   /** counts the matching pods by node and domain */
   count(query: PodQuery): TopologyCounts;
-  /** the affinity terms of other pods that select this pod */
+  /** those affinity terms of other pods whose selectors match this pod */
   termsAbout(pod: PodInfo): readonly StatedTerm[];
   /** the selector of the pod's services and owner, for default spreading; undefined if there are none */
   spreadSelector(pod: Pod): LabelMatcher | undefined;
@@ -63,8 +63,8 @@ export interface ClusterView {
 }
 
 /**
- * A plugin filters nodes, scores them, or both. `prepare…` runs once per pod and returns the state for the checks of
- * each node. Undefined means that the plugin ignores this pod, regardless of other pods.
+ * A plugin filters nodes, scores them, or both. `prepare…` runs once per pod and returns the state for the per-node
+ * calls. If it returns undefined, the plugin is skipped for this pod, even if other pods are added or removed.
  */
 export interface FilterPlugin<S = unknown> {
   readonly name: string;
@@ -73,18 +73,18 @@ export interface FilterPlugin<S = unknown> {
   refusesAll?(state: S): string | undefined;
   /** the names of the only nodes that can pass; undefined for all */
   onlyNodes?(state: S): ReadonlySet<string> | undefined;
-  /** why the pod cannot run on the node, as Kubernetes' messages; undefined if it can */
+  /** why the pod cannot run on the node, worded as in Kubernetes; undefined if it can */
   filter(state: S, node: NodeInfo): string | readonly string[] | undefined;
   /**
    * Updates the state when another pod is added to the node (1) or removed from it (-1).
    * Optional for plugins that ignore other pods.
    */
   update?(state: S, node: NodeInfo, other: PodInfo, sign: 1 | -1): void;
-  /** the changes that may help a refused pod */
+  /** the changes that may make a pod schedulable after this plugin refused it */
   readonly wakenBy: readonly ClusterChange[];
   /**
-   * False if this change of another pod cannot help the refused one. If a plugin lacks this method, every such change
-   * wakes the pod.
+   * False if adding or removing `other` cannot make `refused` schedulable. If a plugin lacks this method, every pod
+   * change in `wakenBy` requeues the refused pod.
    */
   isHelpedBy?(refused: PodInfo, other: PodInfo, view: ClusterView): boolean;
 }

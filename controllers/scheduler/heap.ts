@@ -1,4 +1,4 @@
-/** A binary heap. `pop` returns the first item in its order. */
+/** A binary heap. `pop` returns the item that `before` sorts first. */
 export class Heap<T> {
   readonly #items: T[] = [];
   readonly #before: (a: T, b: T) => boolean;

@@ -4,7 +4,7 @@ import { filterPlugins } from './plugins/index.ts';
 import { neededFeaturesOf } from './plugins/node-declared-features.ts';
 import type { QueueingHint } from './scheduling-queue.ts';
 
-/** The reason why a pod fits on no node, and the events that may change it. */
+/** The reason why a pod fits on no node, and the cluster events after which it may fit. */
 export interface KnownRefusal {
   readonly message: string;
   readonly wakenBy: QueueingHint;

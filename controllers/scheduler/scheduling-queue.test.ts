@@ -46,7 +46,7 @@ void t.test('a gated pod waits until its gates are gone', (t) => {
   t.end();
 });
 
-void t.test('a pod waits until its claims are made from their templates', (t) => {
+void t.test('a pod waits until its ResourceClaims are created from their templates', (t) => {
   const queue = new SchedulingQueue();
   const waiting = pod('a', { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'one-gpu' }] });
   queue.set(waiting, 0);

@@ -7,20 +7,20 @@ import { Heap } from './heap.ts';
 export interface QueueOptions {
   readonly backoffMsFirst?: number;
   readonly backoffMsMax?: number;
-  /** the longest time before a refused pod is tried again without an event */
+  /** how long an unschedulable pod waits for an event before it is retried anyway */
   readonly unschedulableMsMax?: number;
 }
 
 /**
- * True if the event may make a refused pod fit. Equivalent pods share one function, so it runs once per event for all
- * of them.
+ * True if the event may make an unschedulable pod fit. Equivalent pods share one function, so it runs once per event
+ * for all of them.
  */
 export type QueueingHint = (event: ClusterEvent) => boolean;
 
-/** the most events to record while a pod is in flight. If more arrive, the pod is always retried */
+/** the most events to record while a pod is in flight. If more arrive, we assume that one of them helps it */
 const missedEventsMax = 64;
 
-/** An entry of the queue: a pod that needs a node, or a group whose pods are scheduled together. */
+/** An entry of the queue: a pod that needs a node, or a PodGroup, whose pods are scheduled together. */
 export type Waiting = Pod | PodGroup;
 
 /** Says how a change affects an object that is already in the queue. */
@@ -41,7 +41,7 @@ interface Entry {
   atMs: number;
   /** true if the object has changed while it was in flight */
   hasNews: boolean;
-  /** undefined if every event may help */
+  /** decides which events cause a retry of an unschedulable entry; if undefined, all events do */
   wakenBy: QueueingHint | undefined;
   /** identifies the entry's current item in a heap; items with an older ticket are stale */
   ticket: number;
@@ -60,7 +60,7 @@ const priorityOf = ({ entry }: Ticket): number => entry.object.spec?.priority ??
  *     backoff        failed; tried again after 1 s, 2 s, 4 s … 10 s
  *     unschedulable  fits on no node; waits for a change that may help, or for five minutes
  *
- * A popped pod is "in flight". If it is then refused, the changes that it missed meanwhile can still wake it.
+ * A popped pod is "in flight". If it then fits on no node, events that arrived meanwhile can still trigger a retry.
  */
 export class SchedulingQueue {
   readonly #entries = new Map<string, Entry>();
@@ -81,7 +81,7 @@ export class SchedulingQueue {
     this.#options = { backoffMsFirst: 1000, backoffMsMax: 10_000, unschedulableMsMax: 300_000, ...options };
   }
 
-  /** Adds or updates a pod without a node, or a group of them. Ignores gated pods until their gates are removed. */
+  /** Adds or updates an unscheduled pod or a PodGroup. Ignores a pod while it has scheduling gates. */
   set(object: Waiting, nowMs: number, { hasNews = false, hasFailed = false }: RequeueOptions = {}): void {
     const uid = object.metadata?.uid ?? '';
     const known = this.#entries.get(uid);
@@ -123,7 +123,7 @@ export class SchedulingQueue {
     this.#missed.delete(uid);
   }
 
-  /** Takes the next pod or group. It is in flight until `unschedulable`, `retry` or `remove`. */
+  /** Takes the next pod or group. It is in flight until the caller calls `unschedulable`, `retry` or `remove`. */
   pop(nowMs: number): Waiting | undefined {
     this.#flush(nowMs);
     for (let next = this.#active.pop(); next !== undefined; next = this.#active.pop()) {
@@ -175,7 +175,7 @@ export class SchedulingQueue {
     }
   }
 
-  /** The time of the next retry, for callers that found the queue empty. */
+  /** Returns when the next backoff ends, so that a caller knows how long to wait if `pop` returns nothing. */
   nextAtMs(): number | undefined {
     for (let next = this.#backoff.peek(); next !== undefined; next = this.#backoff.peek()) {
       if (next.entry.place === 'backoff' && next.entry.ticket === next.ticket) return next.entry.atMs;
@@ -231,9 +231,9 @@ export class SchedulingQueue {
   }
 }
 
-/** The parts of an object that affect scheduling, including the claims that a controller has created for a pod. */
+/** The parts of an object that affect scheduling, including the ResourceClaims generated for a pod. */
 const partsOf = ({ metadata, spec, status }: Waiting): string =>
   JSON.stringify([spec, metadata?.labels, status?.resourceClaimStatuses]);
 
-/** True if the change may alter the next decision. */
+/** True if the change may affect where, or whether, the object can be scheduled. */
 export const changesDecision = (before: Waiting, after: Waiting): boolean => partsOf(before) !== partsOf(after);

@@ -20,7 +20,7 @@ interface Metric {
 }
 
 /**
- * The replica count stays if the ratio of usage to target is this close to 1. An autoscaler may override this default.
+ * The default tolerance: an autoscaler does not scale while the ratio of usage to target is this close to 1.
  */
 const toleranceDefault = 0.1;
 
@@ -43,7 +43,7 @@ function comparedOf(target: Value, current: Value): readonly { readonly text: st
   );
 }
 
-/** `4 pods × 150% ÷ 50% = 12` */
+/** Formats the replica calculation for one metric: `4 pods × 150% ÷ 50% = 12`. */
 function arithmetic(metric: Metric, current: Metric, replicas: number): string {
   const [now, wanted] = comparedOf(metric.target ?? {}, current.current ?? {});
   if (now === undefined || wanted === undefined) return 'not measured';
@@ -55,7 +55,7 @@ function arithmetic(metric: Metric, current: Metric, replicas: number): string {
 }
 
 /**
- * Shows how an autoscaler calculates the number of pods. The autoscaler takes the highest result, clamped to its
+ * Shows how an autoscaler calculates the number of pods. It uses the highest result of all its metrics, clamped to its
  * minimum and maximum.
  */
 export function autoscalerFacts(object: AnyObject): readonly Fact[] {

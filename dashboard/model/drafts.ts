@@ -15,8 +15,8 @@ export type DraftAction =
   | { readonly type: 'rollback' };
 
 /**
- * Asks the proxy to make the change `wish` to the object `of`. With `isDryRun`, the API server only checks the change
- * and stores nothing.
+ * Asks the proxy to change an object: `of` is the object, and `wish` is the change. With `isDryRun`, the API server
+ * only checks the change and stores nothing.
  */
 export interface DraftRequest {
   readonly of: ObjectRef;

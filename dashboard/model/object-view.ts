@@ -7,9 +7,9 @@ export interface ObjectRequest {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
-  /** RFC 3339; '' for now */
+  /** the moment at which to show the object, in RFC 3339; '' means the present */
   readonly at: string;
-  /** shows the values of a Secret */
+  /** true to show the values of a Secret */
   readonly reveals?: boolean;
 }
 

@@ -3,7 +3,7 @@ import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 import { ask, welcome } from './live.ts';
 import { changeQuery, namespace } from './route.ts';
 
-/** The kinds in the order in which people look for them. The navigation lists all other kinds after these. */
+/** The sections of the navigation, with the most used kinds first. All other kinds are listed after these. */
 export const groups: readonly { readonly title: string; readonly kinds: Readonly<Record<string, string>> }[] = [
   {
     title: 'Workloads',
@@ -54,7 +54,7 @@ const byId = computed(() => new Map(kinds.value.map((kind) => [kind.id, kind])))
 export const kindNamed = (id: string): KindInfo | undefined => byId.value.get(id);
 
 /**
- * Selects the kubeconfig's namespace, for users who may not list namespaces. They usually have access to just that one.
+ * Selects the kubeconfig's namespace if the user is not allowed to list namespaces. It is usually their only one.
  */
 function onlyOwnNamespace(): void {
   const own = welcome.value?.namespace ?? 'default';

@@ -1,4 +1,4 @@
-/** The tab's one connection to the proxy, and its exchanges. */
+/** The tab's WebSocket to the proxy. It carries all exchanges: requests with their responses. */
 import { signal } from '@preact/signals';
 import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName } from '../model/messages.ts';
 import type { Failure, FromPage, FromProxy, InputOf, TopicName, ValueOf, Welcome } from '../model/messages.ts';
@@ -64,7 +64,7 @@ function connect(secret: string): void {
     if (isAdmitted) failChanges();
     isAdmitted = false;
     if (code === endedCode || code === notAdmittedCode) {
-      // keep no cluster data in the page
+      // the session is over, so forget the key and the open exchanges
       key = '';
       exchanges.clear();
       connection.value = code === endedCode ? 'ended' : 'refused';

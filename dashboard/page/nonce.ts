@@ -1,2 +1,2 @@
-/** Returns the page's nonce. Styles that a library adds need it, or the content security policy blocks them. */
+/** Returns the page's nonce. The content security policy blocks any style that a library adds without it. */
 export const styleNonce = (): string => document.querySelector<HTMLLinkElement>('link[rel=stylesheet]')?.nonce ?? '';

@@ -31,7 +31,7 @@ export function href(parts: readonly string[], query: Readonly<Record<string, st
   return `#/${path}${kept.size > 0 ? `?${kept.toString()}` : ''}`;
 }
 
-/** Changes parts of the query without a new entry in the browser's history. */
+/** Changes the given query parameters without adding an entry to the browser's history. */
 export function changeQuery(query: Readonly<Record<string, string>>): void {
   const { view, parts, query: old } = route.value;
   const next = href(view === '' ? [] : [view, ...parts], { ...old, ...query });

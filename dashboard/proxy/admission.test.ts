@@ -42,7 +42,7 @@ void t.test('socketRefusal needs the exact origin', (t) => {
   t.end();
 });
 
-void t.test('Admission exchanges a link once for a key, which is valid until the dashboard exits', (t) => {
+void t.test('a single-use link is exchanged for a key, which is valid until the dashboard exits', (t) => {
   const admission = new Admission();
   const first = admission.newLink();
   const second = admission.newLink();
@@ -50,8 +50,8 @@ void t.test('Admission exchanges a link once for a key, which is valid until the
   t.equal(admission.useLink(''), undefined);
   const key = admission.useLink(second) ?? '';
   t.ok(admission.hasKey(key));
-  t.equal(admission.useLink(second), undefined, 'used before');
+  t.equal(admission.useLink(second), undefined, 'the link was already used');
   t.notOk(admission.hasKey(second), 'a link is not a key');
-  t.notOk(new Admission().hasKey(key), 'another run');
+  t.notOk(new Admission().hasKey(key), 'a restarted dashboard rejects the key');
   t.end();
 });

@@ -56,7 +56,7 @@ const headersFor = (port: number, nonce: string): Record<string, string> => ({
   'cache-control': 'no-store',
 });
 
-/** Serves the page, and connects its tabs with the handlers. It listens on 127.0.0.1 only. */
+/** Serves the page, and connects each browser tab's WebSocket to the handlers. It listens on 127.0.0.1 only. */
 export class DashboardServer {
   readonly #server: Server;
   readonly #files: ReadonlyMap<string, PageFile>;

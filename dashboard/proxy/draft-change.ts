@@ -23,10 +23,7 @@ interface Template {
   };
 }
 
-/**
- * Returns the object with the pod template of the newest ReplicaSet before the current one, like `kubectl rollout
- * undo`.
- */
+/** Returns a copy of the Deployment with the pod template of its previous revision, like `kubectl rollout undo`. */
 export function rolledBack(deployment: AnyObject, sets: readonly AnyObject[]): AnyObject {
   const own = sets.filter(({ metadata }) =>
     metadata?.ownerReferences?.some(({ uid }) => uid === deployment.metadata?.uid),

@@ -2,11 +2,11 @@ import { sleep, systemClock } from '../../base/clock.ts';
 
 /** The longest time that background work pauses for a page load. A browser needs this long on a busy machine. */
 const loadMsMax = 2000;
-/** How long background work pauses at the start, when the dashboard opens a browser. */
+/** How long background work pauses at startup, while the dashboard launches a browser. */
 const startMsMax = 1000;
 const pollMs = 10;
 
-/** Gives a page's first view priority over reading objects in the background. */
+/** Pauses the background reading of objects while a browser loads the page, so that the first view appears sooner. */
 export class PageLoading {
   #endMs = systemClock.monotonicMs() + startMsMax;
 

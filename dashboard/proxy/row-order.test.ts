@@ -16,7 +16,7 @@ void t.test('arrangeRows sorts and filters', (t) => {
   t.strictSame(namesOf({ filter: '' }), ['api', 'web-9', 'web-10'], 'by namespace and name, numbers in numeric order');
   t.strictSame(namesOf({ filter: '', sortBy: 2, isDescending: true }), ['web-9', 'web-10', 'api']);
   t.strictSame(namesOf({ filter: '', sortBy: -1, isDescending: true }), ['web-9', 'web-10', 'api'], 'by namespace');
-  t.strictSame(namesOf({ filter: 'RUNNING web' }), ['web-10'], 'every word, in any column');
+  t.strictSame(namesOf({ filter: 'RUNNING web' }), ['web-10'], 'each word must match some column');
   t.strictSame(namesOf({ filter: 'a ' }), ['api'], 'a trailing space is ignored');
   t.end();
 });

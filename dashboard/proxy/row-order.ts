@@ -3,8 +3,8 @@ import type { Cell, TableRequest, TableRow } from '../model/tables.ts';
 const numberDigits = 20;
 
 /**
- * Returns a string that sorts in natural order: `web-9` before `web-10`.
- * Sorting 10,000 rows with Intl.Collator would take 0.1 s.
+ * Returns a sort key for natural order: `web-9` before `web-10`. Intl.Collator is too slow for this: it takes 0.1 s for
+ * 10,000 rows.
  */
 const orderKey = (text: string): string =>
   text.toLowerCase().replaceAll(/\d+/g, (digits) => digits.padStart(numberDigits, '0'));
@@ -27,7 +27,7 @@ function compareKeys(a: number | string, b: number | string): number {
   return typeof b === 'number' ? 1 : compare(a, b);
 }
 
-/** Returns the rows that contain every word of the filter, in the order that the request names. */
+/** Returns the rows that contain every word of the filter, sorted as the request specifies. */
 export function arrangeRows(
   rows: Iterable<TableRow>,
   { filter, sortBy, isDescending = false }: Pick<TableRequest, 'filter' | 'sortBy' | 'isDescending'>,

@@ -14,12 +14,12 @@ export interface View<T extends TopicName> {
   readonly read: (request: InputOf<T>) => ValueOf<T> | Promise<ValueOf<T>>;
   /** selects the part of the value that is compared to decide whether to send it again; by default the whole value */
   readonly essence?: (value: ValueOf<T>) => unknown;
-  /** the polling interval, because some values change without a change of the record */
+  /** the polling interval, for values that can change while the cluster record stays the same */
   readonly againMs: number;
 }
 
 /**
- * Sends the result of `read`, and sends it again whenever a change of the record or of the page's request alters it.
+ * Calls `read` whenever the cluster record or the browser's request changes, and sends the result if it is new.
  */
 export const sendChanges =
   <T extends TopicName>(record: ClusterRecord, { read, essence = (all) => all, againMs }: View<T>): Handler<T> =>

@@ -68,7 +68,7 @@ export const showEvidence =
       await send(evidence);
     };
     await add(field === undefined ? {} : fieldLines(record, request, atMs));
-    // logs are available only for the present
+    // logs can be read only for the live state, not for a time in the past
     if (of.kind === 'pods' && object !== undefined && atMs === Infinity) {
       const read = log === undefined ? {} : await logOf(api, request);
       const cluster = new RecordView(record, knows, systemClock.nowMs());

@@ -12,7 +12,7 @@ const sourcesMax = 50;
 const tailLines = 500;
 const quietMs = 150;
 /**
- * The maximum number of lines buffered for the page.
+ * The maximum number of lines buffered for the browser.
  * Beyond it, reading pauses, which applies backpressure to the server.
  */
 const waitingLinesMax = 5000;
@@ -122,7 +122,7 @@ class LogReader {
       this.#bell.ring();
       while (this.#waiting.length > waitingLinesMax && !this.#signal.aborted) await sleep(quietMs);
     }
-    // the last line may lack a newline. Text without a time is a message of the kubelet, and must not move the cursor
+    // the last line may lack a newline. Skip it if it has no timestamp: the kubelet wrote it, not the container
     if (/^\d\S+ /.test(rest)) add(rest);
   }
 }

@@ -61,7 +61,7 @@ function withPresent(view: UseView, usages: readonly Usage[]): UseView {
   };
 }
 
-/** The pods of a workload share a name prefix, so filtering by it excludes most other pods. */
+/** Returns the common prefix of a workload's pod names. Filtering by it excludes most other pods. */
 function commonPrefix([first = '', ...others]: readonly string[]): string {
   let length = first.length;
   for (const name of others) while (!name.startsWith(first.slice(0, length))) length--;

@@ -20,7 +20,7 @@ const pod = (image: string, ready: string, more: object = {}): AnyObject =>
     status: { conditions: [{ type: 'Ready', status: ready, lastProbeTime: image }] },
   }) as unknown as AnyObject;
 
-void t.test('differencesOf names the fields, and the programs that set them', (t) => {
+void t.test('differencesOf names the changed fields, and the field managers that set them', (t) => {
   t.strictSame(differencesOf(pod('web:1', 'True'), pod('web:2', 'False')), [
     { path: 'spec.containers[web].image', before: 'web:1', after: 'web:2', by: 'kubectl-edit' },
     { path: 'status.conditions[Ready].status', before: 'True', after: 'False', by: 'kubelet' },

@@ -89,7 +89,7 @@ interface Owner {
 }
 
 /**
- * True if a manager's `fieldsV1` contains the path. Such fields look like this: `{"f:spec": {"f:containers":
+ * True if a manager's `fieldsV1` contains the path. An example of `fieldsV1`: `{"f:spec": {"f:containers":
  * {"k:{\"name\":\"web\"}": {"f:image": {}}}}}`.
  */
 function owns(fields: object | undefined, steps: readonly Step[]): boolean {
@@ -99,7 +99,7 @@ function owns(fields: object | undefined, steps: readonly Step[]): boolean {
     // an empty map means that the manager owns the whole value, with all fields below it
     if (Object.keys(here).length === 0) return true;
     const keys = Object.keys(here);
-    // an item is named by a string, or by a number such as a port
+    // the key of a list item is a string, or a number such as a port
     const spellings = [JSON.stringify(item), `:${item},`, `:${item}}`];
     const key =
       field === undefined
@@ -118,7 +118,7 @@ function managerOf(object: AnyObject, steps: readonly Step[]): string | undefine
   return owners.sort((a, b) => (b.time ?? '').localeCompare(a.time ?? ''))[0]?.manager;
 }
 
-/** Returns the fields that differ, with status fields last. Fields that change with every write do not count. */
+/** Returns the fields that differ, with status fields last. Skips fields that change with every write. */
 export function differencesOf(before: AnyObject, after: AnyObject, textOf = yamlValue): Difference[] {
   const found: Difference[] = [];
   compare(before, after, [], (steps, old, now) => {

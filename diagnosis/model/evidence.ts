@@ -3,7 +3,7 @@ import type { Cause, EventNote } from './causes/cause.ts';
 import type { Mistake } from './mistakes/suspect.ts';
 import type { AnyObject, ObjectLink } from './object.ts';
 
-/** The details of a problem, which the page shows after a click. */
+/** Asks for the details of a problem, which the dashboard shows when the user clicks on the problem. */
 export interface EvidenceRequest {
   readonly of: ObjectLink;
   /** the object from whose template the broken object was created */
@@ -29,7 +29,7 @@ export interface NodeVerdict {
   readonly reasons: readonly string[];
 }
 
-/** The proxy sends the evidence several times, each time with more of these fields. */
+/** The dashboard's proxy sends the evidence to the page several times, each time with more of these fields. */
 export interface Evidence {
   readonly excerpt?: readonly YamlLine[];
   /** the object that the excerpt is from. It is the one to edit, for example the Deployment rather than its pod */
@@ -54,12 +54,12 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
   return 'jobTemplate' in owner.spec ? `spec.jobTemplate.spec.template.${field}` : undefined;
 }
 
-/** Adds to a cause the mistake that was found in its container's log and settings. */
+/** Merges a mistake, found by inspecting the container's log and settings, into the cause. */
 export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
   if (mistake === undefined) return cause;
   if (cause.isAdviceFinal === true) return { ...cause, why: `${mistake.why} ${cause.why}`, isVague: false };
-  // the mistake's advice replaces the cause's in two cases: the cause is vague, or the cause has no log and the mistake
-  // names a field. Other causes, such as a failed probe, keep their advice, because the mistake may be unrelated
+  // the mistake's advice replaces the cause's if the cause is vague, or if the cause has no log and the mistake names a
+  // field. Other causes, such as a failed probe, keep their advice, because the mistake may be unrelated
   const isReplaced = cause.isVague === true || (cause.log === undefined && mistake.field !== undefined);
   const both = isGuess(mistake.advice) ? [cause.advice, mistake.advice] : [mistake.advice, cause.advice];
   return {

@@ -1,4 +1,4 @@
-/** A resource that the API server lists. `id` is `pods` or `deployments.apps`, as kubectl accepts it. */
+/** A resource from API discovery. `id` is its name as kubectl accepts it, such as `pods` or `deployments.apps`. */
 export interface KindInfo {
   readonly id: string;
   readonly kind: string;
@@ -7,7 +7,7 @@ export interface KindInfo {
   readonly resource: string;
   readonly isNamespaced: boolean;
   readonly verbs: readonly string[];
-  /** defined by a CustomResourceDefinition or another API server */
+  /** true if a CustomResourceDefinition or an aggregated API server defines the resource */
   readonly isCustom: boolean;
 }
 

@@ -33,7 +33,7 @@ export interface ReplicasView {
   readonly replicas: readonly ReplicaView[];
   /** the newest first */
   readonly elections: readonly Election[];
-  /** the replicas that run the controllers and the scheduler */
+  /** the current leader (Lease holder) of the controllers and of the scheduler, keyed by component */
   readonly holders: Readonly<Record<string, string>>;
   /** the actions that the page offers as buttons in teaching mode; empty without --teach */
   readonly actions: readonly ReplicaAction[];

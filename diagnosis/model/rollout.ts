@@ -22,7 +22,7 @@ export interface RolloutPod {
   readonly level: Level;
 }
 
-/** Pods with the same template: those of a ReplicaSet. */
+/** Pods with the same template, such as those of one ReplicaSet. */
 export interface RolloutGroup {
   readonly name: string;
   readonly wanted: number;
@@ -32,13 +32,13 @@ export interface RolloutGroup {
 export interface RolloutFrame {
   /** the time since the start of the rollout */
   readonly afterMs: number;
-  /** the latest event */
+  /** describes the change that led to this frame */
   readonly event: string;
   readonly groups: readonly RolloutGroup[];
 }
 
 export interface Rollout {
-  /** RFC 3339; '' if there was none within the last hour */
+  /** when the rollout began, in RFC 3339; '' if there was no rollout within the last hour */
   readonly since: string;
   readonly frames: readonly RolloutFrame[];
 }

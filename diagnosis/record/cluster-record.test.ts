@@ -60,7 +60,7 @@ void t.test('versionAt finds each version of the last hour', (t) => {
   t.end();
 });
 
-void t.test('a write without a visible difference is not recorded as a change, and the past stays readable', (t) => {
+void t.test('a write to managedFields alone is not recorded as a change, and older versions stay readable', (t) => {
   const { record, at } = recordAt();
   const kind = 'deployments.apps';
   record.putListed(kind, [deployment('web', 1)]);
@@ -139,7 +139,7 @@ void t.test('the record holds no values of Secrets', (t) => {
   t.end();
 });
 
-void t.test('the record follows adoption and orphaning, even into a cycle of owners', async (t) => {
+void t.test('the record tracks adoption and orphaning, even if the owner references form a cycle', async (t) => {
   const { record } = recordAt();
   const random = seededRandom(1);
   const kind = 'deployments.apps';

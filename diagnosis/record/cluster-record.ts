@@ -15,7 +15,7 @@ import { pack, packWithDictionary, packTogether, unpack, unpackWithDictionary } 
 import type { Packed, PackedTogether } from './packed.ts';
 
 export const changeAgeMsMax = 3_600_000;
-/** The memory limit for the history. The current state takes at most about 1 KB per object. */
+/** The memory limit for the history. It excludes the current state, which takes up to about 1 KB per object. */
 export const changeBytesMax = 32 * 1024 * 1024;
 const changeBytesEach = 200;
 
@@ -23,7 +23,7 @@ export interface Change {
   readonly id: number;
   atMs: number;
   /**
-   * the object's resource version. It orders changes within one second, since past timestamps are whole seconds
+   * the object's resource version. It breaks ties in `atMs`, which is in whole seconds for imported changes
    */
   readonly version: number;
   readonly type: 'created' | 'changed' | 'deleted';
@@ -31,8 +31,7 @@ export interface Change {
   /** true if a user or an external program made the change, not one of the cluster's own components */
   readonly isIntended: boolean;
   /**
-   * the object before this change, compressed with the object after the change as the dictionary; undefined for a new
-   * object
+   * the version before this change, compressed using the version after it as the dictionary; undefined if newly created
    */
   before: Packed | undefined;
   /** the changes of the same object before and after this one */
@@ -128,7 +127,7 @@ export class ClusterRecord {
     return this.#objects;
   }
 
-  /** Calls `listener` after each change. It should only record that something changed. */
+  /** Calls `listener` after each change. The listener should do no more than note that something changed. */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -206,7 +205,7 @@ export class ClusterRecord {
     return { before, after };
   }
 
-  /** Imports listed objects, which may have existed for a long time. */
+  /** Imports the result of a list request. Its objects may be old, so they are not recorded as newly created. */
   putListed(kind: string, listed: readonly AnyObject[]): void {
     const isKnown = ({ metadata }: AnyObject): boolean => this.#objects.has(metadata?.uid ?? '');
     // objects may be known from an earlier, interrupted list. They may have changed since, so record them as updates
@@ -240,13 +239,13 @@ export class ClusterRecord {
     this.tell();
   }
 
-  /** Records an event, which may explain a state. */
+  /** Records a Kubernetes Event, which may explain an object's state. */
   putEvent(event: AnyObject): void {
     this.events.put(event);
     this.tell();
   }
 
-  /** Notifies the listeners that something has changed, which may be outside of this record. */
+  /** Notifies the listeners. Callers also use this to announce changes outside of this record. */
   tell(): void {
     for (const listener of this.#listeners) listener();
   }
@@ -297,7 +296,7 @@ export class ClusterRecord {
     for (const owner of owners) this.#owned.set(owner, (this.#owned.get(owner) ?? new Set()).add(recorded));
   }
 
-  /** Imports older history from `past`, which covers the time before this record's first lists. */
+  /** Imports older history from `past`, which covers the time before this record's objects were first listed. */
   addPast(past: ClusterRecord): void {
     for (const object of past.#objects.values()) {
       const known = this.#objects.get(object.link.uid);

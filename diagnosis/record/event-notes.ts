@@ -32,7 +32,7 @@ export class EventNotes {
     const notes = this.#byObject.get(uid) ?? new Map<string, EventNote>();
     const id = metadata?.uid ?? '';
     const container = /\{(.+)\}$/.exec(involvedObject?.fieldPath ?? '')?.[1];
-    // move the object to the end, because the map is in the order of the newest events
+    // move the object to the end of the map, so that the least recently updated object is evicted first
     this.#byObject.delete(uid);
     this.#byObject.set(uid, notes);
     notes.delete(id);

@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { lastAppliedAnnotation } from '../../api/meta/annotations.ts';
 import type { AnyObject } from '../model/object.ts';
 
-/** Differs in each run, so that the digests cannot be looked up in a table. */
+/** Random for each process, so that a secret cannot be found by looking up its digest in a precomputed table. */
 const salt = randomBytes(16);
 const digestCharacters = 6;
 

@@ -1,7 +1,7 @@
 import { sliceKind } from '../model/causes/service-causes.ts';
 import type { KindInfo } from '../model/kinds.ts';
 
-/** Kinds that only duplicate other kinds, or change all the time. */
+/** These kinds are not recorded, because they only duplicate other kinds or change all the time. */
 const ignoredKinds = new Set([
   'leases.coordination.k8s.io',
   'endpoints',

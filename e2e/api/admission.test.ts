@@ -66,7 +66,7 @@ async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
 void t.test('admission plugins check and modify the requests of kubectl', { skip }, async (t) => {
   const kubectl = await start(t);
   // A new quota is recounted after two seconds, and the recount misses objects that were admitted but are not stored
-  // yet. So create the quota for the second test early.
+  // yet. So create the second subtest's quota now, so that its recount is over before that subtest creates pods.
   await createNamespace(kubectl, 'many');
   await kubectl('create quota five -n many --hard=pods=5');
 
@@ -77,7 +77,7 @@ void t.test('admission plugins check and modify the requests of kubectl', { skip
       const { out } = await kubectl('get quota small -n q -o json');
       return (JSON.parse(out || '{}') as { status?: { used?: Record<string, string> } }).status?.used?.[name] ?? '';
     };
-    await eventually('the quota is counted', async () => (await used('count/configmaps')) === '1');
+    await eventually('the quota has a status', async () => (await used('count/configmaps')) === '1');
     const cpu = { resources: { requests: { cpu: '100m' } } };
     const head = 'Error from server (Forbidden): error when creating "STDIN":';
     t.equal(
@@ -85,7 +85,7 @@ void t.test('admission plugins check and modify the requests of kubectl', { skip
       `${head} pods "a" is forbidden: failed quota: small: must specify requests.cpu for: c`,
     );
     t.equal((await kubectl('create -f -', pod('a', 'q', cpu))).out, 'pod/a created');
-    await eventually('it is charged', async () => (await used('pods')) === '1');
+    await eventually('the quota counts the pod', async () => (await used('pods')) === '1');
     t.equal(await used('requests.cpu'), '100m');
     t.equal(
       (await kubectl('create -f -', pod('b', 'q', cpu))).err,
@@ -108,7 +108,7 @@ void t.test('admission plugins check and modify the requests of kubectl', { skip
   await t.test('concurrent pod creations never exceed the quota', async (t) => {
     const used = async (): Promise<string> =>
       (await kubectl('get quota five -n many -o jsonpath={.status.used.pods}')).out;
-    await eventually('the quota is counted', async () => (await used()) === '0');
+    await eventually('the quota has a status', async () => (await used()) === '0');
     const items = Array.from({ length: 12 }, (_, i) => pod(`p${i}`, 'many'));
     const half = (from: number) => ({ apiVersion: 'v1', kind: 'List', items: items.slice(from, from + 6) });
     await Promise.all([kubectl('create -f -', half(0)), kubectl('create -f -', half(6))]);

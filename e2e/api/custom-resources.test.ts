@@ -70,7 +70,7 @@ void t.test('kubectl manages custom resources', { skip: kubectl === '' && 'no ku
   t.match(await words('scale', 'ct/a', '--replicas=4'), /scaled/);
   t.match(await words('apply', '--server-side', '-f', cronTab('c', { image: 'y' })), /c serverside-applied/);
   t.match(await words('get', 'ct', '--field-selector=spec.image=y', '-o', 'name'), /^crontab.stable.example.com\/c\n$/);
-  t.match(await words('get', 'all'), /crontab.stable.example.com\/a/, 'the category shows it');
+  t.match(await words('get', 'all'), /crontab.stable.example.com\/a/, 'CronTabs are in the category all');
   t.match(
     await words('patch', 'ct', 'a', '--type=json', '-p', '[{"op":"replace","path":"/spec/image","value":"z"}]'),
     /patched/,
@@ -103,8 +103,8 @@ void t.test('@kubernetes/client-node manages custom resources', async (t) => {
   };
   t.match(listed.items, [{ kind: /^CronTab$/, apiVersion: `${group}/v1`, spec: { image: 'x' } }]);
   const events: string[] = [];
-  // start the watch from a list of the same server. With a version from the other server, this one may reject the watch
-  // as too old, because its cache of the kind began later
+  // list and watch on the same server. It may reject a resourceVersion from the other server as too old, because its
+  // own watch cache for this kind started later
   const here = (await config.makeApiClient(CustomObjectsApi).listNamespacedCustomObject(place)) as typeof listed;
   const { resourceVersion } = here.metadata;
   const watch = await new Watch(config).watch(

@@ -5,11 +5,14 @@ import { deploymentSteps } from '../testing/cases/kubectl-workloads.ts';
 import { createNamespace, ShellSession } from '../testing/shell-session.ts';
 import type { Step } from '../testing/shell-session.ts';
 
-t.setTimeout(700_000); // only catches a hang; busy machines are slow
+t.setTimeout(700_000); // generous, because busy machines are slow; it is only meant to catch a hang
 const [current, ...versions] = kubectlBinaries();
 const skip = versions.length === 0 && 'no kubectl.1.NN is installed beside kubectl';
 
-/** Steps with the largest differences between versions: protobuf, discovery, OpenAPI, watches, strategic merge. */
+/**
+ * Steps that cover the areas in which kubectl versions differ most: protobuf, discovery, OpenAPI, watches, strategic
+ * merge.
+ */
 const versionSteps: readonly Step[] = [
   ['kubectl version', /Server Version: .*v1\.37\.\d/],
   ['kubectl api-resources --api-group=apps -o name', /^deployments.apps$/m],

@@ -1,6 +1,6 @@
 /**
- * StorageVersionMigrations retire old versions of custom resources. The controllers run with the same identity as in a
- * cluster.
+ * Tests that a StorageVersionMigration removes an old stored version of a custom resource. The controllers run as the
+ * user system:kube-controller-manager, as in a real cluster.
  */
 import t from 'tap';
 import type { CustomResourceDefinition } from '../../api/types/apiextensions-v1.ts';

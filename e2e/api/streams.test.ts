@@ -22,7 +22,7 @@ const transports: readonly (readonly [name: string, env: Readonly<Record<string,
 /** Longer than the 16 KiB that Node.js allows for request headers by default. */
 const longerThanNodesHeaders = 'a'.repeat(20_000);
 
-void t.test('exec on the embedded runtime fails with the reason', { skip: noKubectl }, async (t) => {
+void t.test('exec on the embedded runtime fails, and the error says why', { skip: noKubectl }, async (t) => {
   const node = await startOneNode(t);
   await node.run('web', {});
   await node.untilPhase('web', 'Running');
@@ -94,7 +94,7 @@ void t.test('exec, attach and port-forward work with containers of containerd', 
       t.match(await attached(node, env), /got hello/);
       const debug = ['debug', '-i', 'web', `--image=${testImage}`, '--image-pull-policy=Never', '--target=c'];
       const script = 'while read word; do echo "$word: $(cat /proc/1/cmdline)"; done';
-      t.match(await typed(node, [...debug, '--', 'sh', '-c', script], env), /hello: httpd/, 'sees the target');
+      t.match(await typed(node, [...debug, '--', 'sh', '-c', script], env), /hello: httpd/, 'PID 1 is the target');
       t.equal(await forwarded(node, env), 'it works\n');
     });
   }
@@ -106,7 +106,7 @@ const attached = (node: OneNode, env: Readonly<Record<string, string>>): Promise
 /** only catches hangs; busy machines are slow */
 const endMsMax = 180_000;
 
-/** Types `hello`. It closes the input only after the answer, because closing it would detach at once. */
+/** Runs kubectl and writes `hello` to its stdin. Keeps stdin open until the answer, as kubectl detaches at EOF. */
 async function typed(
   { kubeconfig }: OneNode,
   args: readonly string[],

@@ -44,8 +44,8 @@ await api.admin.request('POST', configMaps, { body: { metadata: { name: 'a' }, d
 const pick = <T>(random: Random, values: readonly T[]): T => values[random.below(values.length)]!;
 
 /**
- * Returns a call, and a string that its answer must contain. The server echoes the body of a review, so a large request
- * also gets a large answer.
+ * Returns a call, and a string that its answer must contain. The server echoes the body of an access review, so a large
+ * request also gets a large answer.
  */
 function randomCall(random: Random): { call: Call; code: number; echo: string } {
   const leavesAfter = random.below(3) === 0 ? pick(random, stages) : undefined;

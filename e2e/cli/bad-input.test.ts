@@ -25,7 +25,7 @@ import type { RestRequest } from '../../client/rest-client.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const path = '/api/v1/namespaces/default/configmaps';
-/** A cluster of one replica. The first test that needs it starts it, and each test leaves it unchanged. */
+/** A shared cluster of one replica. The test for a port in use starts it, and later tests leave it unchanged. */
 const cluster = await placeCluster(1);
 t.teardown(() => cluster.destroy());
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { kept: 'yes' } };
@@ -313,7 +313,7 @@ void t.test('a data directory in use by another process is refused', async (t) =
   const first = new Foreground(flags(1));
   t.teardown(() => first.stop('SIGKILL'));
   await first.printed(/ready to serve client requests/);
-  refused(t, await kuorum(flags(2)), /^kuorum: .* is in use by another process/, 'a second member on it');
+  refused(t, await kuorum(flags(2)), /^kuorum: .* is in use by another process/, 'a second member');
   t.equal(first.child.exitCode, null, 'the first member keeps running');
   t.equal(await first.stop('SIGTERM'), 0);
   const close = await listening(base + 10);

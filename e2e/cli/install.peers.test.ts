@@ -1,6 +1,6 @@
 /**
- * The package as its users install it: from a file, with npx and from a Git URL, without root, and where npm may not
- * write its cache.
+ * Installs the package as users do: from a file, with npx and from a Git URL. The user is not root, and cannot write to
+ * npm's default cache.
  */
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,13 +11,13 @@ import { execute } from '../../testing/local-cluster.ts';
 import { mustRun, packInto } from '../testing/packed.ts';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 
-t.setTimeout(3_600_000); // npm fetches everything that builds the package; busy machines are slow
+t.setTimeout(3_600_000); // npm downloads all build dependencies; busy machines are slow
 
 const nobody = '65534';
 const isRoot = process.getuid?.() === 0;
 const skip = skipUnlessInstalled('npm', 'git', 'kubectl', ...(isRoot ? ['setpriv', 'unshare', 'ip'] : []));
 
-/** Drops the settings of this test's own npm and of Kuorum's tests, which a user would not have. */
+/** The environment without the variables that npm and Kuorum's test runner set, which a user would not have. */
 const usual = Object.entries(process.env).filter(([name]) => !/^(npm_|KUORUM_|NODE_OPTIONS|TMPDIR)/i.test(name));
 
 /** The home of an ordinary user whose npm cache belongs to root, as it does after `sudo npm`. */
@@ -38,7 +38,7 @@ class Home {
     if (isRoot) await mustRun('chown', 'root', join(this.path, '.npm'));
   }
 
-  /** Runs a line in a folder as the user. It must print only its result, with no warnings. */
+  /** Runs a shell command in `folder` as the user. Asserts that it succeeds and prints no warnings. */
   async run(folder: string, line: string, first: readonly string[] = []): Promise<string> {
     const variables = { ...Object.fromEntries(usual), HOME: this.path, npm_config_update_notifier: 'false' };
     const environment = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
@@ -54,7 +54,7 @@ class Home {
     return stdout;
   }
 
-  /** Runs the main use case in an empty folder. If the test runs as root, the program also has no network. */
+  /** Creates a Deployment with `kuorum run` in an empty folder. If the test runs as root, it does so offline. */
   async useCluster(program: string): Promise<void> {
     const ownNetwork = isRoot ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : [];
     const use =

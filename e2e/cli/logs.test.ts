@@ -31,7 +31,7 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
   await node.untilPhase('slow', 'Running', 'Succeeded');
 
   const followed = await kubectl(['logs', '-f', 'slow']);
-  t.equal(followed.out, 'begun\nended\n', '-f ends with the container, and has its last line');
+  t.equal(followed.out, 'begun\nended\n', '-f prints the last line, and ends when the container exits');
 
   await node.untilPhase('two', 'Succeeded');
   t.equal((await kubectl(['logs', 'two'])).out, 'one\ntwo\nthree\n');

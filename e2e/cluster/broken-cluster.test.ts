@@ -34,7 +34,7 @@ const processes = (): string[] =>
     try {
       return readlinkSync(`/proc/${pid}/fd/1`).startsWith(join(cluster.dataDir, 'logs'));
     } catch {
-      return false; // no process, or one that ended in between
+      return false; // the entry is not a process, or the process has just exited
     }
   });
 
@@ -144,7 +144,7 @@ void t.test('`up` starts nothing when a majority lost its data', async (t) => {
   t.ok(await exists('kept'));
 });
 
-void t.test('`up` and the status name `recover` when a majority is damaged', async (t) => {
+void t.test('`up` and `status` suggest `kuorum recover` when a majority is damaged', async (t) => {
   await damageLog(['replica-1', 'replica-2']);
   const { stderr } = await cluster.tryRun('up', '--detach');
   t.match(stderr, /replica-1 is damaged: .* is corrupt at byte 0\nreplica-2 is damaged: .*\n.*`kuorum recover`/);

@@ -9,8 +9,8 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const kills = 3;
 const electionTimeoutMs = 1000;
 /**
- * The limit for an outage grows by the duration of this many writes, to allow for reconnects and elections on a busy
- * machine.
+ * The time that this many writes usually take is added to the allowed outage, because reconnects and elections are
+ * slower on a busy machine.
  */
 const extraWrites = 30;
 const rounded = (values: readonly number[]): string => values.map((ms) => `${Math.round(ms)} ms`).join(', ');
@@ -57,7 +57,7 @@ void t.test('a cluster of three survives kill -9, pauses and a crash of all repl
     t.ok(Math.min(...outage.outagesMs) < boundMs, `writes continue within a few election timeouts: ${boundMs} ms`);
   });
 
-  await t.test('kill -9 of all replicas at once, then up: no acknowledged write is lost', async (t) => {
+  await t.test('no acknowledged write is lost after kill -9 of all replicas at once and `kuorum up`', async (t) => {
     for (const { pid } of (await cluster.status()).replicas) if (pid !== null) process.kill(pid, 'SIGKILL');
     const before = writers.map((writer) => writer.acknowledged.length);
     await cluster.run('up', '--detach');

@@ -36,9 +36,7 @@ const sysctls = {
   'kernel/keys/root_maxbytes': 25_000_000,
 };
 
-/**
- * Gives this mount namespace its own folders for kubeadm and the kubelet, and links this network with that of `pid`.
- */
+/** Mounts private folders for kubeadm and the kubelet, and adds a veth pair to the network namespace of `pid`. */
 const machineScript = (pid: number): string => `set -e
 mkdir upper work
 mount -t overlay -o lowerdir=/etc,upperdir=upper,workdir=work overlay /etc
@@ -105,7 +103,7 @@ else {
       const joined = output(
         `${command} --node-name stock --cri-socket ${containerd.endpoint} --ignore-preflight-errors all`,
       );
-      // the test does what the kubelet's unit does, because there is no systemd
+      // there is no systemd here, so start the kubelet as its systemd unit would
       const flagsFile = '/var/lib/kubelet/kubeadm-flags.env';
       const written = () => [flagsFile, '/var/lib/kubelet/config.yaml'].every((file) => existsSync(file));
       await Promise.race([joined, eventually('kubeadm has configured the kubelet', written, 300_000)]);

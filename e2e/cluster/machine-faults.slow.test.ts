@@ -1,5 +1,5 @@
 /**
- * Failures that users of k3s, kubeadm and k0s have with several machines. The titles name their bug reports.
+ * Failures that users of k3s, kubeadm and k0s have with several machines. Test titles cite those projects' issues.
  * The tests build on each other.
  */
 import t, { type Test } from 'tap';
@@ -61,7 +61,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.equal(await filesOf(c), '');
   });
 
-  await step('a second machine that fails does not stop the first (k3s#3723, kubeadm#2275)', async (t) => {
+  await step('the first machine keeps working when the second fails (k3s#3723, kubeadm#2275)', async (t) => {
     b.silence();
     t.match(await write(a), /created/);
     b.reconnect();
@@ -69,7 +69,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.match(
       await a.ok('kuorum status'),
       /^a +this machine +voter +\S+ +replica-1 +node-1$/m,
-      'a keeps one of its three replicas',
+      'machine a keeps one of its three replicas',
     );
   });
 
@@ -121,12 +121,12 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     await move(41);
     t.match(await a.ok(`kuorum machine find ${b.address}`), /^Found b at \S+\nNo answer yet from c, d\./);
     await c.ok(`kuorum machine find ${b.address}`);
-    t.match(await d.ok(`kuorum machine find ${a.address}`), /All machines are connected$/, 'a shares its addresses');
+    t.match(await d.ok(`kuorum machine find ${a.address}`), /All machines are connected$/, 'd learns the rest from a');
     for (const machine of [a, b, c]) machine.firewall();
     t.match(await c.until('kuorum status', survives), survives);
   });
 
-  await step('commands that would harm the majority are refused, and dry runs change nothing', async (t) => {
+  await step('commands that would break the quorum are refused, and dry runs change nothing', async (t) => {
     t.match(await d.ok('kuorum machine remove b --dry-run'), /remove the member of replica-4[^]*nothing was changed$/);
     await c.ok('kuorum down');
     await write(a);
@@ -170,7 +170,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.match(await joinBy(c, a, '--replica'), survives, 'its name is free again (k3s#802)');
   });
 
-  await step('a replica that has lost its data heals from other machines', async (t) => {
+  await step('a replica that has lost its data gets it back from other machines', async (t) => {
     await c.ok(
       'kuorum stop replica-5; rm -r "$(dirname "$(kuorum kubeconfig --path)")"/replica-5; kuorum start replica-5',
     );

@@ -1,5 +1,5 @@
 /**
- * Runs the suite with Hydrophone, as for certifying a distribution. Hydrophone starts a pod that runs e2e.test.
+ * Runs the conformance suite with Hydrophone, the tool for certifying distributions. It runs e2e.test in a pod.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +32,7 @@ const layers = {
   },
 };
 
-/** Makes the images of Hydrophone's own pod in `folder`. Resolves with their OCI layout. */
+/** Builds the images for Hydrophone's own pod in `folder`. Resolves with the path of their OCI layout. */
 export const buildHydrophoneImages = (folder: string): Promise<string> =>
   buildImages(folder, layers, [
     { names: [suiteImage], layers: ['shell', 'suite'], config: { Entrypoint: ['kubeconformance'] } },
@@ -68,7 +68,7 @@ interface JunitCase {
   readonly failure?: unknown;
 }
 
-/** Returns the tests that ran, from the folder of a run. */
+/** Reads the JUnit report in a run's output folder, and returns the outcomes of the tests that ran. */
 export function hydrophoneOutcomes(folder: string): TestOutcome[] {
   const parser = new XMLParser({
     ignoreAttributes: false,

@@ -1,6 +1,6 @@
 /** Says which tests need a real container, and why. */
 export interface Obstacle {
-  /** is tested against the full test name, including its `[sig-…]` prefix */
+  /** matched against the full test name, including its `[sig-…]` prefix */
   readonly tests: RegExp;
   readonly why: string;
 }

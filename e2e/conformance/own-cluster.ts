@@ -14,7 +14,7 @@ async function mustRun(...args: string[]): Promise<void> {
 
 /**
  * Starts one replica and two nodes with real containers, using `kuorum up` and a separate image store. `addons` replace
- * the proxy and the nameserver. `buildMore` makes further images in a folder.
+ * the built-in Service proxy and DNS server. `buildMore` builds extra images in the given folder.
  */
 export async function startOwnCluster(
   addons: readonly Addon[] = [],
@@ -23,7 +23,7 @@ export async function startOwnCluster(
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-conformance-images-'));
   process.env['KUORUM_IMAGES'] = join(folder, 'store');
   const removeImages = async (): Promise<void> => {
-    // this also deletes files that belong to subordinate users
+    // prune first, because `rm` may be unable to delete image files that are owned by subordinate uids
     await mustRun('image', 'prune', '--all');
     await rm(folder, { recursive: true, force: true });
   };
@@ -35,7 +35,7 @@ export async function startOwnCluster(
       replicas: 1,
       lease: '60s',
       runtime: 'oci',
-      // some tests expect a pull to fail, so `offline: 'wait'` keeps nodes from simulating such pods
+      // some tests expect a pull to fail; without `offline: 'wait'`, the node would simulate the pod instead
       settings: {
         nodes: { offline: 'wait' },
         network: { proxy: addons.includes('kube-proxy') ? 'external' : 'builtin' },

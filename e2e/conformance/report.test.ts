@@ -91,7 +91,7 @@ void t.test('obstacleOf returns why a test needs real containers', async (t) => 
   );
 });
 
-void t.test('tableOf counts the tests of each group', async (t) => {
+void t.test('tableOf counts the outcomes in each test area', async (t) => {
   const outcomes = [
     { name: '[sig-node] Pods a', outcome: 'passed' },
     { name: '[sig-node] Pods b', outcome: 'unsupported' },
@@ -105,7 +105,7 @@ void t.test('tableOf counts the tests of each group', async (t) => {
   ]);
 });
 
-void t.test('setOf puts a test into one set at most', async (t) => {
+void t.test('setOf assigns a test to at most one test set, by the tags in its name', async (t) => {
   const cases = {
     '[sig-apps] Job a': 'kind',
     '[sig-apps] Job a [Conformance]': undefined,

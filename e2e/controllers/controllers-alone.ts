@@ -7,10 +7,10 @@ import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts'
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { startTestServer, testLog } from '../../testing/api-server.ts';
 
-/** the leader lease is long, because there is no standby controller to take over, and a busy machine is slow */
+/** a long leader lease, so that it does not expire on a busy machine. No standby controller is waiting for it */
 const timing = { leaseDurationMs: 120_000, renewDeadlineMs: 90_000, retryPeriodMs: 500 };
 
-/** Starts an API server and the controllers, with their identity in a cluster. There is no scheduler and no node. */
+/** Starts an API server and the controllers, which run as system:kube-controller-manager. No scheduler or node runs. */
 export async function startControllersAlone(test: Test) {
   const { ca, kubeClient, stop } = await startTestServer();
   test.teardown(stop);

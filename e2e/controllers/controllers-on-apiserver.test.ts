@@ -51,16 +51,16 @@ void t.test('controllers roll out, roll back and delete a Deployment', async (te
       all.every((pod: Pod) => pod.spec?.containers[0]?.image === image)
     );
   };
-  await eventually('available', settled('web:1', 3));
+  await eventually('3 pods are available', settled('web:1', 3));
   await eventually('the rollout is reported complete', async () => {
     const conditions = (await client.get('web', 'default')).status?.conditions ?? [];
     return conditions.find((c) => c.type === 'Progressing')?.reason === 'NewReplicaSetAvailable';
   });
   const image = (name: string) => ({ spec: { template: { spec: { containers: [{ name: 'c', image: name }] } } } });
   await client.patch('web', 'strategic', image('web:2'), 'default');
-  await eventually('rolled', settled('web:2', 3));
+  await eventually('the new image is rolled out', settled('web:2', 3));
   await client.patch('web', 'merge', { spec: { replicas: 5 } }, 'default');
-  await eventually('scaled', settled('web:2', 5));
+  await eventually('it is scaled to 5 pods', settled('web:2', 5));
   await client.patch('web', 'strategic', image('web:1'), 'default');
   await eventually('rolled back', settled('web:1', 5));
   const sets = await list(replicaSets);
@@ -77,7 +77,7 @@ void t.test('controllers roll out, roll back and delete a Deployment', async (te
     return (await versions()) === before;
   });
   await client.delete('web', 'default', { propagationPolicy: 'Background' });
-  await eventually('collected', async () => {
+  await eventually('its ReplicaSets and pods are garbage collected', async () => {
     await runPods();
     return (await list(replicaSets)).length + (await list(pods)).length === 0;
   });
@@ -85,8 +85,8 @@ void t.test('controllers roll out, roll back and delete a Deployment', async (te
 
 void t.test('controllers maintain endpoints, service accounts and namespaces', async (test) => {
   const { admin, list, exists, runPods } = await startControllersAlone(test);
-  await eventually('account', () => exists(serviceAccounts, 'default'));
-  await eventually('CA', () => exists(configMaps, 'kube-root-ca.crt'));
+  await eventually('the default service account exists', () => exists(serviceAccounts, 'default'));
+  await eventually('the root CA is published', () => exists(configMaps, 'kube-root-ca.crt'));
   await admin
     .resource(nodes)
     .create({ metadata: { name: 'n1' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } });
@@ -95,7 +95,7 @@ void t.test('controllers maintain endpoints, service accounts and namespaces', a
     spec: { selector: { app: 'web' }, ports: [{ name: 'web', port: 80, targetPort: 'http' }] },
   });
   await admin.resource(deployments).create(web('web:1'));
-  await eventually('endpoints', async () => {
+  await eventually('the Service has 3 ready endpoints', async () => {
     await runPods();
     const slices = (await list(endpointSlices)).filter(
       (s) => s.metadata?.labels?.['kubernetes.io/service-name'] === 'web',
@@ -107,10 +107,10 @@ void t.test('controllers maintain endpoints, service accounts and namespaces', a
   });
   const spaces = admin.resource(namespaces);
   await spaces.create({ metadata: { name: 'team' } });
-  await eventually('account in team', () => exists(serviceAccounts, 'default', 'team'));
+  await eventually('the new namespace has a service account', () => exists(serviceAccounts, 'default', 'team'));
   await admin.resource(configMaps).create({ metadata: { name: 'x', namespace: 'team' } });
   await spaces.delete('team');
-  await eventually('team is gone', async () => !(await exists(namespaces, 'team')));
+  await eventually('the namespace is gone', async () => !(await exists(namespaces, 'team')));
   test.notOk(await exists(configMaps, 'x', 'team'));
 
   await admin.resource(deployments).delete('web', 'default', { propagationPolicy: 'Foreground' });

@@ -1,4 +1,4 @@
-/** Tests `cloud: external` with the steps that docs/guides/cloud-providers.md gives to authors of providers. */
+/** Tests `cloud: external` by following docs/guides/cloud-providers.md, the guide to writing a cloud provider. */
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -42,11 +42,11 @@ void t.test('a Deployment is spread over the nodes, rolled out, repaired and del
     const running = (await podsOf('web')).filter(({ spec }) => spec?.containers[0]?.image === image);
     return status?.availableReplicas === 10 && status.updatedReplicas === 10 && running.length === 10;
   };
-  await eventually('all are available', () => available('nginx:1'));
+  await eventually('all replicas are available', () => available('nginx:1'));
   t.comment(`10 replicas available after ${Math.round(systemClock.monotonicMs() - startedMs)} ms`);
   const placed = await podsOf('web');
-  t.strictSame(placed.filter(({ spec }) => spec?.nodeName === 'n0').length, 5, 'half of them on each node');
-  t.equal(new Set(placed.map(({ status }) => status?.podIP)).size, 10, 'each has an address of its own');
+  t.strictSame(placed.filter(({ spec }) => spec?.nodeName === 'n0').length, 5, 'each node has half of the pods');
+  t.equal(new Set(placed.map(({ status }) => status?.podIP)).size, 10, 'each pod has its own IP address');
 
   const change = { spec: { template: template('web', 'nginx:2') } };
   await admin.resource(deployments).patch('web', 'strategic', change, 'default');
@@ -55,7 +55,7 @@ void t.test('a Deployment is spread over the nodes, rolled out, repaired and del
 
   const victim = (await podsOf('web'))[0]?.metadata;
   await admin.resource(pods).delete(victim?.name ?? '', 'default');
-  await eventually('another takes its place', async () => {
+  await eventually('a new pod replaces the deleted one', async () => {
     const left = await podsOf('web');
     return (
       left.length === 10 && left.every(({ metadata }) => metadata?.uid !== victim?.uid) && (await available('nginx:2'))
@@ -63,7 +63,7 @@ void t.test('a Deployment is spread over the nodes, rolled out, repaired and del
   });
 
   await admin.resource(deployments).delete('web', 'default', { propagationPolicy: 'Background' });
-  await eventually('its pods are gone', async () => (await podsOf('web')).length === 0);
+  await eventually('the pods of the Deployment are gone', async () => (await podsOf('web')).length === 0);
 });
 
 type Cluster = Awaited<ReturnType<typeof start>>;
@@ -78,7 +78,7 @@ async function findsToken(t: Test, { admin, ca, dataDir }: Cluster): Promise<voi
   const folder = join(volumes, (await readdir(volumes)).find((name) => name.startsWith('kube-api-access-')) ?? '');
   t.equal(await readFile(join(folder, 'ca.crt'), 'utf8'), ca);
   t.equal(await readFile(join(folder, 'namespace'), 'utf8'), 'default');
-  t.equal((await stat(join(folder, 'token'))).mode & 0o777, 0o644, 'any container user can read it');
+  t.equal((await stat(join(folder, 'token'))).mode & 0o777, 0o644, 'any user can read the token');
   const token = await readFile(join(folder, 'token'), 'utf8');
   const review = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token } };
   const answer = await admin.request<object>('POST', '/apis/authentication.k8s.io/v1/tokenreviews', review);
@@ -106,9 +106,9 @@ void t.test('an unschedulable pod reports the reason and starts when a node has 
     });
   const phaseOf = async (name: string) => (await admin.resource(pods).get(name, 'default')).status?.phase;
   await create('first', '3');
-  await eventually('the first runs', async () => (await phaseOf('first')) === 'Running');
+  await eventually('the first pod runs', async () => (await phaseOf('first')) === 'Running');
   await create('second', '2');
-  await eventually('the second is refused', async () => {
+  await eventually('the second pod is unschedulable', async () => {
     const { status } = await admin.resource(pods).get('second', 'default');
     const condition = status?.conditions?.find(({ type }) => type === 'PodScheduled');
     return (
@@ -121,7 +121,7 @@ void t.test('an unschedulable pod reports the reason and starts when a node has 
     return items.some(({ reason }) => reason === 'Scheduled');
   });
   await admin.resource(pods).delete('first', 'default');
-  await eventually('the second runs', async () => (await phaseOf('second')) === 'Running');
+  await eventually('the second pod runs', async () => (await phaseOf('second')) === 'Running');
   t.equal(await phaseOf('second'), 'Running');
-  await t.test('every container finds a token, the CA and its namespace', (t) => findsToken(t, cluster));
+  await t.test('a pod gets a volume with its token, the CA and its namespace', (t) => findsToken(t, cluster));
 });

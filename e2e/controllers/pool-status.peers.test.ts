@@ -47,7 +47,7 @@ async function startWithPools(t: Test): Promise<TestServer> {
   return server;
 }
 
-/** The answers by the names of the requests, without times. */
+/** Returns each request's status by request name, with the timestamps blanked. */
 async function answersOf(server: TestServer): Promise<Record<string, unknown>> {
   let items: readonly ResourcePoolStatusRequest[] = [];
   await eventually('all requests are answered', async () => {

@@ -33,7 +33,7 @@ void t.test('workloads run', { skip: kubectl === undefined && 'kubectl is not in
   const { admin, kubeconfig, dataDir } = await startOneProcess(t, 2);
   await ensureDefaultStorageClass(admin);
   const session = new ShellSession({ kubeconfig, home: dataDir, kubectl: kubectl ?? '' });
-  // KUORUM_TEST_SECTION=jobs,cronjobs runs these alone
+  // KUORUM_TEST_SECTION=jobs,cronjobs runs only those sections
   const only = process.env['KUORUM_TEST_SECTION']?.split(',');
   for (const [namespace, steps] of Object.entries(sections)) {
     if (only?.includes(namespace) === false) continue;

@@ -14,9 +14,9 @@ const skip = ociMissing() ?? skipUnlessInstalled('crictl', 'critest', 'effective
 
 /** These tests cannot pass with locally built images. */
 const expectedFailures = [
-  // pulls an image by digest, which only the original image has
+  // pulls by the digest of the original image, and our local build has another digest
   'public image with digest should be pulled and removed [Conformance]',
-  // Debian's busybox runs its own `ls`, and not the file that is masked
+  // the shell of Debian's busybox runs its built-in `ls` instead of the masked executable
   'runtime should support MaskedPaths',
 ];
 

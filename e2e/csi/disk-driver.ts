@@ -1,7 +1,7 @@
 /**
  * A CSI driver for tests, which runs in a privileged pod: `disk-driver.ts FOLDER NODE`. Each volume is a file in FOLDER
- * behind a loop device, used with ext4 or as a raw block device. It announces itself to the kubelet, as a driver's
- * registrar does.
+ * behind a loop device, used with ext4 or as a raw block device. The driver registers itself with the kubelet, so it
+ * needs no node-driver-registrar.
  */
 import { execFile } from 'node:child_process';
 import { mkdir, readFile, readdir, rm, writeFile } from 'node:fs/promises';

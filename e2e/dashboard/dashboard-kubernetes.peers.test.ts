@@ -54,7 +54,7 @@ void t.test(
     t.teardown(() => rest.close());
     const create = async (path: string, body: object): Promise<void> => {
       await eventually(
-        `${path} takes an object`,
+        `a POST to ${path} succeeds`,
         async () => (await rest.request('POST', path, { body })).status === 201,
       );
     };

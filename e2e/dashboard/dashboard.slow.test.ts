@@ -31,7 +31,7 @@ const podOf = (name: string, container: object, more: { annotations?: object; sp
   },
 });
 
-/** Five causes of a pod that does not start, each with the dashboard's message and the detail that a click shows. */
+/** Five reasons why a pod does not start, each with the dashboard's message and the detail that a click shows. */
 const causes = [
   {
     object: podOf('no-image', { image: 'shop/missing:1' }, { annotations: { 'kuorum.dev/simulate': 'pull=fail' } }),
@@ -96,7 +96,7 @@ void t.test('the dashboard shows a live cluster', { skip: skipUnlessInstalled('c
     await page.getByRole('button', { name: /no-room cannot start/ }).waitFor();
     await page.getByRole('link', { name: 'Back to now' }).click();
     await page.getByRole('button', { name: /no-room/ }).waitFor({ state: 'detached' });
-    t.pass('it is gone now');
+    t.pass('the deleted Deployment appears in the past view only');
   });
 
   await t.test('the dashboard replays a rollout', async (t) => {
@@ -126,7 +126,7 @@ void t.test('the dashboard shows a live cluster', { skip: skipUnlessInstalled('c
     await leader.getByRole('button', { name: 'Kill' }).click();
     await page.locator('tr', { hasText: name }).getByText('stopped').waitFor();
     await leader.waitFor();
-    t.not(await leader.locator('th').textContent(), name, 'another one leads');
+    t.not(await leader.locator('th').textContent(), name, 'another replica is the leader');
     await page.locator('.elections li').nth(1).waitFor();
     t.strictSame(await barriersOf(page), []);
     await page.getByRole('button', { name: 'Start' }).click();

@@ -24,7 +24,7 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
   const link = dashboard.newLink();
   const { page, faults } = await openPage(browser, link);
 
-  await t.test('the dashboard names a problem, and shows the wrong field after a click', async (t) => {
+  await t.test('the dashboard names a problem, and a click shows the field that causes it', async (t) => {
     await page.getByRole('button', { name: /web cannot start: its image does not exist/ }).click();
     await page.locator('.marked', { hasText: 'image: web:9' }).waitFor();
     await page.locator('.events', { hasText: markup }).waitFor();
@@ -41,13 +41,13 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
     await page.getByLabel('Replicas').fill('3');
     await page.locator('.differences', { hasText: 'spec.replicas' }).waitFor();
     await page.getByRole('button', { name: 'Apply' }).click();
-    await eventually('the API has the new number', async () => {
+    await eventually('the API has the new replica count', async () => {
       const { text } = await admin.request('GET', '/apis/apps/v1/namespaces/shop/deployments/cart');
       return text.includes('"replicas":3');
     });
     await page.getByRole('link', { name: 'What changed' }).click();
     await page.locator('.change', { hasText: 'by dashboard' }).first().waitFor();
-    // this change comes from the API server's history
+    // this change happened before the dashboard started, so it comes from the API server's history
     await page.locator('.change', { hasText: 'web was created' }).first().waitFor();
   });
 
@@ -74,7 +74,7 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
     await foreign.getByText('This link was used before').waitFor();
   });
 
-  t.strictSame(faults, [], 'the page has no faults');
+  t.strictSame(faults, [], 'the page logs no errors');
   await dashboard.close();
   await page.getByText('The dashboard has ended').waitFor();
   t.notOk((await page.content()).includes('cart'), 'no cluster data remains in the page');

@@ -55,7 +55,7 @@ for (const release of etcdReleases) {
     type Status = BackupStatus;
     const theirStatus = JSON.parse(await run(release.offline, 'snapshot', 'status', ours, '-w', 'json')) as Status;
     const ourStatus = JSON.parse(await succeed(kuorum(['snapshot', 'status', ours, '-w', 'json']))) as Status;
-    // compare only these fields, because etcd 3.4 counts the keys of all buckets
+    // leave out totalKey, because etcd 3.4 counts the keys of all buckets in it
     const { hash, revision, totalSize } = theirStatus;
     t.match(ourStatus, { hash, revision, totalSize });
     if (release.offline.includes('etcdutl')) t.match(ourStatus, theirStatus);
@@ -91,7 +91,7 @@ for (const release of etcdReleases) {
     t.teardown(() => member.stop());
     const again = new TestClient(listenClientUrls[0]!);
     t.teardown(() => again.close());
-    t.strictSame(await contentOf(again), after, 'we serve the data that etcd then wrote');
+    t.strictSame(await contentOf(again), after, 'we serve the data from etcd’s backup, with its new writes');
   });
 
   void t.test(`users and roles move to ${release.name} and back`, { skip: release.skip }, async (t) => {

@@ -1,5 +1,5 @@
 /**
- * `kuorum etcd` from an operator's view: certificate rotation, and etcdctl's commands for the whole cluster.
+ * `kuorum etcd` as an administrator uses it: certificate rotation, and etcdctl's commands for the whole cluster.
  */
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -19,7 +19,7 @@ import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 type Teardown = { teardown(fn: () => unknown): unknown };
 
-/** etcdctl of each release line that is installed */
+/** the installed etcdctl binaries, one per minor version */
 const programs = ['etcdctl', 'etcdctl-3.6', 'etcdctl-3.7'].flatMap((name) => findPeer(name) ?? []);
 const skip = skipUnlessInstalled('etcdctl');
 
@@ -71,7 +71,7 @@ void t.test('the cluster-wide commands of etcdctl work with http:// URLs', { ski
     const { header } = JSON.parse(await says('get', 'k', '-w', 'json')) as { header: { revision: number } };
     const areHealthy = async (): Promise<boolean> =>
       /(?:is healthy[^]*){3}/.test(await bothOf('endpoint', 'health', '--cluster'));
-    await eventually('all know a leader', areHealthy);
+    await eventually('all members are healthy', areHealthy);
     t.match(await says('endpoint', 'status', '--cluster', '-w', 'table'), /ENDPOINT[^]*(?:http:\/\/127[^]*){3}/);
     t.match(await says('compaction', String(header.revision), '--physical'), /compacted revision/);
     await eventually('the hashes are equal', async () => {
@@ -89,7 +89,7 @@ void t.test('the cluster-wide commands of etcdctl work with http:// URLs', { ski
   }
 });
 
-/** common name of the certificate that a port presents */
+/** Returns the common name of the certificate that the server at `url` presents. */
 function shown(url: string, certificates: { cert?: string; key?: string }): Promise<string> {
   const { hostname: host, port } = new URL(url);
   return new Promise((resolve, reject) => {
@@ -134,7 +134,7 @@ void t.test('a running cluster reloads certificates, including those of a new CA
   // retry, because on a busy machine there may be no leader yet
   const succeeds = (what: string, ...args: readonly [string, ...string[]]): Promise<void> =>
     eventually(what, async () => (await run(...args)).code === 0);
-  await succeeds('it writes', 'client', 'put', 'k', '1');
+  await succeeds('a put succeeds', 'client', 'put', 'k', '1');
 
   folder.pair('late', await old.tlsFor('late', { days: [-2, -1] }));
   folder.pair('foreign', await next.tlsFor('foreign'));
@@ -217,7 +217,7 @@ void t.test('mistakes in flags and files are reported in one line', async (t) =>
 });
 
 void t.test(
-  'a member starts from a config file, with a separate log location and a self-signed certificate',
+  'a member starts from a config file, with a separate WAL folder and a self-signed certificate',
   { skip },
   async (t) => {
     const folder = new Folder(t);

@@ -8,7 +8,7 @@ import { within } from '../../testing/within.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const timeoutMs = 60_000;
-/** etcd3's Isolation.SerializableSnapshot, which exists only at compile time */
+/** the value of etcd3's Isolation.SerializableSnapshot, a const enum member that does not exist at run time */
 const serializableSnapshot = 0;
 
 /** Records a watcher's events as `put k=v` and `delete k`. */
@@ -86,7 +86,7 @@ void t.test('etcd3 works with a store of three members', async (t) => {
     await kept.put('leased').value('x');
     let renewals = 0;
     kept.on('keepaliveSucceeded', () => renewals++);
-    await eventually('it is kept alive beyond its TTL', () => renewals >= 4, timeoutMs); // one renewal per third of the TTL
+    await eventually('the lease outlives its TTL', () => renewals >= 4, timeoutMs); // one renewal per third of the TTL
     t.equal(await etcd.get('leased').string(), 'x');
     await kept.revoke();
     t.equal(await etcd.get('leased').exists(), false);
@@ -140,7 +140,7 @@ void t.test('etcd3 works with a store of three members', async (t) => {
     t.equal(await etcd.get('count').number(), 10);
   });
 
-  await t.test('an election: one leads, the next follows, an observer sees both', async (t) => {
+  await t.test('an election: the second candidate takes over, and an observer sees the change', async (t) => {
     const election = etcd.election('crown', 30);
     const observer = await election.observe();
     const seen: (string | undefined)[] = [];
@@ -151,7 +151,7 @@ void t.test('etcd3 works with a store of three members', async (t) => {
     t.equal(await election.leader(), 'first');
     await first.proclaim('first, still');
     await eventually('the proclamation is seen', async () => (await election.leader()) === 'first, still', timeoutMs);
-    // etcd3 reports the election only once, possibly before `resign` resolves
+    // start waiting now, because etcd3 emits `elected` only once, possibly before `resign` resolves
     const elected = second.wait();
     await first.resign();
     await within(elected, 'the second is told that it leads');
@@ -215,7 +215,7 @@ void t.test('etcd3 works with a store of three members', async (t) => {
     const hosts = store.urls.slice(1);
     const strangers = hosts.map((host) => new Etcd3({ hosts: host }));
     t.teardown(() => strangers.forEach((stranger) => stranger.close()));
-    /** Waits for all members, because each applies a change of authentication a moment later. */
+    /** Polls all members, because some apply AuthEnable or AuthDisable only after the call has returned. */
     const untilAll = (what: string, refuse: boolean): Promise<void> =>
       eventually(what, async () => {
         const asked = strangers.map((stranger) => stranger.get('r/1').then(() => false, String));

@@ -116,7 +116,7 @@ const whileEnabled: readonly Step[] = [
 ];
 
 /**
- * Each member checks authentication itself, and may learn a moment later that it was enabled or disabled.
+ * Each member checks authentication itself, and may lag behind an `auth enable` or `auth disable`.
  */
 async function untilAllSay(program: string, urls: readonly string[], says: RegExp): Promise<void> {
   for (const url of urls) {
@@ -130,7 +130,7 @@ async function untilAllSay(program: string, urls: readonly string[], says: RegEx
 
 for (const release of etcdctlReleases()) {
   void t.test(
-    `${release}: user, role and auth, on three members`,
+    `${release}: the user, role and auth commands work on three members`,
     { skip: skipUnlessInstalled(release) },
     async (t) => {
       const { urls, stop } = await startEtcd({ program: 'kuorum', count: 3, flags: ['--bcrypt-cost=4'] });

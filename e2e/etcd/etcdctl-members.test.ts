@@ -101,7 +101,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
 
   t.match(await etcdctl('member', 'update', id, `--peer-urls=${peer(2)}`), /Member +[0-9a-f]+ updated in cluster/);
   t.match(await run('member', 'remove', '1234'), { code: 1, stderr: /etcdserver: member not found/ });
-  // one of two members can be removed only when both have been connected for five seconds
+  // in a two-member cluster, a removal is refused until both members have been connected for five seconds
   await eventually(
     'm2 is removed',
     async () => (await run('member', 'remove', id)).stdout.includes(`${id} removed from cluster`),
@@ -114,5 +114,5 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
   await eventually('m2 exits again', () => again.child.exitCode !== null);
   t.equal(await again.ended, 1, 'the removed member does not start again');
   t.match(again.output(), /kuorum: the member has been permanently removed from the cluster/);
-  t.equal(await etcdctl('put', 'k', 'v2'), 'OK', 'the other continues alone');
+  t.equal(await etcdctl('put', 'k', 'v2'), 'OK', 'the remaining member continues alone');
 });

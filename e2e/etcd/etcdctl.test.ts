@@ -78,7 +78,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     t.equal(await etcdctl('get', '--prefix', 't/', '--keys-only'), 't/no\n\nt/yes');
   });
 
-  await t.test('watch: new events, and earlier ones from a revision on', async (t) => {
+  await t.test('watch streams new events, and replays past events from a given revision', async (t) => {
     const watching = background(['watch', '--prefix', 'w/', '--prev-kv'], env);
     // etcdctl prints nothing when the watch is ready, so wait for its first event
     await eventually('the watch has begun', async () => {
@@ -119,7 +119,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     const short = await grant('6');
     await etcdctl('put', 'l/b', '1', `--lease=${short}`);
     const keeping = background(['lease', 'keep-alive', short], env);
-    // one renewal per third of the TTL
+    // etcdctl renews and prints a line every third of the TTL, so five lines take longer than the TTL
     await eventually('it is kept alive beyond its TTL', () => keeping.lines().length >= 5);
     t.equal(await etcdctl('get', 'l/b', '--print-value-only'), '1');
     await keeping.stop();
@@ -161,7 +161,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
       ETCDCTL_KEY: join(cluster.dataDir, 'pki', 'admin.key'),
     };
     const admin = await execute(program, ['get', 'k/a', '--dial-timeout=1s', '--command-timeout=2s'], { env: wrong });
-    t.not(admin.code, 0, 'a certificate for the API server gives no access to the store');
+    t.not(admin.code, 0, 'the Kubernetes admin certificate gives no access to the store');
   });
 
   await t.test("authentication on a cluster's store: the API server is identified by its certificate", async (t) => {
@@ -177,7 +177,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
       ETCDCTL_CERT: join(cluster.dataDir, 'pki', 'replica-1-etcd.crt'),
       ETCDCTL_KEY: join(cluster.dataDir, 'pki', 'replica-1-etcd.key'),
     };
-    // the change reaches each member a moment later
+    // `auth enable` takes a moment to reach every member
     const isRefused = async (): Promise<boolean> =>
       (await execute(program, ['get', 'k/a'], { env: replica })).stderr.includes('etcdserver: permission denied');
     await eventually('a certificate alone grants no permissions', isRefused);

@@ -62,7 +62,7 @@ function comparable(text: string): unknown {
   const member = (name: string, value: unknown): unknown =>
     name === 'members' ? (value as object[]).map((found) => ({ ...found, ID: '#' })) : scrub(name, value);
   // Go's protojson uses either a normal or a non-breaking space in its errors, so that clients do not rely on their
-  // text. When a request times out, the message depends on which side of etcd notices it first.
+  // text. When a request times out, the message depends on whether etcd's gateway or its gRPC server notices first.
   return text
     .replaceAll('\u00a0', ' ')
     .replaceAll('stream terminated by RST_STREAM with error code: CANCEL', 'context deadline exceeded')
@@ -114,7 +114,7 @@ void t.test(
     const cases = gatewayCases.filter((one) => one.since === undefined);
     const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
     for (const [i, one] of cases.entries()) {
-      // etcd 3.4's errors have one more field, and it returns 405 for some requests
+      // for errors, compare only the code: etcd 3.4 adds a field, and returns 405 for some requests
       const code = (text: string): unknown => /"code":(\d+)/.exec(text)?.[1];
       const show = ({ status, text }: Answer) =>
         status === 200 ? { status, lines: comparable(text) } : { refused: true, code: code(text) };

@@ -1,4 +1,4 @@
-/** Kuorum refuses the data directory of a real etcd, and its error names a command that imports the data. */
+/** Kuorum refuses to start on the data directory of a real etcd, and prints a command that imports the data. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 for (const release of etcdReleases) {
   void t.test(`${release.name} is killed: all acknowledged writes are imported`, { skip: release.skip }, async (t) => {
-    const directory = mkdtempSync(join(tmpdir(), 'kuorum e2e ')); // with a space, which the command must quote
+    const directory = mkdtempSync(join(tmpdir(), 'kuorum e2e ')); // spaces test the command's quoting
     t.teardown(() => rmSync(directory, { recursive: true, force: true }));
     const dataDir = join(directory, 'm1');
     const peerUrl = `http://127.0.0.1:${await freePort()}`;

@@ -2,7 +2,7 @@ import t from 'tap';
 import { FuzzSession } from './session.ts';
 
 t.setTimeout(300_000);
-/** A short run. `npm run fuzz` runs for as long as you specify. */
+/** This test sends only a few requests. For a longer run, use `npm run fuzz`. */
 const requests = 200;
 
 void t.test('an API server survives fuzzed requests', async (t) => {

@@ -89,7 +89,7 @@ function named(target: Target, base: object, name: string): Json {
   return { apiVersion, kind, ...base, metadata: { ...metadata, name } };
 }
 
-/** Kinds whose names are derived from their content. */
+/** Resources whose object names cannot be chosen freely, because they depend on the object's content. */
 const namedByContent = new Set(['apiservices', 'customresourcedefinitions', 'ipaddresses', 'csidrivers']);
 
 /**

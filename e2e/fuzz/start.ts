@@ -1,7 +1,7 @@
 /**
  * Fuzzes an API server: `npm run fuzz -- --seed 7 --minutes 10`. Prints the command that replays each failure.
- * It alternates between requests and broken exec, attach and port-forward connections. `--only requests` or `--only
- * streams` chooses one.
+ * Rounds alternate between API requests and streams (broken exec, attach and port-forward connections). To run just one
+ * of the two, pass `--only requests` or `--only streams`.
  */
 import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { print } from '../../base/print.ts';
@@ -13,10 +13,10 @@ const { values } = scriptFlags(import.meta.url, {
   options: {
     seed: { type: 'string', default: '1' },
     minutes: { type: 'string', default: '1' },
-    /** the number of requests or connections before a new server with the next seed */
+    /** the number of requests or connections per seed; each round starts a new server */
     round: { type: 'string', default: '5000' },
     only: { type: 'string' },
-    /** stops after the request with this index, in the first seed */
+    /** runs only the first seed, and stops after the request or connection with this index */
     until: { type: 'string' },
   },
 });
@@ -41,7 +41,7 @@ function report({ index, why, request }: Failure): void {
 }
 let current = -1;
 let part = 'requests';
-/** An uncaught error of the product counts as a failure. */
+/** The API server runs in this process, so an uncaught error counts as a failure. */
 process.on('uncaughtException', (error) => {
   print(
     `\n# an uncaught error would have crashed the process: ${error.stack}\n  replay: npm run fuzz -- --only ${part} --seed ${seed} --until ${current}`,

@@ -1,4 +1,4 @@
-/** With `--emulated-version=1.36`, all requests get the answers of a real kube-apiserver with this flag. */
+/** Checks that our API server and a real kube-apiserver answer alike when both run with `--emulated-version=1.36`. */
 import t from 'tap';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { allGroups } from './all-groups.ts';
@@ -13,7 +13,7 @@ t.setTimeout(1_200_000);
 
 const groups = allGroups.filter(({ server }) => server === undefined);
 const settings = { minor: 36 } as const;
-/** This case differs, because its error lists the values that 1.37 supports. */
+/** This case is skipped: our error message lists the values that 1.37 supports, so it differs from the real one. */
 const unlike = 'unknown change policy';
 
 async function playAll(send: Send): Promise<Map<string, KindAnswer[]>> {

@@ -1,6 +1,6 @@
 import type { Feature, ServedMinor } from '../../api/schema/features.ts';
 
-/** Returns an earlier answer by its title, because a later request may need its uid or version. */
+/** Returns the response body of an earlier case by title, for requests that need its uid or resource version. */
 export type Seen = (title: string) => Record<string, unknown>;
 
 export interface KindCase {
@@ -19,9 +19,9 @@ export interface KindCase {
 
 /** The settings with which both our API server and the real kube-apiserver start. */
 export interface ServerSettings {
-  /** versions of the API that are off by default, such as `api/beta` */
+  /** API versions to enable that are off by default, such as `api/beta` */
   readonly served?: string;
-  /** features that are off by default */
+  /** features to enable that are off by default */
   readonly features?: readonly Feature[];
   /** the minor version of Kubernetes to behave like */
   readonly minor?: ServedMinor;
@@ -34,7 +34,7 @@ export interface KindGroup {
   readonly server?: ServerSettings;
   /** true if the group tests managedFields. Otherwise they are not compared */
   readonly managedFields?: boolean;
-  /** true if the next request must wait until new definitions are served */
+  /** true if a write that gets "404 page not found" is retried, because a new CRD may not be served yet */
   readonly waitsForDefinitions?: boolean;
   readonly cases: readonly KindCase[];
 }
@@ -94,7 +94,7 @@ export class ResourceCases {
     return { title, method: 'POST', path: this.#path + query, body: named };
   }
 
-  /** Returns one create for each row, with the row's changes of `base`. */
+  /** Returns one `create` case for each row. The row's key is the title, and its changes are applied to `base`. */
   creates(base: object, rows: Readonly<Record<string, Changes>>): KindCase[] {
     return Object.entries(rows).map(([title, changes]) => this.create(title, changed(base, changes)));
   }
@@ -103,15 +103,15 @@ export class ResourceCases {
     return { title, method: 'GET', path: `${this.#path}/${name}`, ...(accept && { accept }) };
   }
 
-  /** Requests a table like kubectl. */
+  /** Requests the Table format, as `kubectl get` does. */
   table(title: string, name = ''): KindCase {
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
     return { title, method: 'GET', path: this.#path + (name && `/${name}`), accept };
   }
 
   /**
-   * PUTs the object that the case titled `of` returned, with changes. It has no resource version, so the update is
-   * unconditional.
+   * Takes the object that an earlier case returned, applies `changes`, and PUTs it. `of` is the title of that case. The
+   * body omits the resource version, so the update is unconditional.
    */
   put(title: string, of: string, changes: Changes, subresource = ''): KindCase {
     return {

@@ -1,17 +1,17 @@
 /** In Kubernetes 1.37, declarative validation rules run last and have different messages than hand-written ones. */
-const laterRules = 'the messages and their order are those of the hand-written rules';
+const laterRules = 'we use the messages and order of the hand-written rules, not of declarative validation';
 
 /** Cases with intended differences, and their reasons, which docs/reference/divergence.md also lists. */
 const known: readonly (readonly [group: string, title: RegExp, why: string])[] = [
-  ['apply', /^broken YAML$/, "YAML syntax errors use the parser's words"],
+  ['apply', /^broken YAML$/, "YAML syntax errors have our parser's wording"],
   ['pods', /^ephemeral changes$/, 'a forbidden change is not shown as a line-by-line diff'],
-  ['autoscaling', /^v1 as a table$/, "rows have the version's annotations"],
-  ['custom', /^another version$/, 'a body of another version is not pruned first'],
+  ['autoscaling', /^v1 as a table$/, 'our rows include the annotations that the conversion to v1 adds'],
+  ['custom', /^another version$/, 'a body with a wrong apiVersion gets no warning about unknown fields'],
   ['operators', /^apply a null$/, 'an apply drops nulls, as other writes do'],
-  ['operators', /^add a finalizer during the deletion$/, 'the cause is listed once'],
+  ['operators', /^add a finalizer during the deletion$/, 'we list the cause once; Kubernetes, twice'],
   ['workloads', /^daemonsets as a table$/, 'a row has all metadata of its object'],
   ['access', /^role with an empty rule$|^binding of bad subjects$/, laterRules],
-  ['networking', /^ingress with an empty list of rules$/, 'an empty list is shown as a missing one'],
+  ['networking', /^ingress with an empty list of rules$/, 'the error shows an empty list as if it were absent'],
   ['certificates', /^request is approved and denied$|^request is denied after its approval$/, laterRules],
   ['certificates', /^request as a table$/, 'descriptions of columns are those of v1'],
   ['cluster-classes', /^attachment with an empty spec$|^attachment by a bad driver$/, laterRules],
@@ -25,7 +25,7 @@ const known: readonly (readonly [group: string, title: RegExp, why: string])[] =
 export const knownDifference = (group: string, title: string): string | undefined =>
   known.find(([of, pattern]) => of === group && pattern.test(title))?.[2];
 
-/** True for lines of `differences` that are expected in any case. */
+/** True for an output line of `differences` that is tolerated in every test case. */
 export const isKnownLine = (line: string): boolean =>
   // our OpenAPI models have no descriptions for fields whose type is another model
   /columnDefinitions\[\d+\]\.description: "",/.test(line);

@@ -31,7 +31,7 @@ async function prepare(send: Send, namespace: string): Promise<void> {
 }
 
 /**
- * Repeats a request if the real server's admission has not seen the service account yet, because its caches lag behind.
+ * Sends a request, and retries while the server's caches do not have the service account or a new CRD yet.
  */
 async function sendSettled(
   send: Send,
@@ -54,7 +54,7 @@ async function sendSettled(
   }
 }
 
-/** Sends a group's requests in order, and returns the normalized answers. */
+/** Sends the requests of a group of test cases in order, and returns the normalized responses. */
 export async function play(send: Send, group: KindGroup): Promise<KindAnswer[]> {
   const namespace = `k-${group.name}`;
   await prepare(send, namespace);
@@ -81,6 +81,6 @@ export async function play(send: Send, group: KindGroup): Promise<KindAnswer[]> 
   return answers;
 }
 
-/** Returns the messages of `299 - "text"` headers, which are joined by commas. */
+/** Extracts the messages from a Warning header such as `299 - "first", 299 - "second"`. */
 export const warningsOf = (header: string | null): string[] =>
   [...(header ?? '').matchAll(/299 - "((?:[^"\\]|\\.)*)"/g)].map((match) => (match[1] ?? '').replaceAll('\\"', '"'));

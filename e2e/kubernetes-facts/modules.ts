@@ -1,4 +1,4 @@
-/** Reads the types of a release of Kubernetes from its API modules, which Go's module proxy has. */
+/** Reads the API types of a Kubernetes release from its Go modules, which it downloads from the Go module proxy. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { readGoFile } from './go-declarations.ts';
 import { packageFacts, type TypeFact } from './type-facts.ts';
 
-/** Modules, and the folders in them that hold one subfolder per group, or a single package. */
+/** The Go modules with API types. `folder` is the module's folder that has one subfolder per API group. */
 const sources = [
   { module: 'k8s.io/api', folder: '' },
   { module: 'k8s.io/apiextensions-apiserver', folder: 'pkg/apis' },
@@ -31,7 +31,7 @@ const commonPackages = [
   { module: 'k8s.io/apimachinery', folder: 'pkg/types', files: /^nodename\.go$/ },
 ];
 
-/** Release 1.37.2 of Kubernetes is 0.37.2 of its modules. */
+/** Downloads a module and returns its folder. The modules of Kubernetes 1.37.2 have version 0.37.2. */
 function moduleFolder(module: string, release: string): string {
   const answer = execFileSync('go', ['mod', 'download', '-json', `${module}@v${release.replace(/^1\./, '0.')}`], {
     encoding: 'utf8',
@@ -88,7 +88,7 @@ export function ownTypes(
 const apiType = /io\.k8s\.api\.(\w+)\.(\w+)\.\w+$/;
 
 /**
- * Stable types may have fields of unstable types, such as those of features that are off. Adds these unstable types to
+ * Stable types may have fields of unstable types, for example for disabled feature gates. Adds these unstable types to
  * `facts`, but not the rest of their packages.
  */
 function addReferenced(facts: Record<string, TypeFact>, top: string): void {

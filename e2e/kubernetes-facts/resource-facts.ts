@@ -41,8 +41,8 @@ async function columnsOf(send: Send, path: string, verbs: readonly string[]): Pr
 }
 
 /**
- * Returns the served resources. It leaves out an alpha or beta version if the resource has a newer version, because
- * both have the same facts.
+ * Returns the served resources. It leaves out a resource's alpha or beta version if discovery lists another version
+ * first, because both would have the same entry.
  */
 export async function readResources(send: Send): Promise<ResourceFacts[]> {
   const facts: ResourceFacts[] = [];

@@ -1,6 +1,7 @@
 /**
- * Writes api/data/*.json for a release of Kubernetes: types from its API modules (needs `go`), resources, bootstrap
- * objects and documentation from a real kube-apiserver of the same minor release. Then it runs the generators.
+ * Writes api/data/*.json for a release of Kubernetes, and then runs the code generators. The types come from the
+ * release's API modules (needs `go`). The resources, bootstrap objects and documentation come from a real
+ * kube-apiserver of the same minor release.
  *
  *     KUBERNETES_RELEASE=1.37.2 KUORUM_PEERS=/tmp/peers npm run peers -- kube-apiserver
  *     KUORUM_PEERS=/tmp/peers npx tsx e2e/kubernetes-facts/update.ts 1.37.2
@@ -17,11 +18,13 @@ import { descriptionModule, readDescriptionData } from './descriptions.ts';
 import { readTypes } from './modules.ts';
 import { readResources } from './resource-facts.ts';
 
-/** Kubernetes serves this version only if it is enabled, but Kuorum's clients may rely on it. */
+/**
+ * Kubernetes serves this API version only if it is enabled. Kuorum always serves it, because clients may rely on it.
+ */
 const alwaysServed = ({ group, version }: ResourceFacts): boolean =>
   group === 'authentication.k8s.io' && version === 'v1beta1';
 
-/** Sorts the fields of objects, so that two runs differ only where Kubernetes does. */
+/** Sorts the fields of objects, so that the output of two runs differs only where Kubernetes has changed. */
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (typeof value !== 'object' || value === null) return value;

@@ -1,4 +1,4 @@
-/** An operator with kube-rs, and typed objects and watches, under cargo test. */
+/** Runs a Rust suite with `cargo test`. It uses kube-rs for typed objects, watches and an operator. */
 import t from 'tap';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { copyOf, runs, runsWithCluster } from './run-suite.ts';

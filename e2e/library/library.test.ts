@@ -60,7 +60,7 @@ function clientOf(test: Test, { kubeconfig }: library.RunningCluster): KubeClien
 void t.test('startCluster starts a cluster with manifests from a folder, and leaves nothing behind', async (t) => {
   const folder = join(t.testdir(), 'manifests');
   mkdirSync(folder);
-  // in the order of file names, the object comes before its namespace and its definition
+  // the file names sort the Book before the Namespace and the CRD that it needs
   writeFileSync(join(folder, 'a.json'), JSON.stringify(book));
   writeFileSync(join(folder, 'b.yaml'), `apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n`);
   writeFileSync(join(folder, 'c.yml'), JSON.stringify(definition));
@@ -141,7 +141,7 @@ void t.test('a cluster of three replicas works while its leader is dead, paused 
   await t.rejects(cluster.clock.advance('1h'), { message: /^only a cluster in a single process has a clock/ });
 });
 
-void t.test('a cluster ends with its program, even if the program is killed', async (t) => {
+void t.test('a cluster stops when the program that started it ends, even by SIGKILL', async (t) => {
   const program = `require(${JSON.stringify(path)}).startCluster({ nodes: 0 }).then((cluster) => {
     console.log(cluster.dataDir); setInterval(() => {}, 1000);
   })`;
@@ -165,7 +165,7 @@ void t.test('startCluster rejects if the cluster’s process is killed during th
   t.match(stdout, /^the cluster has ended: /);
 });
 
-void t.test('a cluster with a named folder keeps its data', async (t) => {
+void t.test('a cluster with an explicit dataDir keeps its data after it stops', async (t) => {
   const dataDir = join(t.testdir(), 'kept');
   const first = await startCluster({ dataDir, nodes: 0 });
   t.teardown(() => first.stop());

@@ -72,7 +72,7 @@ interface Condition {
   readonly status: string;
 }
 
-/** Reduces conditions to their type and status, because a Deployment may lose and regain one while its pods return. */
+/** Drops all but type and status from conditions, because a Deployment's conditions flap while its pods restart. */
 const withoutTimes = (key: string, value: unknown): unknown =>
   key === 'conditions' && Array.isArray(value)
     ? (value as readonly Condition[])

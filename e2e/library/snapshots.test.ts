@@ -1,4 +1,4 @@
-/** Clusters of the library restore a snapshot, start from one, and advance their clock. */
+/** A cluster from the library's `startCluster()` can restore a snapshot, start from one, and advance its clock. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -59,7 +59,7 @@ const isReady = ({ status }: Node | Pod): boolean =>
 const identityOf = ({ metadata }: KubeObject): string =>
   `${metadata?.name} ${metadata?.uid} ${metadata?.creationTimestamp}`;
 
-void t.test('restore returns to a snapshot, and running programs see ordinary events', async (t) => {
+void t.test('restore rolls the cluster back to a snapshot, and open watches see ordinary events', async (t) => {
   const cluster = await startCluster();
   t.teardown(() => cluster.stop());
   const client = createKubeClient(loadKubeconfig(cluster.kubeconfig));
@@ -105,7 +105,7 @@ void t.test('restore returns to a snapshot, and running programs see ordinary ev
     [...names.map((name) => `ADDED ${name}`), ...names.map((name) => `DELETED ${name}`)],
   );
 
-  // controllers and nodes work with the restored objects, and have created no others
+  // controllers and nodes continue with the restored pods, and do not replace them
   await cluster.apply(web(3));
   await eventually('three pods run', async () => {
     const { status } = await client.resource(deployments).get('web', 'default');
@@ -169,12 +169,12 @@ async function letTimePass(t: Test, cluster: library.RunningCluster, client: Kub
   await cluster.clock.advance('24h');
   await eventually('a Job runs', async () => (await jobsNow())[0]?.status?.ready === 1);
   await cluster.clock.advance('10m');
-  await eventually('it is complete', async () => (await jobsNow())[0]?.status?.succeeded === 1);
+  await eventually('the Job is complete', async () => (await jobsNow())[0]?.status?.succeeded === 1);
   const uidsNow = async () => (await jobsNow()).map(({ metadata }) => metadata?.uid);
   const [uid] = await uidsNow();
   await cluster.clock.advance('1h');
   // the next day's Job may already be there
-  await eventually('it is gone', async () => !(await uidsNow()).includes(uid));
+  await eventually('the Job is gone', async () => !(await uidsNow()).includes(uid));
 
   t.ok(isReady(await client.resource(nodes).get('node-1')));
   const holder = createKubeClient({

@@ -8,7 +8,7 @@ import type { V1Deployment } from '@kubernetes/client-node';
 import type * as library from '../../library/types.ts';
 import { kuorum } from '../../testing/local-cluster.ts';
 
-t.setTimeout(700_000); // only catches a hang; busy machines are slow
+t.setTimeout(700_000); // generous, because busy machines are slow; it only has to catch a hang
 
 await kuorum(['--version']); // the first command builds dist/
 const path = fileURLToPath(new URL('../../dist/library.cjs', import.meta.url));
@@ -114,7 +114,7 @@ void t.test('the library reports mistakes in tests', async (t) => {
     t.strictSame(await warned(cluster.apply({ ...web, status: { replicas: 2 } })), [`Deployment web: ${advice}`]);
   });
 
-  await t.test('an object from get can be applied after it has changed, and after its deletion', async (t) => {
+  await t.test('an object from get() can be applied even after the stored object was changed or deleted', async (t) => {
     const read = await cluster.get<V1Deployment>(web);
     t.type(read.metadata?.creationTimestamp satisfies string | undefined, 'string');
     const { status } = await cluster.setStatus(web, { replicas: 2, readyReplicas: 1 });
@@ -129,7 +129,7 @@ void t.test('the library reports mistakes in tests', async (t) => {
   });
 });
 
-void t.test('the first snapshot has the objects that pods need in each namespace', async (t) => {
+void t.test('at the first snapshot, each namespace has its default ServiceAccount and root CA ConfigMap', async (t) => {
   const cluster = await startCluster({ nodes: 0 });
   t.teardown(() => cluster.stop());
   await cluster.snapshot();

@@ -1,6 +1,6 @@
 /**
- * The commands that chaos.ts runs on machines with voters.
- * Each throws if it breaks a rule of docs/internals/machines.md.
+ * The commands that chaos.ts runs on machines that host voting members. Each throws if Kuorum breaks a rule of
+ * docs/internals/machines.md.
  */
 import type { Random } from '../../base/random.ts';
 import type { ClusterStatus } from '../../cluster/cluster.ts';
@@ -8,9 +8,9 @@ import type { TestMachine } from '../testing/test-machines.ts';
 
 export interface CommandContext {
   readonly machine: TestMachine;
-  /** the name of its replica */
+  /** the name of the replica on `machine` */
   readonly replica: string;
-  /** all machines with voters, including `machine` */
+  /** all machines that host a voting member, including `machine` */
   readonly voters: readonly TestMachine[];
   readonly random: Random;
 }
@@ -22,17 +22,17 @@ function check(holds: boolean, rule: number, text: string): void {
 const membersOn = (machine: TestMachine): Promise<string> =>
   machine.ok("kuorum member list | awk '{print $1, $2, $3}'");
 
-/** Runs a command line that is a dry run, or that must be refused. */
+/** Runs a dry run or a command that must be refused, and checks that the member list stays the same. */
 async function changesNothing({ machine, voters }: CommandContext, line: string, isRefused: boolean): Promise<void> {
   const witness = voters.find((each) => each !== machine)!;
   const before = await membersOn(witness);
   const { code, stdout, stderr } = await machine.run(line);
   check((code !== 0) === isRefused, 1, `${line} exited with ${code}: ${stdout}${stderr}`);
-  check(!stderr.includes('etcdserver:'), 2, `${line} printed a bare error of etcd: ${stderr}`);
+  check(!stderr.includes('etcdserver:'), 2, `${line} printed a raw etcd error: ${stderr}`);
   check(before === (await membersOn(witness)), 2, `${line} changed the member list`);
 }
 
-/** Returns when each replica restarted, from the output of `kuorum upgrade` with a time before each line. */
+/** Returns the time span of each replica's restart, parsed from the timestamped output of `kuorum upgrade`. */
 const restartsIn = (output: string): { fromMs: number; toMs: number }[] =>
   [...output.matchAll(/^(\d+) .*replica-\d +restarted +([\d.]+) s/gm)].map(([, atMs, seconds]) => ({
     fromMs: Number(atMs) - Number(seconds) * 1000,
@@ -67,10 +67,10 @@ export const commands: Record<string, (typing: CommandContext) => Promise<unknow
   'interrupted replace': async ({ machine, replica, random }) => {
     await machine.run(`timeout -s KILL ${1 + random.below(8)} kuorum replace ${replica}`);
     const { code, stdout, stderr } = await machine.run('kuorum up --detach');
-    check(code === 0, 2, `\`kuorum up\` did not continue: ${stdout}${stderr}`);
+    check(code === 0, 2, `\`kuorum up\` did not resume the interrupted replace: ${stdout}${stderr}`);
   },
   'upgrade on all at once': async ({ voters }) => {
-    // with another copy of Node.js, Kuorum counts as another installation
+    // a different copy of Node.js counts as a different installation of Kuorum, so the upgrade restarts the replicas
     const folder = `node-${installations++ % 2}`;
     const stamp = 'while read -r line; do echo "$(date +%s%3N) $line"; done';
     const line = `set -o pipefail; mkdir -p ${folder}; cp -nL bin/node ${folder}/; PATH=~/${folder}:$PATH kuorum upgrade | ${stamp}`;

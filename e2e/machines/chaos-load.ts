@@ -1,6 +1,6 @@
 /**
- * The clients and checks of `kuorum chaos`, for chaos.ts. It runs in the network of a machine whose link reaches all
- * replicas. Each line of its input names a replica that is restarting; the end of the input ends the run.
+ * Runs the clients and checks of `kuorum chaos`. chaos.ts starts it in the network namespace of a machine that can
+ * reach all replicas. Each line on stdin names a replica that is restarting. The run ends when stdin closes.
  */
 import { createInterface } from 'node:readline';
 import { print } from '../../base/print.ts';

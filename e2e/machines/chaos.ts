@@ -4,7 +4,7 @@
  *
  *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient] [--only commands|faults]
  *
- * `--period` is the pause of each client in milliseconds. `--patient` raises the timeouts, for a busy machine.
+ * `--period` is each client's mean pause between requests, in ms. `--patient` raises the timeouts, for a busy machine.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

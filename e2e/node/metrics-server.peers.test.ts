@@ -71,7 +71,7 @@ void t.test('metrics-server reads pods’ usage from the kubelet', { skip }, asy
   const command = ['sh', '-c', 'while true; do :; done'];
   const image = 'kuorum.test/images:busybox';
   await node.run('busy', { containers: [{ name: 'c', image, imagePullPolicy: 'Never', command }] });
-  await eventually('it knows the pod', async () => ((await podMetrics()).items ?? []).length > 0, 150_000);
+  await eventually('the pod has metrics', async () => ((await podMetrics()).items ?? []).length > 0, 150_000);
   const [pod] = (await podMetrics()).items ?? [];
   t.equal(pod?.metadata.name, 'busy');
   t.match(pod?.containers, [{ usage: { cpu: /^[1-9]\d*n$/, memory: /^[1-9]\d*Ki$/ } }]);

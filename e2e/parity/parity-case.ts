@@ -3,7 +3,7 @@ import type { Session } from './session.ts';
 export interface CaseOptions {
   /** the start of the line in docs/reference/divergence.md that describes Kuorum's difference */
   readonly differs?: string;
-  /** the first release line of etcd that answers like the current one. Older ones skip the case */
+  /** the oldest minor version of etcd that answers like the latest etcd. The case is skipped for older versions */
   readonly since?: '3.6' | '3.7';
   /** true if the answer's text comes from the gRPC library. With --grpc-server=grpc-js, such a case is skipped */
   readonly byLibrary?: true;

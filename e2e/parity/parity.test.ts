@@ -14,7 +14,7 @@ import { compareAnswers, playCases } from './play-cases.ts';
 
 t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const cases = Object.values(allCases).flat();
-/** the program that gave the answers */
+/** the etcd release from which the answers were recorded */
 const current = 'etcd-3.7';
 const rewrite = process.env['KUORUM_REWRITE'] === '1';
 /** the file with Kuorum's answers for the cases in which it differs on purpose */
@@ -42,7 +42,7 @@ void t.test('the cases have unique names and recorded answers', async (t) => {
   t.comment(`${cases.length} cases`);
 });
 
-void t.test('a case in which Kuorum differs names its line of docs/reference/divergence.md', async (t) => {
+void t.test('each intended difference from etcd is listed in docs/reference/divergence.md', async (t) => {
   const page = readFileSync('docs/reference/divergence.md', 'utf8');
   for (const { name, differs } of cases)
     if (differs !== undefined) t.ok(page.includes(`- ${differs}`), `${name}: ${differs}`);

@@ -51,7 +51,7 @@ function withBytes(value: unknown, name = ''): unknown {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withBytes(item, key)]));
 }
 
-/** Makes a case's calls. Each call and its answer become a line of the transcript. */
+/** Makes the gRPC calls of one test case. Each call and its response become a line of the transcript. */
 export class Session {
   readonly lines: string[] = [];
   readonly client: WireClient;
@@ -68,7 +68,7 @@ export class Session {
     this.#naming = new Naming(base, identity);
   }
 
-  /** Returns a revision relative to the start of the case. */
+  /** Returns the revision that is `offset` after the store's revision at the start of the case. */
   at(offset: number): number {
     return this.base + offset;
   }
@@ -137,7 +137,7 @@ export class Session {
     return granted?.ID ?? 0n;
   }
 
-  /** Opens a Watch call, which ends with the case. */
+  /** Opens a Watch stream, which is cancelled when the case ends. */
   watch(metadata?: Readonly<Record<string, string>>): WatchSession {
     return new WatchSession(this, this.stream('Watch/Watch', metadata));
   }
@@ -182,7 +182,7 @@ export class WatchSession {
     this.#stream = stream;
   }
 
-  /** Requests a watcher. `next` reads the answer. */
+  /** Sends a request to create a watcher. Call `next` to read the response. */
   create(request: CreateIn): void {
     this.#stream.send({ createRequest: request });
   }
@@ -232,7 +232,7 @@ export class WatchSession {
         group.events.push(event);
       }
     }
-    // the order of events is undefined between the watchers of a stream
+    // sort by watcher, because the events of different watchers on one stream may arrive in any order
     const sorted = [...groups.values()].sort((a, b) => a.watchId - b.watchId);
     for (const { watchId, events } of sorted) {
       const message = {

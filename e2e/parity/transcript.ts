@@ -1,6 +1,6 @@
 /**
- * Writes messages as text that is equal for servers with equal behaviour. Values that always differ (ids, hashes,
- * sizes, the first revision) get names or are relative to the start of the case.
+ * Formats messages so that servers with the same behaviour give the same text. Ids, hashes and sizes differ between
+ * servers, so they become placeholders. Revisions are shown relative to the start of the test case.
  *
  *     Put {key: a, value: 1} → {header: +1}
  *     Range {key: b, revision: +9} → OutOfRange: etcdserver: mvcc: required revision is a future revision
@@ -64,7 +64,7 @@ export class Naming {
     return code === okCode ? 'Ok' : `${camel(status[code] ?? String(code))}: ${details}`;
   }
 
-  /** Returns a field's text, or '' for a default value, which is not on the wire either. */
+  /** Returns a field's text, or '' for a default value, which protobuf also omits. */
   #field(name: string, value: unknown): string {
     if (value === undefined || value === '' || value === 0 || value === 0n || value === false) return '';
     if (name === 'header') return this.#header(value as Record<string, unknown>);

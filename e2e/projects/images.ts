@@ -48,7 +48,7 @@ const layers = {
 
 const redis = ['redis-server', '--protected-mode', 'no'];
 
-/** Returns the content of an image by the last part of its name. */
+/** Returns the layers and config of an image. The last part of its name selects them. */
 function imageOf(name: string): Omit<Image<typeof layers>, 'names'> {
   const program = basename(name).split(':')[0] ?? '';
   if (program === 'busybox') return { layers: ['shell'], config: { Cmd: ['sh'] } };

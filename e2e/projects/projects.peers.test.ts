@@ -33,7 +33,7 @@ interface Answer {
   readonly text: string;
 }
 
-/** Subdomains of .localhost need no resolver: they all point to this machine. `ca` is for HTTPS. */
+/** Sends a GET request. For a subdomain of .localhost, it connects to 127.0.0.1 without DNS. `ca` is for HTTPS. */
 const fetchText = (url: string, host = new URL(url).host, ca?: string): Promise<Answer> =>
   new Promise((resolve, reject) => {
     const { protocol, hostname, port, pathname, search } = new URL(url);
@@ -63,7 +63,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     rmSync(folder, { recursive: true, force: true });
   });
   const projects = projectsFolder ?? '';
-  // a locally built image cannot have the digest of the original
+  // remove image digests from the manifests, because a locally built image cannot match the original's digest
   const read = (...path: string[]): string => readFileSync(join(...path), 'utf8').replaceAll(/@sha256:\w+/g, '');
   const guestbook = read(projects, 'guestbook.yaml');
   const boutique = read(projects, 'boutique.yaml');
@@ -165,7 +165,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     await eventually('the Ingress has its address, which ingress-nginx writes once a minute', isTold, 120_000);
     const { port } = new URL(await urlOf('hello'));
     const named = `http://secure.example.localhost:${port}/app/x`;
-    await eventually('the balancer knows the address', () => answers(named));
+    await eventually('the balancer routes to the address of the Ingress', () => answers(named));
     t.match((await fetchText(named)).text, /^Hello from pod hello-/);
   });
 });

@@ -81,7 +81,7 @@ const packingProfile = {
   ],
 };
 
-/** A KubeSchedulerConfiguration with this extender, and without preemption. */
+/** Returns a KubeSchedulerConfiguration that uses the given extender and disables preemption. */
 export const configurationWith = (extender: RecordingExtender, kubeconfig: string): object => ({
   apiVersion: 'kubescheduler.config.k8s.io/v1',
   kind: 'KubeSchedulerConfiguration',

@@ -41,7 +41,7 @@ interface Judged {
   readonly real: Verdict;
 }
 
-/** kube-scheduler filters nodes in parallel, and its message names the device of the node that fails first. */
+/** Drops the device name. It varies, because kube-scheduler filters nodes in parallel and reports the first failure. */
 const normalize = (verdict: Verdict): string =>
   JSON.stringify(verdict).replace(/cannot add device \S+/, 'cannot add a device');
 
@@ -57,8 +57,8 @@ async function judge(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod
 }
 
 /**
- * Returns the pod for a test of the node choice: without its volumes and claims, because a scheduler would update those
- * objects before the binding. Undefined if the pod requests devices as extended resources.
+ * Prepares a pod for comparing which node the schedulers choose. Removes its volumes and claims, because a scheduler
+ * would update those before binding. Undefined if the pod requests devices as extended resources.
  */
 function choosingPod({ metadata, spec }: Pod): Pod | undefined {
   if (/accelerator|deviceclass/.test(JSON.stringify(spec))) return undefined;

@@ -22,8 +22,8 @@ t.setTimeout(3_000_000); // only catches hangs; busy machines are slow
 
 const clusters = Number(process.env['KUORUM_CLUSTERS'] ?? 30);
 /**
- * A scheduler may retry a group before it has seen all changes, so a difference counts only if it occurs in every
- * attempt.
+ * The maximum number of test runs per seed. The test fails only if the schedulers differ in all of them, because a
+ * scheduler may retry a pod group before it has seen all changes.
  */
 const attemptsMax = 3;
 const seed = Number(process.env['KUORUM_SEED'] ?? systemRandom.below(1_000_000));
@@ -43,7 +43,7 @@ async function startApi(t: Test, { nodes: hosts, placed, groups, waiting }: Rand
 }
 
 /**
- * Removes timing-dependent parts, and kube-scheduler's note about claims, which it adds even for groups without any.
+ * Removes the timing-dependent parts of a message, and a note on claims that kube-scheduler adds even without claims.
  */
 const normalize = (text: string): string =>
   text
@@ -95,8 +95,8 @@ async function decisions(t: Test, gangs: RandomGangs): Promise<[real: Seen, ours
   const theirs = await startApi(t, gangs);
   const own = await startApi(t, gangs);
   startReal(t, theirs);
-  // A scheduler's second attempt for a group gives different messages. So start our scheduler last, to see the messages
-  // of its first attempt.
+  // A scheduler's messages change when it retries a pod group. So start ours only after kube-scheduler has decided, and
+  // compare before ours retries.
   const hasDecided = async (): Promise<boolean> =>
     Object.entries(await seen(theirs)).some(
       ([name, text]) => name.startsWith('group g') && !text.startsWith('undefined'),

@@ -12,10 +12,10 @@ import { configurationWith } from './configuration.ts';
 import { startRecordingExtender } from './extender.ts';
 import type { ScratchApi } from './scratch-api.ts';
 
-/** The kube-scheduler release whose decisions our scheduler matches. */
+/** The minor version of the kube-scheduler whose decisions our scheduler matches. */
 const minorMin = 37;
 
-/** Returns the option `skip` for tests that need a kube-scheduler of this release. */
+/** Returns a reason to skip a test if kube-scheduler is missing or older than `minorMin`; otherwise false. */
 export function schedulerMissing(): false | string {
   const program = findPeer('kube-scheduler');
   if (program === undefined) return skipUnlessInstalled('kube-scheduler');
@@ -36,13 +36,13 @@ export interface PeerScheduler {
   readonly profiles: readonly Profile[];
   verdictOn(pod: Pod): Promise<Verdict>;
   /**
-   * Returns the node that a pod with the annotation `failBindingAnnotation` would get. Call it only while no other pod
-   * is pending. Undefined if it fits nowhere.
+   * Returns the node that a pod with the annotation `failBindingAnnotation` would get. Undefined if the pod fits
+   * nowhere. Call this only while no other pod is pending.
    */
   choiceFor(pod: Pod): Promise<string | undefined>;
 }
 
-/** Starts the real kube-scheduler. Its extender prevents it from binding any pod. */
+/** Starts the real kube-scheduler. A test extender records its decisions and keeps it from binding pods. */
 export async function startPeerScheduler(test: Test, api: ScratchApi): Promise<PeerScheduler> {
   const extender = await startRecordingExtender();
   test.teardown(() => extender.stop());

@@ -68,7 +68,7 @@ function slicesOf(dice: Dice, id: string, hosts: readonly string[]): ResourceSli
     .flatMap((nodeName): ResourceSlice['spec'][] => {
       if (dice.chance(0.2)) return partitioned(dice, nodeName).map((spec) => ({ ...spec, nodeName }));
       const devices = dice.some(3, (i) => deviceOf(dice, `d${i}`));
-      // some pools are being updated
+      // some pools lack a slice, as during an update
       const resourceSliceCount = dice.chance(0.05) ? 2 : 1;
       return [{ driver, nodeName, devices, pool: { name: nodeName, generation: 1, resourceSliceCount } }];
     });

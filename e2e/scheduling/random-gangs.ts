@@ -4,7 +4,7 @@ import { Dice } from './dice.ts';
 
 export interface RandomGangs {
   readonly nodes: readonly Node[];
-  /** pods with a node */
+  /** pods that are already bound to a node */
   readonly placed: readonly Pod[];
   readonly groups: readonly PodGroup[];
   readonly waiting: readonly Pod[];

@@ -6,7 +6,7 @@ import { betaZoneLabel, regionLabel, zoneLabel, zones } from './random-nodes.ts'
 import { namespaceNames, nodeTerm } from './random-terms.ts';
 
 export const drivers = ['plain.example.com', 'counted.example.com', 'strict.example.com'] as const;
-/** storage classes whose claims wait for a pod */
+/** the storage classes with volumeBindingMode WaitForFirstConsumer */
 const waitingClasses = ['static', 'plain', 'zoned', 'counted', 'strict'] as const;
 
 /** Objects that all clusters share. */

@@ -19,7 +19,7 @@ import { newTokenKey } from '../../testing/certificates.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 
-/** Starts an API server and the controllers, which sign with its CA. Also provides a client for any user name. */
+/** Starts an API server, and controllers that sign with a new CA. `clientOf` creates a client for any user name. */
 async function start(test: Test) {
   const served = await startTestServer();
   const clientOf = served.kubeClient;
@@ -83,7 +83,7 @@ void t.test('controllers sign certificates, aggregate roles and manage tokens', 
     t.ok(hours > 1 && hours < 1.2, 'valid for the requested duration, and slightly backdated');
   });
 
-  await t.test('a request that the signer refuses fails with the reason', async (t) => {
+  await t.test('a CSR that the signer refuses gets a Failed condition with the reason', async (t) => {
     const asked = await requestFor('bad', 'CN=bob', 'kubernetes.io/kube-apiserver-client', ['server auth']);
     await admin.resource(requests).create(asked);
     await approve('bad');
@@ -95,7 +95,7 @@ void t.test('controllers sign certificates, aggregate roles and manage tokens', 
     });
   });
 
-  await t.test('only the certificates of permitted kubelets are approved automatically', async (t) => {
+  await t.test('a kubelet CSR is approved automatically only if RBAC authorizes its requester', async (t) => {
     const roleRef = {
       apiGroup: 'rbac.authorization.k8s.io',
       kind: 'ClusterRole',

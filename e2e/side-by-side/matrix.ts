@@ -1,8 +1,8 @@
 /**
- * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: runs the same user actions on all eight combinations of
- * our and upstream's store, API server and controllers, and prints whether each reaches the same state as Kubernetes.
- * Needs `npm run peers -- kubernetes` and etcd. With `--nodes`, it tests the four combinations of our and upstream's
- * kubelet and proxy instead.
+ * `npx tsx e2e/side-by-side/matrix.ts [--seed 1] [--steps 6]`: the store, the API server and the controllers can each
+ * come from Kuorum or from upstream. This script runs the same user actions on all eight combinations, and prints
+ * whether each reaches the same state as Kubernetes. Needs `npm run peers -- kubernetes` and etcd. With `--nodes`, it
+ * mixes the kubelet and the proxy instead, in four combinations.
  */
 import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -41,7 +41,10 @@ async function stateOf(read: () => Promise<State>, isWanted: (state: State) => b
   }
 }
 
-/** Runs the actions. `wanted` contains another cluster's state after each action. */
+/**
+ * Runs the actions on a new cluster, and returns its state at the start and after each action. `wanted` holds the
+ * expected states, which were recorded on another cluster.
+ */
 async function play(parts: Parts, wanted?: readonly State[]): Promise<State[]> {
   const cluster = await startMixedCluster(parts, nodeCount);
   try {

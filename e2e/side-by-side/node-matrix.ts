@@ -9,10 +9,10 @@ import { nameOf, printRow } from './print-row.ts';
 import type { Maker } from '../testing/maker.ts';
 
 const program = fileURLToPath(new URL('node-session.ts', import.meta.url));
-// the real kubelet also writes to these folders, and no flag changes their paths
+// mount a tmpfs over /var/lib and /var/log, because the real kubelet writes to fixed paths there
 const script = 'ip link set lo up && mount -t tmpfs tmpfs /var/lib && mount -t tmpfs tmpfs /var/log && exec "$0" "$@"';
 
-/** Runs the session of node-session.ts in its own namespaces. Returns the error output, or ''. */
+/** Runs node-session.ts in new Linux namespaces. Returns its error output if it fails, and '' if it succeeds. */
 async function tryParts(kubelet: Maker, proxy: Maker): Promise<string> {
   const args = [process.execPath, ...process.execArgv, program, kubelet, proxy];
   const child = spawn('unshare', [...ownNamespaces, 'sh', '-c', script, ...args], {
@@ -25,8 +25,8 @@ async function tryParts(kubelet: Maker, proxy: Maker): Promise<string> {
 }
 
 /**
- * Runs a session on clusters whose kubelets and Service proxies are ours or Kubernetes' own, on containerd, and prints
- * a line for each of the four mixes. Returns the number of mixes that failed.
+ * Runs node-session.ts on containerd for all four combinations of our or the upstream kubelet with our or the upstream
+ * Service proxy. Prints a line for each combination, and returns how many failed.
  */
 export async function printNodeMatrix(): Promise<number> {
   const missing = containerdClusterMissing() ?? skipUnlessInstalled('kubelet');

@@ -1,6 +1,6 @@
 /**
- * `tsx e2e/side-by-side/node-session.ts KUBELET PROXY`: runs a session on a cluster with these components, each
- * `kuorum` or `kubernetes`.
+ * `tsx e2e/side-by-side/node-session.ts KUBELET PROXY`: tests the nodes of a new cluster with kubectl. Each argument
+ * chooses the implementation of that component: `kuorum` or `kubernetes`.
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -56,7 +56,7 @@ async function playSession(session: ShellSession): Promise<void> {
     return names.split(' ').filter(Boolean).sort();
   };
   const answering = async (): Promise<string[]> => {
-    // call from a pod on node-1: both nodes share its proxy, which supports hairpin traffic only for its own pods
+    // send from a pod on node-1: both nodes share the proxy of node-1, which supports hairpin traffic only on node-1
     const from = '$(kubectl get pods -l app=web --field-selector spec.nodeName=node-1 -o name | head -1)';
     const ask = 'for i in $(seq 20); do curl -s -m 2 http://web/hostname; echo; done';
     const { stdout } = await session.run(`kubectl exec ${from} -- sh -c '${ask}'`);
@@ -81,7 +81,7 @@ async function playSession(session: ShellSession): Promise<void> {
   );
   if (new Set(nodes.split('\n')).size !== 2) throw new Error(`the pods are not on both nodes: ${nodes}`);
   const log = await session.ok('kubectl logs -l app=web --tail=-1');
-  if (!log.includes('GET /hostname')) throw new Error(`the pods' logs lack their requests: ${log.slice(-500)}`);
+  if (!log.includes('GET /hostname')) throw new Error(`the pods' logs show no HTTP requests: ${log.slice(-500)}`);
   await session.ok(`kubectl delete pod ${(await podNames())[0]}`);
   await session.ok('kubectl rollout status deployment/web --timeout=170s');
   await allAnswer();

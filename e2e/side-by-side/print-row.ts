@@ -12,5 +12,5 @@ export function printRow(...cells: readonly string[]): void {
   );
 }
 
-/** `theirs` is the name of Kubernetes' own program. */
+/** Returns the label of one side of a comparison. `theirs` is the name of the upstream Kubernetes program. */
 export const nameOf = (maker: Maker, theirs: string): string => (maker === 'kuorum' ? 'Kuorum' : theirs);

@@ -1,7 +1,7 @@
 /**
  * `npm run soak [-- --minutes 60]` exercises a cluster with real containers, CRDs, watches and leader kills.
  * It exits with 1 if the workload fails, or if memory, descriptors, mounts, processes, disk or metric series still grow
- * in the second half.
+ * in the second half of the run.
  */
 import { scriptFlags } from '../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -22,7 +22,7 @@ const end = new AbortController();
 let failures = 0;
 const counts: Record<string, number> = {};
 
-/** Runs rounds of one kind until the end, one at a time, and at most one in each period. */
+/** Calls `round` repeatedly until the run ends. Rounds never overlap, and start at least `periodMs` apart. */
 async function repeat(name: string, periodMs: number, round: (number: number) => Promise<unknown>): Promise<void> {
   for (let number = 0; !end.signal.aborted; number++) {
     const period = sleep(periodMs, systemClock, end.signal).catch(() => {});
@@ -58,7 +58,7 @@ async function soak(cluster: LocalCluster): Promise<Figure[][]> {
     repeat('kills', 300_000, () => killLeader(cluster, survivor)),
     repeat('applications', 15_000, async (round) => {
       await load.application(round);
-      // measure between two applications, when no pod is left
+      // measure after each test application has been deleted, when no pod is left
       samples.push(await measure(cluster, survivor));
       const memory = samples.at(-1)?.filter(({ unit }) => unit === 'MB of memory') ?? [];
       if (round % 20 === 0) print(`MB of memory: ${memory.map(({ of, value }) => `${of} ${value}`).join(', ')}`);
@@ -80,12 +80,12 @@ try {
 } finally {
   await cluster.destroy();
 }
-print('\nThe level of each figure in the four quarters of the run:');
+print('\nThe lower quartile of each measurement in each quarter of the run:');
 for (const { of, unit, levels, grows } of trends) {
   const columns = levels.map((level) => String(level).padStart(7)).join('');
   print(`${of.padEnd(10)} ${unit.padEnd(13)}${columns}${grows ? '  GROWS' : ''}`);
 }
 const growing = trends.filter(({ grows }) => grows).length;
 const done = Object.entries(counts).map(([name, count]) => `${count} ${name}`);
-print(`\n${done.join(', ')}: ${failures} failed, and ${growing} figures grow`);
+print(`\n${done.join(', ')}: ${failures} failed, and ${growing} measurements keep growing`);
 process.exit(failures + growing > 0 ? 1 : 0);

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # build-disk.sh SYSTEM FOLDER CHECKOUT: builds the disk of an emulated laptop from the root file system SYSTEM.
-# The disk has a copy of CHECKOUT that an ordinary user owns. Leaves disk.img, kernel and initrd in FOLDER.
+# The disk has a copy of CHECKOUT, owned by a non-root user. Leaves disk.img, kernel and initrd in FOLDER.
 set -euo pipefail
 system=$1 folder=$2 checkout=$3
 # system jobs that would only waste CPU time
@@ -19,7 +19,7 @@ cp "$root"/boot/vmlinuz-* "$folder/kernel"
 cp "$root"/boot/initrd.img-* "$folder/initrd"
 echo laptop >"$root/etc/hostname"
 echo '127.0.0.1 localhost laptop' >"$root/etc/hosts"
-# the second mount imitates the mounts of a running Docker container
+# the tmpfs imitates a running Docker container, which also has mounts below /var/lib
 printf '%s\n' '/dev/vda / ext4 rw 0 1' 'none /var/lib/misc tmpfs defaults 0 0' >"$root/etc/fstab"
 for unit in "${idle_units[@]}"; do ln -sf /dev/null "$root/etc/systemd/system/$unit"; done
 chroot "$root" useradd --create-home --shell /bin/bash user

@@ -53,7 +53,7 @@ export class Emulator {
   async run(command: string, timeoutMs: number): Promise<CommandResult> {
     const mark = `end-of-command-${++this.#commands}`;
     this.#printed = '';
-    // the console echoes the typed command, so split the end marker in the command to keep the echo from matching
+    // type the end marker in two halves, so that the console's echo of the command does not match it
     this.#type(`{ ${command}\n} 2>&1 </dev/null; printf '\\n%s%s=%s;\\n' ${mark.slice(0, 6)} ${mark.slice(6)} $?`);
     const text = await this.#until(new RegExp(String.raw`\n?${mark}=(\d+);`), timeoutMs);
     const [whole, exitCode] = new RegExp(String.raw`\n?${mark}=(\d+);[^]*$`).exec(text) ?? [''];

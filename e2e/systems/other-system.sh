@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# other-system.sh CHECKOUT DIFFERENCE…: runs first-minutes.sh as a new ordinary user, in namespaces that look like another machine. Needs
-# root, and changes nothing outside of them. Node.js and the checkout are in hidden folders of the home folder, and /etc
-# contains mounts.
+# other-system.sh CHECKOUT DIFFERENCE…: runs first-minutes.sh as a new ordinary user, in namespaces that imitate another
+# machine. Needs root, and changes nothing outside the namespaces. Node.js and the checkout are in dot folders of the
+# user's home, and some files in /etc are bind mounts. Each DIFFERENCE is one of:
 #   docker             a file system is mounted below /var/lib, as while a Docker container runs
-#   habits             the umask is 027, and TMPDIR is in the home
+#   habits             the umask is 027, and TMPDIR is in the home folder
 #   nft-1.0.9          nft refuses a socket as its input, as on Ubuntu 24.04
-#   new-mount          mount refuses long options unless it is told to use mount(2), as since util-linux 2.39
+#   new-mount          mount refuses a long option string unless it is told to use mount(2), as in util-linux 2.39+
 #   apparmor           only crun and runc may create user namespaces, as on Ubuntu 24.04
 #   refusing=PROGRAM   the program fails, as nft does on a kernel without its modules
 #   without=PROGRAM    the program is not installed
-#   program=NAME:PATH  the program of this name is the one at PATH
-#   node=PATH          this is the user's Node.js
-#   system=FOLDER      the programs are those of this root file system; it must be the first difference
+#   program=NAME:PATH  the command NAME runs the executable at PATH
+#   node=PATH          the user gets the Node.js at PATH
+#   system=FOLDER      programs come from the root file system in FOLDER; this difference must come first
 # $FLOW replaces first-minutes.sh.
 set -eu
 if [ $$ != 1 ]; then
@@ -49,10 +49,10 @@ if [ -n "$root" ]; then
   cd "$root" && pivot_root . mnt && hash -r && umount --lazy /mnt
 fi
 cd $home
-# crun refuses cgroup v1 beside v2, and an ordinary user has no use for it
+# hide cgroup v1: crun refuses the hybrid of v1 and v2, and an ordinary user cannot use v1
 [ ! -d /sys/fs/cgroup/unified ] || mount --bind /sys/fs/cgroup/unified /sys/fs/cgroup
 
-# wrap PROGRAM COMMANDS: the commands run before the program
+# wrap PROGRAM COMMANDS: installs a wrapper script that runs COMMANDS and then PROGRAM
 wrap() { printf '#!/bin/sh\n%s\nexec %s "$@"\n' "$2" "$(command -v "$1")" >"bin/$1" && chmod 755 "bin/$1"; }
 for each; do
   case $each in

@@ -1,7 +1,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { pause, startKuorum } from '../../testing/local-cluster.ts';
 
-/** A command in the foreground with its output so far. */
+/** Runs a `kuorum` command that stays in the foreground, and collects its output. */
 export class Foreground {
   readonly child: ChildProcess;
   output = '';

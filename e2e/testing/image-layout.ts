@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-/** Functions that put a layer's files into an empty folder, by the layer's name. */
+/** Maps each layer's name to a function that writes the layer's files into an empty folder. */
 export type Layers = Readonly<Record<string, (root: string) => Promise<void>>>;
 
 export interface Image<L extends Layers> {
@@ -52,7 +52,7 @@ class Layout<L extends Layers> {
     await mkdir(root, { recursive: true });
     await this.#layers[name]?.(root);
     const tar = `${root}.tar`;
-    await run('tar', ['--xattrs', '--xattrs-include=*', '-C', root, '-cf', tar, '.']); // capabilities are extended attributes
+    await run('tar', ['--xattrs', '--xattrs-include=*', '-C', root, '-cf', tar, '.']); // xattrs hold file capabilities
     const bytes = await readFile(tar);
     const hash = createHash('sha256').update(bytes).digest('hex');
     await rename(tar, join(this.#blobs, hash));
@@ -93,7 +93,7 @@ class Layout<L extends Layers> {
   }
 }
 
-/** Makes images in `folder`. Resolves with their OCI layout for `kuorum image load`. */
+/** Builds images in `folder`. Resolves with the path of their OCI layout, which `kuorum image load` accepts. */
 export async function buildImages<L extends Layers>(
   folder: string,
   layers: L,

@@ -1,6 +1,6 @@
 /**
- * The configuration of a real kubelet that does not modify the machine, and works with any cgroup version and on a full
- * disk.
+ * A configuration for a real kubelet. With it, the kubelet does not modify the machine, and works with any cgroup
+ * version and on a full disk.
  */
 export const isolatedKubeletConfig = {
   apiVersion: 'kubelet.config.k8s.io/v1beta1',

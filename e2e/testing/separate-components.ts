@@ -18,7 +18,7 @@ import { ShellSession, untilPrints } from './shell-session.ts';
 
 const [kubectl] = kubectlBinaries();
 
-/** Runs each component in its own process, with certificates and kubeconfigs as an administrator would set up. */
+/** Runs each component in its own process, with the certificates and kubeconfigs that an administrator would create. */
 class SeparateComponents {
   readonly layout: Layout;
   readonly #running = new Map<string, { child: ChildProcess; ended: Promise<unknown>; log: string[] }>();
@@ -139,7 +139,7 @@ export async function playSeparateComponents(t: Test, program: string): Promise<
     killedMs = Date.now();
     const write = 'kubectl create configmap after-kill --dry-run=client -o yaml | kubectl apply -f -';
     await untilPrints(session, write, /configmap\/after-kill/);
-    t.comment(`a write succeeds ${Date.now() - killedMs} ms after the death of the store's leader`);
+    t.comment(`a write succeeds ${Date.now() - killedMs} ms after the store's leader was killed`);
   };
   await t.test('a Deployment from creation to deletion', (t) => mainFlow(t, options, { duringUpdate }));
   t.ok(killedMs > 0);

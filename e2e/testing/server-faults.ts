@@ -17,10 +17,10 @@ const faults: readonly (readonly [fault: string, text: RegExp])[] = [
   ['internal error', /Internal error occurred/],
 ];
 
-/** Returns `fault: complaint` for each complaint that only a fault of the API server explains. */
+/** Picks the logged errors (`complaints`) that prove a bug in our API server, and prefixes each with its category. */
 export const serverFaults = (complaints: readonly string[]): readonly string[] =>
   complaints.flatMap((complaint) => {
-    // klog quotes errors
+    // klog escapes the quotes inside an error message
     const text = complaint.replaceAll('\\"', '"');
     const found = faults.find(([, pattern]) => pattern.test(text));
     return found === undefined ? [] : [`${found[0]}: ${complaint}`];

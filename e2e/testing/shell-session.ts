@@ -13,9 +13,9 @@ export interface SessionOptions {
   readonly kubeconfig: string;
   /** the folder for kubectl's caches */
   readonly home: string;
-  /** the path of the program that lines call `kubectl` */
+  /** the path of the program that runs as `kubectl` in the command lines */
   readonly kubectl: string;
-  /** other programs that accept kubectl's `-n`, keyed by the name that the lines use */
+  /** other programs that accept kubectl's `-n`, keyed by their name in the command lines */
   readonly programs?: Readonly<Record<string, string>>;
   /** the namespace of every command without -n */
   readonly namespace?: string;
@@ -92,7 +92,7 @@ export class ShellSession {
   }
 }
 
-/** Returns a line that repeats the command until its output matches (grep -E), for results that come a moment later. */
+/** Returns a shell loop that repeats the command until its output matches `pattern` (grep -E). */
 export const untilMatches = (command: string, pattern: string): string =>
   `until ${command} 2>&1 | grep -E '${pattern}'; do sleep 0.5; done`;
 
@@ -116,7 +116,7 @@ export async function untilPrints(
     if (expected.test(stdout)) return stdout;
     if (Date.now() > deadline)
       throw new Error(`${line} did not print ${expected} within ${ms} ms, but ${stdout}${stderr}`);
-    // each attempt starts processes, which slow the cluster down
+    // pause between attempts, because each one starts processes that slow the cluster down
     await new Promise((resolve) => setTimeout(resolve, 400));
   }
 }

@@ -22,7 +22,7 @@ for line in "passwd $name:x:$id:$id::/home/$name:/bin/sh" "group $name:x:$id:" {
   mount --bind "$file" "/etc/$file"
 done
 mount --rbind . /home
-# crun refuses cgroup v1 beside v2, and an ordinary user has no use for it
+# hide cgroup v1: crun refuses a hybrid of v1 and v2, and an ordinary user cannot use v1 anyway
 [ ! -d /sys/fs/cgroup/unified ] || mount --bind /sys/fs/cgroup/unified /sys/fs/cgroup
 echo ready
 # no exec: this shell is init, and must reap the processes that have exited

@@ -6,7 +6,7 @@ import { closest } from '../../base/text/suggest.ts';
 import { findResource } from '../apply-objects.ts';
 import type { Target } from './types.ts';
 
-/** The API may serve the resource later, for example once its CustomResourceDefinition exists. */
+/** The API does not serve the resource. A retry may succeed, for example once its CustomResourceDefinition exists. */
 export class UnknownResourceError extends UserError {
   override name = 'UnknownResourceError';
 }
@@ -24,7 +24,7 @@ function matchesName({ resource, kind, group, aliases }: DiscoveredResource, tex
   return [resource, kind.toLowerCase(), ...aliases].some((name) => called === name || called === `${name}.${group}`);
 }
 
-/** Finds resources by the names that people use. An unknown name triggers API discovery again. */
+/** Finds resources by plural, kind or short name, as kubectl does. An unknown name triggers API discovery again. */
 export class ResourceNames {
   readonly #client: KubeClient;
   #known: readonly DiscoveredResource[] = [];

@@ -127,7 +127,7 @@ export class ObjectServer implements ObjectCalls {
     }
   }
 
-  /** Lists the object. If its version is still `known`, watches it until its next change. */
+  /** Reads the object with a list request. If its version still equals `known`, watches for its next change. */
   async #observeOnce(
     target: Target,
     namespace: string | undefined,

@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { ownProgram } from '../../cluster/process.ts';
 
 /**
- * Runs `kuorum record` as a child process. Only failed tests need it, so the cluster's process does not load its code.
+ * Runs `kuorum record` as a child process, so that the cluster's process need not load code that only failed tests use.
  */
 export function saveRecording(dataDir: string, target: string): Promise<void> {
   const { file, flags } = ownProgram();

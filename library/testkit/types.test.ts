@@ -29,7 +29,7 @@ void t.test('generic wrappers can return T or Stored<T>', async (t) => {
   t.strictSame([await plain('deployment/web'), await stored('deployment/web')], [sent(), sent()]);
 });
 
-void t.test('a result accepts parts of either type, and keeps the types of its other fields', async (t) => {
+void t.test('a plain or a Stored value can be assigned to a field of a result, but unknown fields fail', async (t) => {
   const found = await cluster.get<V1Deployment>('deployment/web');
   const plain: V1ObjectMeta = { creationTimestamp: new Date(time) };
   const stored: Stored<V1ObjectMeta> = { creationTimestamp: time };

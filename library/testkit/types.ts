@@ -1,4 +1,4 @@
-// The build adds this file to the package's types, so it imports nothing.
+// This file must not import anything, because the build adds it to the package's type declarations.
 
 /**
  * An object of the Kubernetes API.
@@ -65,8 +65,8 @@ export interface ListOptions {
 
 export interface WaitOptions extends TargetOptions {
   /**
-   * 30,000 by default. Your test runner needs a longer timeout, or it ends the test before the timeout error can
-   * explain what differs
+   * 30,000 by default. Set a longer timeout in your test runner. Otherwise the runner ends the test first, and you miss
+   * the error that explains why the wait failed
    */
   readonly timeoutMs?: number;
 }
@@ -76,7 +76,7 @@ export interface WaitOptions extends TargetOptions {
  * - a condition in the object's status: `'Available'`, or `'Ready=False'`
  * - a part of the object: `{ status: { readyReplicas: 2 } }`.
  *   A list matches if it contains the given elements in any order, and `null` matches an absent field
- * - a function. It is called after each change, and may also throw, for example an error of `node:assert`
+ * - a function. It is called after each change, and may throw (as `node:assert` does) instead of returning false
  */
 export type Condition<T = KubernetesObject> = string | object | ((object: T) => unknown);
 
@@ -111,8 +111,8 @@ export interface ObjectHelpers {
    */
   delete(target: Target, options?: TargetOptions): Promise<void>;
   /**
-   * Waits until the object exists and fulfills the condition, and resolves with it.
-   * After the timeout, the error shows what differs, the object, its events, and the logs of its pods.
+   * Waits until the object exists and fulfills the condition, and resolves with it. On a timeout, the error shows the
+   * object, how it differs from the condition, its events, and the logs of its pods.
    */
   waitFor<T = KubernetesObject>(
     target: Target,
@@ -123,7 +123,7 @@ export interface ObjectHelpers {
   waitUntilGone(target: Target, options?: WaitOptions): Promise<void>;
   /**
    * Saves a recording of the cluster to one file: its objects with their history, events and all logs. `kuorum replay
-   * FILE` opens it as a cluster at this moment. The file contains the cluster's Secrets.
+   * FILE` opens it as a cluster in the recorded state. The file contains the cluster's Secrets.
    */
   record(file: string): Promise<void>;
   /** Calls the function until it returns a truthy value without an error, and resolves with that value. */

@@ -17,7 +17,7 @@ const nameOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
 let known: ReadonlyMap<string, CriMethod> | undefined;
 
-/** Returns every method of both services, by name. */
+/** Returns every method of CRI's RuntimeService and ImageService, by name. */
 export function criMethods(): ReadonlyMap<string, CriMethod> {
   known ??= new Map(
     [...cri.methods.values()].map(({ path, kind, request, response }) => {

@@ -45,7 +45,7 @@ export interface ContainerFacts {
   readonly stopSignalNumber?: number;
 }
 
-/** Returns a pod's own addresses. */
+/** Returns a pod's IP addresses. A pod on the host's network has none. */
 export const addressesOf = ({ ip, additionalIps = [] }: Pick<SandboxFacts, 'ip' | 'additionalIps'>): string[] =>
   ip === '' ? [] : [ip, ...additionalIps];
 
@@ -127,7 +127,7 @@ export const containerStatusMessage = (container: ContainerFacts, logDirectory: 
   ...(container.stopSignalNumber !== undefined && { stopSignal: container.stopSignalNumber }),
 });
 
-/** True if `labels` has all values of `selector`. */
+/** True if `labels` contains every key-value pair of `selector`. */
 export const hasLabels = (labels: StringMap, selector: StringMap | undefined): boolean =>
   Object.entries(selector ?? {}).every(([key, value]) => labels[key] === value);
 

@@ -3,10 +3,10 @@ import { familyItems, IpBlock } from '../../base/net/ip-block.ts';
 const prefixBitsMin = 8;
 /** The minimum number of host bits in a range: enough for the network address, the gateway and one pod. */
 const hostBitsMin = 2;
-/** The maximum number of addresses to use from an IPv6 range, which has more than any node needs. */
+/** The maximum number of addresses to use from a range. An IPv6 range has far more than any node needs. */
 const countMax = 2 ** 30;
 
-/** Allocates the addresses of one range in turn: each allocation takes the next free address after the previous one. */
+/** Allocates the addresses of one range round-robin: it takes the first free address after the last one allocated. */
 class RangeAddresses {
   readonly #block: IpBlock;
   readonly #count: number;

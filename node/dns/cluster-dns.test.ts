@@ -117,7 +117,7 @@ void t.test('answers with SRV records include the targets’ addresses', async (
   t.hasStrict(additionals, [{ data: '10.244.1.5' }, { data: '10.244.2.6' }, { data: 'fd00:244::6' }]);
 });
 
-void t.test('the SRV records of an answer share a weight of 100', async (t) => {
+void t.test('a total weight of 100 is split evenly among the SRV records of an answer', async (t) => {
   const weights = async (service: string): Promise<unknown[]> => {
     const questions = [{ type: 'SRV' as const, name: `_http._tcp.${service}.shop.svc.cluster.local` }];
     const { answers = [] } = decode(await dns(encode({ type: 'query', id: 7, questions })));

@@ -16,7 +16,7 @@ const messages = [
   { name: 'a query', message: query, is: true },
   { name: 'a query with EDNS', message: withOpt, is: true },
   { name: 'an answer', message: answer(100), is: false },
-  { name: 'nothing', message: Buffer.alloc(0), is: false },
+  { name: 'an empty message', message: Buffer.alloc(0), is: false },
   { name: 'a header alone', message: query.subarray(0, 12), is: false },
   { name: 'a name that is cut off', message: query.subarray(0, 20), is: false },
   {

@@ -21,10 +21,10 @@ export function questionEnd(message: Buffer): number | undefined {
   if (message.length < headerBytes || message.readUInt16BE(4) !== 1) return undefined;
   let at = headerBytes;
   for (let length = message[at]; length !== 0; length = message[at]) {
-    if (length === undefined || length > 63) return undefined; // incomplete, or a pointer, which no query needs
+    if (length === undefined || length > 63) return undefined; // cut off, or compressed (queries never are)
     at += length + 1;
   }
-  const end = at + 5; // the root's label, type and class
+  const end = at + 5; // the empty root label (1 byte), type (2) and class (2)
   return end <= message.length ? end : undefined;
 }
 

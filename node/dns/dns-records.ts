@@ -2,7 +2,7 @@
  * Shortens DNS messages (RFC 1035): a repeated name becomes a pointer, and an answer that is too long loses
  * whole records.
  *
- *     web.shop.svc.cluster.local A 10.244.1.5      the question's name: 2 bytes instead of 28
+ *     web.shop.svc.cluster.local A 10.244.1.5      a pointer to the question's name: 2 bytes instead of 28
  *     db-0.[web.shop.svc.cluster.local]            5 bytes and a pointer
  */
 import { answerBytesMax, emptyAnswer, headerBytes, questionEnd, typeOpt } from './dns-message.ts';
@@ -18,7 +18,7 @@ const typeSrv = 33;
 const pointerBits = 0xc0;
 const pointerBytes = 2;
 const flagTruncated = 0x02;
-/** The bytes of type, class, time to live and the data's length. */
+/** The size of a record's fixed fields: type, class, TTL and data length. */
 const fixedBytes = 10;
 /** The largest offset that a compression pointer can refer to, because it has 14 bits. */
 const pointedMax = 0x3fff;
@@ -73,7 +73,7 @@ class NamePointers {
   }
 }
 
-/** Shortens the names in an answer. `message` must have one question and no pointers. */
+/** Compresses the names in an answer. `message` must have one question and no pointers. */
 export function withShortNames(message: Buffer): Buffer {
   const names = new NamePointers();
   names.note(message, headerBytes, headerBytes);
@@ -113,7 +113,7 @@ function cut(answer: Buffer, bytesMax: number): Buffer {
   return short;
 }
 
-/** Fits an answer to a client that uses UDP. If it is too long, the truncation flag tells the client to use TCP. */
+/** Truncates an answer that exceeds the client's UDP size limit. The truncation flag tells the client to use TCP. */
 export function truncateForUdp(answer: Buffer, query: Buffer): Buffer {
   const bytesMax = answerBytesMax(query);
   if (answer.length <= bytesMax) return answer;

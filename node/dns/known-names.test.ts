@@ -7,7 +7,7 @@ import { FakeApiServer } from '../../client/testing/fake-api-server.ts';
 import { findName } from './cluster-names.ts';
 import { KnownNames } from './known-names.ts';
 
-void t.test('names follow Services and their endpoints', async (t) => {
+void t.test('DNS names appear and disappear with Services and their endpoints', async (t) => {
   const api = new FakeApiServer([services, endpointSlices]);
   const client = createKubeClient({ servers: [await api.listen()] });
   const names = new KnownNames(client, silentLog);

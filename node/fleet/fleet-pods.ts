@@ -67,10 +67,10 @@ export class FleetPods {
   readonly #options: FleetPodsOptions;
   readonly #informer: Informer<Pod>;
   readonly #queue: WorkQueue;
-  /** corrects the timestamps of unsettled pods for wall clock jumps, by the pod's uid */
+  /** corrects the timestamps of unsettled pods after the wall clock jumps; keyed by pod uid */
   readonly #times: StoredTimes;
   readonly #addresses = new Map<string, PodAddresses>();
-  /** the addresses of unfinished pods by uid, including those that the API server does not show yet */
+  /** the IP addresses of unfinished pods by uid, including addresses that are not yet in the pod's status */
   readonly #given = new Map<string, readonly string[]>();
 
   constructor(options: FleetPodsOptions) {
@@ -89,13 +89,13 @@ export class FleetPods {
     this.#queue = new WorkQueue({ name: 'pods', workers, clock: options.clock, log: options.log });
   }
 
-  /** Starts after the first list, when the pods' addresses are known. */
+  /** Starts the workers once the informer has synced, so that the IP addresses already in use are known. */
   async start(): Promise<void> {
     await this.#informer.synced();
     this.#queue.start((key) => this.#reconcile(key));
   }
 
-  /** Returns the pod from memory. The spec of a settled pod is not kept. */
+  /** Returns the pod from the informer's cache. A settled pod lacks most of its fields there (see `slimmed`). */
   kept(namespace: string, name: string): Pod | undefined {
     return this.#informer.lister.get(name, namespace);
   }
@@ -195,7 +195,7 @@ export class FleetPods {
     });
     const patch = statusPatch(pod.status, status);
     if (patch === undefined) return;
-    // with the uid, the patch cannot change a later pod of the same name
+    // the uid is a precondition, so that the patch cannot change a newer pod with the same name
     const body = { metadata: { uid }, status: patch };
     await ifFound(client.resource(pods).patch(name, 'strategic', body, namespace, 'status'));
   }

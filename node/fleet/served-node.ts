@@ -31,8 +31,8 @@ interface FoundContainer {
 }
 
 /**
- * Answers one request to the kubelet of a simulated node. The fleet keeps no specs of running pods, so it
- * requests them from the API server, and drops them after the answer.
+ * Answers one request to the kubelet of a simulated node. The fleet keeps no specs of running pods, so this class
+ * fetches them from the API server and holds them for this request only.
  */
 class Answer {
   readonly #options: ServedNodeOptions;

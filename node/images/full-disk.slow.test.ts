@@ -17,7 +17,7 @@ const cannotMount = await run('unshare', [...namespaces, 'sh', '-c', mount]).the
 );
 
 void t.test(
-  'a load onto a full disk reports the cause, leaves nothing behind, and smaller images still load',
+  'loading an image onto a full disk reports the cause and leaves nothing behind; smaller images still load',
   { skip: cannotMount },
   async (t) => {
     const root = t.testdir();

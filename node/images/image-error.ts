@@ -7,14 +7,14 @@ export type ImageErrorCode =
   | 'unavailable'
   /** a malformed name, archive, manifest or layer */
   | 'invalid'
-  /** the image exists, but not for this machine */
+  /** the image exists, but not for this machine's platform */
   | 'no-platform'
   /** larger than the store accepts */
   | 'too-large'
   /** the disk is full */
   | 'no-space';
 
-/** The only error type of the image store. Its text is for users. */
+/** The only error type of the image store. Its message is shown to users. */
 export class ImageError extends Error {
   readonly code: ImageErrorCode;
 

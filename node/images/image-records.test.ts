@@ -14,7 +14,7 @@ void t.test('list reads the records again only when their folder has changed', a
   await others.put({ name: 'a', image: 'sha256:1' });
   t.strictSame(names(await ours.list()), ['a']);
   await others.put({ name: 'b', image: 'sha256:2' });
-  t.strictSame(names(await ours.list()), ['a', 'b'], 'a second change at almost the same time');
+  t.strictSame(names(await ours.list()), ['a', 'b'], 'a change right after the first one is noticed');
 
   const aMinuteAgo = Date.now() / 1000 - 60;
   utimesSync(folder, aMinuteAgo, aMinuteAgo);
@@ -22,5 +22,5 @@ void t.test('list reads the records again only when their folder has changed', a
   for (const file of readdirSync(folder)) writeFileSync(join(folder, file), ''); // keeps the folder's mtime
   t.strictSame(names(await ours.list()), ['a', 'b'], 'the emptied files were not read again');
   await others.put({ name: 'c', image: 'sha256:3' });
-  t.strictSame(names(await ours.list()), ['c'], 'another process has changed the folder');
+  t.strictSame(names(await ours.list()), ['c'], 'the files are read again after another process adds one');
 });

@@ -4,12 +4,12 @@ import { systemClock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { digestOf, hexOf } from './digest.ts';
 
-/** A reference from a name or a container to an image. */
+/** Records that an image name points to an image, or that a container uses an image. */
 export interface ImageRecord {
   readonly name: string;
   /** digest of the image's config */
   readonly image: string;
-  /** true for the name of an image from a file, not from a registry */
+  /** in a name's record: true if the image was loaded from a file, not pulled from a registry */
   readonly isLoaded?: true;
   /** in a container's record: the data folder of the node that runs the container */
   readonly holder?: string;
@@ -22,7 +22,7 @@ const sameTimeMs = 2000;
 export class ImageRecords {
   readonly #folder: string;
   readonly #isDurable: boolean;
-  /** the last result of `list`, until the folder changes. Kubelets list the images frequently */
+  /** the last result of `list`, cached until the folder changes. Kubelets list the images frequently */
   #known: { readonly records: ImageRecord[]; readonly changedNs: bigint } | undefined;
 
   /** `isDurable` means that records survive a power failure. */

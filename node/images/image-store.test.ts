@@ -165,7 +165,7 @@ void t.test(
     const store = await ImageStore.open(join(root, 'store'));
     await store.load(join(root, 'layout'));
     const image = await store.resolve('two');
-    t.equal(image?.layers.length, 2, 'equal layers are one lower directory');
+    t.equal(image?.layers.length, 2, 'identical layers share one overlayfs lower directory');
     await store.use('container-1', image?.id ?? '');
     await store.remove('two');
     await store.remove('two');
@@ -307,7 +307,7 @@ void t.test('the images of a deleted node’s containers are released', async (t
   );
 });
 
-void t.test('prune deletes the remains of interrupted pulls, but not those of current ones', async (t) => {
+void t.test('prune deletes the remains of interrupted pulls, but not the files of running pulls', async (t) => {
   const root = t.testdir();
   const store = await ImageStore.open(join(root, 'store'));
   const [layers, incoming, leases] = ['layers', 'incoming', 'leases'].map((name) => join(root, 'store', name));

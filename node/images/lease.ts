@@ -3,7 +3,7 @@ import { readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { machineTimeMs, sleep, systemClock } from '../../base/clock.ts';
 
 const renewMs = 2000;
-/** How long the lease of a killed process blocks the others. */
+/** A lease expires this long after its last renewal, for example because its owner was killed. */
 const staleMs = 15_000;
 const retryMs = 50;
 
@@ -38,7 +38,7 @@ async function take(path: string, owner: string): Promise<boolean> {
 /**
  * Runs `work` while no other process holds the same lease file. Processes in different pid and network namespaces share
  * the store, so they cannot check each other's pids. Instead, the owner keeps updating the file's mtime to show that it
- * is alive. After a long pause, an owner may continue at the same time as its successor, which `work` must tolerate.
+ * is alive. An owner that stalls until its lease expires may overlap with the next owner. `work` must tolerate that.
  */
 export async function withLease<T>(path: string, work: () => Promise<T>): Promise<T> {
   const owner = randomBytes(8).toString('hex');

@@ -19,7 +19,7 @@ export interface PullTarget<Stored> {
   hasLayer(diffId: string): Promise<boolean>;
   /** Returns the config of the image with this name, if the store has all its parts. */
   configOf(this: void, name: string): Promise<Buffer | undefined>;
-  /** Downloads the missing layers. */
+  /** Adds the image to the store, and downloads the layers that the store lacks. */
   add(image: ImageContent): Promise<Stored>;
 }
 

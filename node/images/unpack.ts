@@ -24,7 +24,7 @@ function tarError(complaint: string, code: unknown): ImageError {
     const advice = 'Give your user more ids in /etc/subuid and /etc/subgid, or build the image with ids below 65536';
     return new ImageError(
       'invalid',
-      `${path} in the image belongs to ${owner}, beyond your subordinate ids. ${advice}`,
+      `${path} in the image belongs to ${owner}, which is outside the range of your subordinate ids. ${advice}`,
     );
   }
   if (hasGnuTar()) return new ImageError('invalid', `cannot unpack the layer: ${first}`);
@@ -61,14 +61,14 @@ export interface UnpackedLayer {
   /** the digest of the uncompressed archive */
   readonly diffId: string;
   readonly sizeBytes: number;
-  /** the folders that the archive has no entries for */
+  /** the parent folders that paths in the archive imply, but that have no entry of their own */
   readonly undeclared: readonly string[];
   readonly lowerLinks: readonly LowerLink[];
 }
 
 /**
- * Unpacks a layer's archive, which may be compressed, into an empty folder for a lower directory of overlayfs.
- * After an error, the folder contains some of the files.
+ * Unpacks a layer's archive, which may be compressed, into an empty folder that will be an overlayfs lower directory.
+ * After an error, the folder may be partly filled.
  */
 export async function unpackLayer(source: Readable, folder: string, rules: LayerRules): Promise<UnpackedLayer> {
   const entries = new LayerEntries(rules);

@@ -30,7 +30,7 @@ for (const seed of [1, 2, 3, 4]) {
     const waiting = ['sleeps', 'limited', 'stubborn'];
     await eventually('the pods run', () => waiting.every((name) => phase(name) === 'Running'));
     server.store.delete(pods, 'default', 'stubborn', { gracePeriodSeconds: 3600 });
-    await eventually('the waits have begun', () =>
+    await eventually('the mount retry and the grace period have begun', () =>
       ['FailedMount', 'Killing'].every((each) => reasons().includes(each)),
     );
 
@@ -41,7 +41,7 @@ for (const seed of [1, 2, 3, 4]) {
       create(name, { containers: [{ ...container, readinessProbe: { httpGet: { port: 80 }, periodSeconds: 1 } }] });
       const byMs = time.jump(random);
       await eventually('a new pod gets ready', () => condition(name, 'Ready') === 'True');
-      t.strictSame(waiting.map(phase), ['Running', 'Running', 'Running'], `nothing ends after a jump of ${byMs} ms`);
+      t.strictSame(waiting.map(phase), ['Running', 'Running', 'Running'], `no pod ends after a jump of ${byMs} ms`);
       time.pass(6 * minuteMs);
       await eventually('the back-off ends', () => restarts() > before);
     }

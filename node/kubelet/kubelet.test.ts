@@ -215,12 +215,12 @@ void t.test('a pod that does not fit is refused with Kubernetes’ message', asy
   });
   await node.restart();
   create('late', { activeDeadlineSeconds: 1 }, { 'kuorum.dev/simulate': 'pull=fail' });
-  await eventually('a pod without its image fails at its deadline', () => phase('late') === 'Failed');
+  await eventually('a pod whose image pull fails is Failed at its deadline', () => phase('late') === 'Failed');
   t.equal(get('second')?.status?.containerStatuses, undefined, 'a refused pod has no container statuses');
   t.equal(get('late')?.status?.containerStatuses?.[0]?.state?.terminated?.reason, 'ContainerStatusUnknown');
 });
 
-void t.test('a pod may require a label that its node has just received', async (t) => {
+void t.test('a pod is admitted if it requires a label that its node has just received', async (t) => {
   const { create, phase, get, server } = await startNode(t);
   await eventually('the node is there', () => server.store.find(nodes, '', 'n1') !== undefined);
   server.store.patch(nodes, '', 'n1', { metadata: { labels: { disk: 'ssd' } } }, '');
@@ -270,7 +270,7 @@ void t.test('a changed ConfigMap reaches the volumes of running pods', async (t)
   await eventually('the file has the new content', async () => (await readFile(file, 'utf8')) === '2');
 });
 
-void t.test('containers restart while no API server answers, and the status follows later', async (t) => {
+void t.test('containers restart while no API server answers, and the restart is reported later', async (t) => {
   const { create, phase, get, server, kubelet } = await startNode(t);
   create('a', { containers: [container(['sleep', '0.3'])] });
   await eventually('the pod runs', () => phase('a') === 'Running');

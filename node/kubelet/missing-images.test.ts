@@ -12,7 +12,7 @@ const podWith = (...images: string[]): Pod => ({
 
 interface Registry {
   readonly present?: readonly string[];
-  /** registries answer from the first pull on */
+  /** if true, `hasAnswer` turns true at the first pull, even if that pull fails */
   readonly answers?: boolean;
   /** the pull succeeds, but only after 500 ms */
   readonly isLarge?: boolean;
@@ -46,7 +46,7 @@ void t.test('reasonFor names the first missing image', async (t) => {
 });
 
 const realPods: Readonly<Record<string, [Pod, Registry]>> = {
-  'all images are here': [podWith('a:1'), { present: ['a:1'] }],
+  'all its images are on the node': [podWith('a:1'), { present: ['a:1'] }],
   'a registry answers, even with an error': [podWith('a:1'), { answers: true }],
   'a large image is being pulled': [podWith('a:1'), { answers: true, isLarge: true }],
   'its imagePullPolicy is Never': [
@@ -60,11 +60,11 @@ const realPods: Readonly<Record<string, [Pod, Registry]>> = {
     },
     {},
   ],
-  'its image has no valid name': [podWith('A B'), {}],
+  'its image name is invalid': [podWith('A B'), {}],
   'its image is under kuorum.dev/, but is not a built-in image': [podWith('kuorum.dev/other'), {}],
 };
 for (const [name, [pod, registry]] of Object.entries(realPods)) {
-  void t.test(`reasonFor does not simulate a pod if ${name}`, async (t) => {
+  void t.test(`reasonFor finds no reason to simulate a pod if ${name}`, async (t) => {
     t.equal(await setup(registry).missing.reasonFor(pod), undefined);
   });
 }

@@ -15,7 +15,7 @@ export interface MissingImagesOptions {
   readonly cri: CriClient;
   readonly sources: PodSources;
   readonly clock: Clock;
-  /** Returns true if a registry has answered since the cluster was created. */
+  /** Returns true if any registry has answered a pull at least once since the cluster was created. */
   readonly hasAnswer: () => boolean;
 }
 
@@ -45,7 +45,7 @@ const imagesOf = ({ spec }: Pod): Container[] => {
   return [...new Map(containers.map((container) => [container.image, container])).values()];
 };
 
-/** Returns a sentence about a node's pods that are simulated because of missing images. Undefined if there are none. */
+/** Returns a message that says how many pods are simulated and which images they use. Undefined if `pods` is empty. */
 export function simulatedPodsText(pods: readonly Pod[]): string | undefined {
   if (pods.length === 0) return undefined;
   const images = [...new Set(pods.flatMap((pod) => imagesOf(pod).map(({ image = '' }) => image)))].sort();
@@ -74,12 +74,12 @@ export class MissingImages {
     this.#options = options;
   }
 
-  /** True if no registry has answered, so that pods use local images regardless of their pull policy. */
+  /** True if no registry has answered yet. While offline, pods use local images regardless of their pull policy. */
   get isOffline(): boolean {
     return !this.#options.hasAnswer();
   }
 
-  /** Returns why the pod must be simulated now. Undefined if it can run, or must wait for its images. */
+  /** Returns why the pod must be simulated now. Undefined if it can run for real, or must wait for its images. */
   async reasonFor(pod: Pod): Promise<string | undefined> {
     // never simulate a Job, because it would succeed without running its program
     if (!this.isOffline || pod.spec?.containers.some((container) => runsToCompletion(pod, container))) return undefined;
@@ -107,7 +107,7 @@ export class MissingImages {
       if (isChecking) return;
       isChecking = true;
       this.#checking = check()
-        .catch(() => {}) // the runtime does not answer, and the next check comes soon
+        .catch(() => {}) // the runtime is unreachable; the next check retries
         .finally(() => (isChecking = false));
     });
   }

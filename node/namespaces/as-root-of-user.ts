@@ -18,11 +18,11 @@ const byUnshare: AsRoot = (command) => ['unshare', '--user', '--map-root-user', 
 
 /**
  * The script that writes the id maps of a user namespace from outside it.
- * It maps the groups first, because the program inside starts as soon as its user is mapped.
+ * It writes the gid map first, because the program inside starts as soon as its uid is mapped.
  */
 const mapFromOutside = readFileSync(new URL('./map-from-outside.sh', import.meta.url), 'utf8');
 
-/** Maps the subordinate ids with `newuidmap`. `unshare --map-auto` can do that only since util-linux 2.38. */
+/** Maps the subordinate ids with `newuidmap`, because `unshare --map-auto` needs util-linux 2.38 or later. */
 const byNewuidmap: AsRoot = (command) => {
   const { uid, gid, uids, gids } = ownIds();
   if (uids === undefined || gids === undefined) return ['false'];

@@ -15,7 +15,7 @@ import { outerScript } from './outer-script.ts';
 import { childOf } from './process-numbers.ts';
 
 export interface ClusterNamespacesOptions {
-  /** the folder for the files of the init processes */
+  /** the folder for the files of the namespaces' init processes */
   readonly folder: string;
   /** the nodes end when this file is deleted */
   readonly stateFile: string;
@@ -35,7 +35,7 @@ export interface NodeOptions {
   readonly files: string;
   /** the node's addresses, one for each IP family */
   readonly addresses: readonly string[];
-  /** a range for each family, with a comma between them */
+  /** one CIDR per IP family, separated by a comma */
   readonly podCidr: string;
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
@@ -50,14 +50,14 @@ export interface NodeOptions {
 const outerName = 'outer';
 const logLinesMax = 3;
 /**
- * The outer namespaces that are starting, by the folder of their init process. Nodes that start at the same time wait
+ * Pending starts of outer namespaces, keyed by the folder of their init process. Nodes that start at the same time wait
  * for the same promise.
  */
 const beginning = new Map<string, Promise<InitProcess>>();
 
 /**
- * The namespaces of a cluster's real nodes: one outer set, and nested in it one set for each node.
- * No other process has to manage them, and they end with their init process.
+ * The Linux namespaces of a cluster's real nodes: one outer set, and nested in it one set for each node. They need no
+ * supervisor: each set exists until its init process exits.
  */
 export class ClusterNamespaces {
   readonly #options: ClusterNamespacesOptions;
@@ -73,7 +73,7 @@ export class ClusterNamespaces {
     const outer = await this.#ensureOuter();
     const { writable, visible, apiAddresses } = this.#options;
     const { folder } = init;
-    // NixOS has its programs below /run
+    // keep the folders in PATH visible too, because NixOS has its programs below /run
     const kept = [...writable, ...visible, ...(node.visible ?? []), ...searchFolders().filter(existsSync)];
     const namespaces = { ...node, cgroup: this.cgroup, folder, kept, nameserver: apiAddresses[0] ?? '' };
     makeFolderSync(node.files);
@@ -89,8 +89,7 @@ export class ClusterNamespaces {
   }
 
   /**
-   * Runs a shell program in the outer namespaces, unless it already runs.
-   * Resolves with its PID in our namespace.
+   * Runs a shell script in the outer namespaces, unless it already runs. Resolves with its PID as we see it.
    */
   async ensureService(name: string, program: string): Promise<number | undefined> {
     const outer = await this.#ensureOuter();

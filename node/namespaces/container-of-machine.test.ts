@@ -9,7 +9,7 @@ const entries = [
 ];
 const ids = { uid: 1001, gid: 1002, uids: [{ first: 100_000, count: 65_536 }], gids: undefined };
 
-void t.test('containerOfMachine shows the folders and links of this machine, with a fresh /proc', (t) => {
+void t.test('containerOfMachine mounts host folders and a fresh /proc, and recreates host symlinks', (t) => {
   const { config, links } = containerOfMachine(entries, ids, '/data');
   t.strictSame(
     config.mounts.map(({ destination, type }) => [destination, type]),

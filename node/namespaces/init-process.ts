@@ -9,7 +9,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { childOf } from './process-numbers.ts';
 
 export interface Launched {
-  /** a process that exits when the init process exits or fails to start */
+  /** the PID of a process that exits when the init process exits or fails to start */
   readonly watcher: number;
   /** returns the init process' PID once it exists */
   readonly pid: () => number | undefined;
@@ -20,8 +20,8 @@ export const withArguments = (program: string, args: readonly string[]): string 
   `set -- ${args.map(shellQuote).join(' ')}\n${program}`;
 
 /**
- * The start of the script of the outermost init process.
- * All processes in the namespaces inherit its umask and variables.
+ * Returns the first lines of the outermost init process's script. All processes in the namespaces inherit the umask and
+ * the environment variables that these lines set.
  */
 export const begin = (): string => `
 set -e
@@ -33,15 +33,15 @@ mount -t proc proc /proc
 ip link set lo up`;
 
 /**
- * The script of the init process in a set of namespaces. It runs the programs whose names it reads from `commands`. It
- * ignores SIGCHLD, so the kernel reaps its children. After SIGTERM, it ends together with all processes of the
- * namespaces.
+ * The script of the init process in a set of namespaces. It reads the names of scripts from the FIFO `commands`, and
+ * runs them. It ignores SIGCHLD, so the kernel reaps its children. On SIGTERM it exits, which kills all processes in
+ * the namespaces.
  */
 export const serve = readFileSync(new URL('./serve-commands.sh', import.meta.url), 'utf8');
 
 interface Known {
   readonly pid: number;
-  /** distinguishes it from a later process with the same PID */
+  /** the start time, which distinguishes the process from a later one with the same PID */
   readonly started: string;
 }
 
@@ -88,7 +88,7 @@ export class InitProcess {
   }
 
   /**
-   * Returns the PID of a program that `run` started, as the caller sees it. Undefined if it has ended.
+   * Returns the PID, in our PID namespace, of a program that `run` started. Undefined if the program has ended.
    */
   runningOf(name: string): number | undefined {
     const { pid } = this;
@@ -97,8 +97,8 @@ export class InitProcess {
   }
 
   /**
-   * Starts a shell program as a child, and resolves with its PID in our namespace.
-   * Undefined if it has already ended.
+   * Has the init process run a shell script. Resolves with the script's PID in our PID namespace, or with undefined if
+   * the script has already ended.
    */
   async run(name: string, program: string): Promise<number | undefined> {
     const { pid } = this;

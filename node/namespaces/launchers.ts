@@ -23,7 +23,7 @@ import { childOf } from './process-numbers.ts';
 import { mapIds, ownIds } from './subordinate-ids.ts';
 import type { Launched } from './init-process.ts';
 
-/** Starts `sh ./first.sh` in its folder as the init process of new namespaces. */
+/** Starts `sh ./first.sh` in the given folder as the init process of new namespaces. */
 export interface Launcher {
   readonly name: string;
   /** true if each top-level folder of the machine is a separate mount in the new namespaces */
@@ -107,7 +107,7 @@ export const machineEntries = (): MachineEntry[] =>
 
 /**
  * On some systems, only certain programs may create user namespaces.
- * There the nodes run in a container that sees the whole machine.
+ * This launcher therefore has an OCI runtime run the nodes, in a container that mounts all of the machine's folders.
  */
 const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => ({
   name: program,

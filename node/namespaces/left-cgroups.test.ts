@@ -9,7 +9,7 @@ import { childrenOf } from '../../base/system/process-table.ts';
 import { clusterCgroup, removeLeftoverCgroups } from './left-cgroups.ts';
 
 const root = '/sys/fs/cgroup';
-/** cgroup v1 has a folder for each controller */
+/** cgroup v1 has one hierarchy per controller; the test uses that of the memory controller */
 const hierarchy = existsSync(join(root, 'memory')) ? join(root, 'memory') : root;
 const canMake = process.getuid?.() === 0 && existsSync(join(hierarchy, 'cgroup.procs'));
 

@@ -35,12 +35,12 @@ const mountPointsFor = (parent: string, copy: string): string[] =>
   });
 
 /**
- * Prepares `folder`, and returns the commands that add the `wanted` folders that this machine lacks.
- * They run in `folder`, in a mount namespace, and the machine stays unchanged.
+ * Returns mount commands that add the `wanted` folders that this machine lacks. Prepares what they need in `folder`.
+ * Run the commands from `folder` inside a mount namespace, so that the machine stays unchanged.
  *
- * An overlay adds a folder to its parent. But an overlay does not show mounts below the parent, such as Docker's in
- * /var/lib, and in a user namespace the kernel refuses an overlay that would hide them.
- * Such a parent is rebuilt from bind mounts of its entries.
+ * Normally, an overlay mount on the parent adds the missing folder. But an overlay hides mounts below the parent, such
+ * as Docker's in /var/lib, and in a user namespace the kernel refuses to hide them. So a parent with mounts below it is
+ * instead rebuilt from bind mounts of its entries.
  */
 export function prepareMissingFolders(
   wanted: readonly string[],

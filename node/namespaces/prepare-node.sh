@@ -1,13 +1,13 @@
 #!/bin/sh
-# Gives a node its hostname and its own folders. `folders` is a list of pairs such as /var/log:log. The remaining
-# arguments are paths of the machine that stay visible inside these folders.
+# Gives a node its hostname and its own folders. `folders` lists pairs such as /var/log:log, which mounts $files/log on
+# /var/log. The remaining arguments are host paths below these mounts that must stay visible.
 name=$1 files=$2 nameserver=$3 folders=$4
 shift 4
 set -e
 unset XTABLES_LOCKFILE
 mount -t proc proc /proc
 hostname "$name" 2>/dev/null || echo "$name" >/proc/sys/kernel/hostname || : # only root can use the fallback
-# our nameserver answers like this machine's resolver, which may listen only on loopback
+# the host's resolver may listen only on loopback, so the node uses our nameserver, which gives the same answers
 { echo "nameserver $nameserver"; grep -E '^(search|domain|options)' /etc/resolv.conf || :; } >"$files/resolv.conf"
 for pair in $folders; do
   path=${pair%:*} own=$files/${pair#*:}
@@ -21,7 +21,7 @@ for pair in $folders; do
   [ ! -d "$path" ] || mount --rbind "$own" "$path" # some machines have no /opt
 done
 chmod 1777 /tmp
-# the machine's file may be a link into /run, which the node has replaced
+# the host's /etc/resolv.conf may be a symlink into /run, which the node's own /run now hides
 cd /etc
 file=$(readlink resolv.conf || echo resolv.conf)
 mkdir -p "$(dirname "$file")"

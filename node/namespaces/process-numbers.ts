@@ -7,14 +7,14 @@ export interface ProcessNumbers {
   readonly own: number;
 }
 
-/** Reads the text of /proc/<pid>/status. */
+/** Parses the content of /proc/<pid>/status. */
 export function numbersIn(text: string): ProcessNumbers {
   const field = (name: string): string => new RegExp(`^${name}:\\s+(.*)$`, 'm').exec(text)?.[1] ?? '';
   const pid = Number(field('Pid'));
   return { pid, parent: Number(field('PPid')), own: Number(field('NSpid').split(/\s+/).at(-1)) || pid };
 }
 
-/** Returns the child of `parent` with the PID `own` in its namespace. Undefined if it has ended. */
+/** Finds the child of `parent` whose PID in its own namespace is `own`. Returns its PID in ours, if it still runs. */
 export function childOf(parent: number, own: number): number | undefined {
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;

@@ -38,13 +38,13 @@ for (const [name, script] of Object.entries(scripts)) {
   });
 }
 
-void t.test('outerScript mounts the writable folder that contains its own folder last', (t) => {
+void t.test('outerScript mounts a writable folder last if it contains the folder of the init process', (t) => {
   const back = scripts.outerScript.split('\n').filter((line) => line.startsWith('mount --rbind kept'));
   t.strictSame(back, ['mount --rbind kept/0 /tmp/images', `mount --rbind kept/1 '/tmp/it'\\''s my $data'`]);
   t.end();
 });
 
-void t.test('nodeInitScript keeps machine folders visible inside the folders that the node replaces', (t) => {
+void t.test('nodeInitScript keeps machine folders visible even if a mount of the node covers them', (t) => {
   const [setArguments] = scripts.nodeInitScript.split('\n');
   const { stdout } = spawnSync('sh', ['-c', `${setArguments}; shift 4; printf '%s\\n' "$@"`], { encoding: 'utf8' });
   t.equal(stdout, `${data}\n/tmp/images\n`, '/work is not listed, because no mount of the node hides it');

@@ -11,9 +11,8 @@ const secondsMax = 120;
 const pollMs = 10;
 
 /**
- * Starts a node as a cluster does, runs shell commands in it, and removes it. Resolves with their output, including
- * errors. Rejects with the cause if the node does not start. `visible` are folders of this machine that the commands
- * need.
+ * Runs shell commands in a temporary node that is set up like a cluster's node. Resolves with their stdout and stderr.
+ * Rejects with the cause if the node does not start. `visible` lists the host folders that the commands need.
  */
 export async function tryInNode(commands: string, visible: readonly string[] = []): Promise<string> {
   const top = realpathSync(mkdtempSync(join(tmpdir(), 'kuorum-try-')));
@@ -32,7 +31,7 @@ export async function tryInNode(commands: string, visible: readonly string[] = [
     });
     await init.run('trial', `(export ${trialVariable}=1\n${commands}\n) >output 2>&1; mv output ${shellQuote(output)}`);
     while (!existsSync(output)) {
-      if (init.pid === undefined) throw new Error(`a trial in a node did not finish within ${secondsMax} s`);
+      if (init.pid === undefined) throw new Error(`commands in a test node did not finish in ${secondsMax} s`);
       await sleep(pollMs);
     }
     return readFileSync(output, 'utf8');

@@ -13,7 +13,7 @@ import type { PortWarning } from './plan-host-ports.ts';
 import { hostPortsOf, onlyHostPorts, planPodPorts } from './plan-pod-ports.ts';
 import { ownerOfNodes, PortRequests } from './port-requests.ts';
 
-/** How often to retry a port that another program uses. */
+/** The delay before trying again to open a port that another program uses. */
 const retryMs = 10_000;
 
 export interface HostPortsOptions {

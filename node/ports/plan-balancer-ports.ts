@@ -3,15 +3,15 @@ import type { Service } from '../../api/types/core-v1.ts';
 import { keyOf } from '../../client/types.ts';
 import type { HostPort } from './plan-host-ports.ts';
 
-/** At 127.0.0.1, these ports are reserved for NodePorts. */
+/** True for a port in the NodePort range, which load balancers must not use at 127.0.0.1. */
 export const isNodePort = (port: number): boolean => port >= 30_000 && port <= 32_767;
 
 export const ownerAtLocalhost = (service: string): string => `${service} at localhost`;
 
 /**
- * Returns the ports in the status of local load balancers, by owner. The controllers open these ports only on the
- * machine where they run. This plan uses the same owner names as the controllers, so that both can request the same
- * port without a conflict.
+ * Returns the host ports to open for LoadBalancer Services with a loopback ingress address, by owner name. The
+ * controllers open these ports too, but only on their own machine. They use the same owner names, so that they and this
+ * node can request the same port without a conflict.
  */
 export function planBalancerPorts(services: readonly Service[]): Map<string, HostPort[]> {
   const owned = new Map<string, HostPort[]>();

@@ -86,7 +86,7 @@ for (const { name, services, refused = {}, refusedAtNodes, listen, warnings = []
   });
 }
 
-void t.test('portsOfNodes routes each node’s address on this machine to that node', (t) => {
+void t.test('portsOfNodes forwards each node’s loopback ExternalIP to its InternalIP', (t) => {
   const node = (...addresses: string[]): Node => ({
     status: {
       addresses: addresses.map((text) => ({ type: text.split(' ')[0], address: text.split(' ')[1] }) as never),

@@ -35,7 +35,7 @@ export interface NodePortAddresses {
 /** True for loopback addresses, which nodes with simulated pods share with the machine. */
 export const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
-/** Returns the node's address at which the Service answers: IPv4, unless the Service has only IPv6. */
+/** Picks the node address to forward to: IPv6 for an IPv6-only Service, otherwise preferably IPv4. */
 export const addressFor = ({ to }: Pick<HostPort, 'to'>, addresses: readonly string[]): string | undefined =>
   to.family === 'IPv6'
     ? addresses.find((each) => each.includes(':'))
@@ -50,7 +50,7 @@ export function nodePortAddressesOf({ status }: Node): NodePortAddresses | undef
   return address !== undefined && node.length > 0 ? { address, node } : undefined;
 }
 
-/** The error codes of ports that could not be opened, by their ids. */
+/** Maps the `portId` of each port that could not be opened to its error code. */
 export type RefusedPorts = Readonly<Record<string, string>>;
 /** The error code if the balancer has reached its limit of open ports. */
 export const tooManyPorts = 'too many';
@@ -97,7 +97,7 @@ export const byAge = (a: Service | Pod, b: Service | Pod): number => {
   return first < second ? -1 : 1;
 };
 
-/** True for a Service with only IPv6. Checks its addresses, because the IP family fields may be absent. */
+/** True for an IPv6-only Service. Looks at its cluster IPs, because the IP family fields may be absent. */
 const hasOnlyV6 = ({ spec }: Service): boolean =>
   spec?.clusterIP?.includes(':') === true && (spec.clusterIPs ?? []).every((ip) => ip.includes(':'));
 
@@ -118,7 +118,7 @@ export function portWarning(
   return [{ object, reason: problem.reason, message: `${what} does not answer at ${place}: ${problem.text}` }];
 }
 
-/** Returns a copy of each port in `listen` for each node's address. The copy routes to that node. */
+/** Copies each port in `listen` once per node. The copy listens on that node's ExternalIP and routes to that node. */
 export const portsOfNodes = (listen: readonly HostPort[], entrances: readonly NodePortAddresses[]): HostPort[] =>
   entrances.flatMap(({ address, node }) =>
     listen.flatMap((port) => {

@@ -16,7 +16,7 @@ const pod = (name: string, hostIP: string, port: Partial<ContainerPort>, ready =
 const web = { hostPort: 8080 };
 
 const cases: Readonly<Record<string, readonly [Pod[], string[]]>> = {
-  'each node’s address routes to its pod, and localhost to the first': [
+  'each node’s address routes to that node’s pod, and localhost to the first pod': [
     [pod('b', '10.95.0.3', web), pod('a', '10.95.0.2', web)],
     ['localhost:8080 10.95.0.2', '127.25.43.1:8080 10.95.0.2', '127.25.43.2:8080 10.95.0.3'],
   ],
@@ -24,7 +24,7 @@ const cases: Readonly<Record<string, readonly [Pod[], string[]]>> = {
     [pod('a', '10.95.0.2', web, 'False'), pod('b', '10.95.0.3', web)],
     ['localhost:8080 10.95.0.3', '127.25.43.2:8080 10.95.0.3', '127.25.43.1:8080 10.95.0.2'],
   ],
-  'UDP opens at the node’s own address': [
+  'a UDP port whose hostIP is the node’s own address is opened': [
     [pod('a', '10.95.0.2', { ...web, protocol: 'UDP', hostIP: '10.95.0.2' })],
     ['localhost:8080/udp 10.95.0.2', '127.25.43.1:8080/udp 10.95.0.2'],
   ],

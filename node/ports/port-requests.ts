@@ -6,7 +6,7 @@ import type { HostPort, RefusedPorts } from './plan-host-ports.ts';
 /** The `owner` in requests for NodePorts at the nodes' addresses. */
 export const ownerOfNodes = 'nodes';
 
-/** A line of JSON for the balancer, which opens ports on this machine. It lists all ports that `owner` wants now. */
+/** Asks the balancer to open ports on this machine. Each request is a JSON line with all ports that `owner` wants. */
 export interface PortRequest {
   /** identifies this set of ports; absent for the NodePorts at 127.0.0.1 */
   readonly owner?: string;
@@ -18,10 +18,10 @@ export interface PortAnswer {
   readonly refused: RefusedPorts;
 }
 
-/** Requests ports of this machine through a unix socket, one request at a time. */
+/** Sends `PortRequest`s to the balancer through a unix socket, one at a time. */
 export class PortRequests {
   readonly #path: string;
-  /** called when the balancer has ended, which closes all ports */
+  /** called when the balancer has exited. All its ports are closed then */
   readonly #onLost: () => void;
   #socket: Socket | undefined;
   #last: Promise<unknown> = Promise.resolve();

@@ -20,7 +20,7 @@ interface Attempt {
   readonly backend: ServiceBackend;
   /** removes the rules that an earlier proxy in another mode has left. Called once the new rules are in effect */
   readonly cleanUp: () => Promise<void>;
-  /** used if the kernel refuses the first rules */
+  /** used if the first write of rules to the kernel fails */
   readonly fallback?: (() => ServiceBackend) | undefined;
 }
 

@@ -21,7 +21,7 @@ function usable(places: readonly EndpointPlace[]): readonly EndpointPlace[] {
 }
 
 /**
- * Applies topology hints. They count only if every endpoint has one, and one of them names this node or its zone.
+ * Applies topology hints. They are used only if every endpoint has a hint, and some hint names this node or its zone.
  * Otherwise some endpoints would get too much traffic, or none.
  */
 function hinted(

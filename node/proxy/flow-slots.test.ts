@@ -1,7 +1,7 @@
 import t from 'tap';
 import { slotCount, slotOwners } from './flow-slots.ts';
 
-void t.test('a slot changes its endpoint only if that endpoint is gone', (t) => {
+void t.test('when an endpoint is removed, only its own slots move to other endpoints', (t) => {
   const all = Array.from({ length: 10 }, (_, i) => `10.244.1.${i + 2}:53`);
   const before = slotOwners(all).map((index) => all[index]);
   for (const gone of all) {

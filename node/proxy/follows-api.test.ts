@@ -87,5 +87,5 @@ void t.test('the proxy follows the API, and writes all rules again if the kernel
 
   const labels = { 'service.kubernetes.io/headless': '' };
   await admin.request('PATCH', `${slices}/web-1`, { contentType, body: { metadata: { labels } } });
-  await eventually('a headless slice does not count', async () => (await answerOf(healthPort)).code === 503);
+  await eventually('a headless slice is ignored', async () => (await answerOf(healthPort)).code === 503);
 });

@@ -1,6 +1,6 @@
 /**
- * Forwards traffic in this process if the kernel cannot: listens at Services' addresses and connects to their
- * endpoints.
+ * Computes the addresses at which the userspace proxy (forwarder.ts) listens for a Service, and the endpoints to which
+ * it connects.
  */
 import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';

@@ -36,7 +36,7 @@ const route = (verb: 'replace' | 'delete', host: string): string =>
   `route ${verb} local ${host}/${isIPv6(host) ? 128 : 32} dev lo proto ${routeProtocol}`;
 
 interface Listener {
-  /** resolves when it listens, or with the error if it cannot */
+  /** resolves once the socket listens; if listening fails, resolves with the error */
   readonly settled: Promise<unknown>;
   wanted: ForwardedPort;
   /** ends UDP flows to endpoints that are gone */
@@ -44,7 +44,7 @@ interface Listener {
   close(): void;
 }
 
-/** Returns a random endpoint, or always the same one for a client. */
+/** Returns a random endpoint. With session affinity, a client always gets the same one. */
 function pick({ targets, isAffine }: ForwardedPort, client = ''): Target {
   const index = isAffine ? hashOf(client) % targets.length : systemRandom.below(targets.length);
   return targets[index] as Target;
@@ -65,7 +65,7 @@ function listenTcp(first: ForwardedPort, failed: (error: Error) => void): Listen
     settled,
     wanted: first,
     changed: () => {},
-    // open connections continue, as with rules in the kernel
+    // existing connections stay open, as they do when an nftables or iptables rule is removed
     close: () => server.close(),
   };
   return listener;
@@ -126,8 +126,8 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
 
 /**
  * Forwards Services' traffic in this process, for machines without nftables or iptables. This is slower than kernel
- * rules, and endpoints see this node as their client. A port that another program on this node already uses is
- * forwarded once it is free.
+ * rules, and endpoints see this node as their client. If another program on this node uses a port, forwarding starts
+ * once that port is free.
  */
 export class Forwarder implements ServiceBackend {
   readonly #families: readonly Family[];

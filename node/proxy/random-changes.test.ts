@@ -17,7 +17,7 @@ const view = {
   isSimulated: () => false,
 };
 
-/** Returns the rules of a random Service, with addresses that others may claim, too. */
+/** Returns the rules of a random Service. Its IPs and node port may collide with those of other Services. */
 function anyPart(name: string, random: Random): RulePart {
   const one = <T>(...all: readonly T[]): T => all[random.below(all.length)] as T;
   const protocol = one('TCP', 'UDP', 'SCTP');

@@ -24,7 +24,7 @@ const rulesNow = (): Record<string, readonly string[]> =>
 if (!hasOwnNetwork) void t.test('a killed proxy restores its rules', options, (t) => inOwnNetwork(t, 600_000));
 else {
   void t.test(
-    'a proxy that is killed while endpoints change ends up with the same rules as a new one',
+    'a proxy that is killed while endpoints change ends up with the same rules after its restart as a fresh proxy',
     options,
     async (t) => {
       const server = await startTestServer();

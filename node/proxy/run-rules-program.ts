@@ -3,7 +3,7 @@ import { searchPath } from '../../base/system/programs.ts';
 
 const errorBytesMax = 500;
 
-/** Runs nft or an iptables program in this process' network namespace. Rejects with its error message. */
+/** Runs nft or an iptables program in this process' network namespace. Rejects with the program's error output. */
 export function runRulesProgram(program: string, args: readonly string[], input = '', name = program): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { env: { ...process.env, PATH: searchPath() } });

@@ -5,7 +5,7 @@ import type { Family } from './endpoint-places.ts';
 
 const proxyNameLabel = 'service.kubernetes.io/service-proxy-name';
 
-/** False if another proxy serves the Service, or if it only needs DNS. */
+/** False if another proxy serves the Service, or if the Service needs only DNS (it is headless or an ExternalName). */
 export const isProxied = ({ metadata, spec }: Service): boolean =>
   spec?.type !== 'ExternalName' &&
   (spec?.clusterIP ?? '') !== '' &&
@@ -13,9 +13,9 @@ export const isProxied = ({ metadata, spec }: Service): boolean =>
   metadata?.labels?.[proxyNameLabel] === undefined;
 
 /**
- * Maps each loopback IP of a load balancer to its ports, as in `127.25.43.51` → `[80, 8080]`. The first is the
- * Service's port; a second is the substitute that this machine opened if it could not bind the first. Pods can use
- * either. Empty if the load balancer has no address of this machine.
+ * Maps each loopback IP of a load balancer to its ports, as in `127.25.43.51` → `[80, 8080]`. The first port is the
+ * Service's own. If this machine could not bind that port, the second is the one that it opened instead. Pods can use
+ * either port. The map is empty if the load balancer has no loopback IP.
  */
 export function machinePorts(
   { spec, status }: Service,

@@ -19,7 +19,7 @@ import type { ProxyView } from './nftables/service-rules.ts';
 export interface ServiceProxyOptions {
   readonly client: KubeClient;
   readonly nodeName: string;
-  /** the ranges of all pods. Without them, every client counts as part of the cluster */
+  /** the cluster's pod CIDRs. If empty, all traffic counts as coming from inside the cluster */
   readonly podCidrs: readonly string[];
   /** IPv4 and IPv6 by default */
   readonly families?: readonly Family[];
@@ -34,12 +34,12 @@ export interface ServiceProxyOptions {
    */
   readonly answeredElsewhere?: readonly string[];
   readonly log: Log;
-  /** by default, the best one that is installed */
+  /** by default, the best mode whose tools are installed */
   readonly mode?: ProxyMode | undefined;
   /** true to masquerade traffic from pods as well, so that all responses return through this node */
   readonly masqueradesAll?: boolean | undefined;
   readonly metrics?: ProxyMetrics | undefined;
-  /** by default nft, in this process' network namespace */
+  /** applies nftables rules; by default it runs `nft` in this process' network namespace */
   readonly run?: RunNft;
 }
 
@@ -48,7 +48,7 @@ export interface ServiceProxy {
   readonly started: Promise<void>;
   /** Resolves when no Service sends new connections to this address, or after a time limit. */
   untilUnused(address: string): Promise<void>;
-  /** Stops the proxy. Its rules stay in the kernel, so that Services still answer. */
+  /** Stops the proxy. Its rules stay in the kernel, so that Services stay reachable. */
   stop(): Promise<void>;
 }
 

@@ -4,12 +4,12 @@ import { messageOf } from '../../base/message-of.ts';
 import { systemRandom } from '../../base/random.ts';
 import { Backoff } from '../../client/backoff.ts';
 
-/** How long to wait for further changes, which come in groups, for example during a rollout. */
+/** How long to wait for more changes before a sync. Changes come in bursts, for example during a rollout. */
 const gatherMs = 20;
 const retryBounds = { baseMs: 500, maxMs: 30_000 };
 
 export interface SyncLoopOptions {
-  /** resolves when all objects for `sync` are known */
+  /** resolves once all API objects that `sync` reads have been loaded */
   readonly ready: () => Promise<void>;
   /** updates the kernel's rules */
   readonly sync: () => Promise<void>;

@@ -43,9 +43,9 @@ const unreachableRanges: Readonly<Record<IpFamily, readonly string[]>> = {
 const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' : 'IPv4');
 
 /**
- * Connects the outer network namespace, which links all nodes, with the machine. This process must be in that
- * namespace. Pods depend only on this process, so they keep API access, DNS and outside connections while a kubelet is
- * down. If a part fails to start, the log names the feature that pods lose.
+ * Relays traffic between the machine and the outer network namespace, which links all nodes. This process must be in
+ * that namespace. It gives pods API access, DNS and outside connections, so these keep working while a kubelet is down.
+ * If a part fails to start, the log names the feature that pods lose.
  */
 export async function startClusterRouter(options: ClusterRouterOptions): Promise<Router> {
   const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;

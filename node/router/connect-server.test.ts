@@ -33,7 +33,7 @@ for (const { text: input, target } of texts) {
   });
 }
 
-void t.test('a CONNECT proxy connects its clients with their target, or reports the reason', async (t) => {
+void t.test('a CONNECT proxy connects a client to its target, or reports why it cannot', async (t) => {
   const echo = createServer({ allowHalfOpen: true }, (client) => client.pipe(client)).listen(0, '127.0.0.1');
   await once(echo, 'listening');
   const { port } = echo.address() as AddressInfo;

@@ -23,8 +23,8 @@ export const firewallListeners = (families: readonly IpFamily[]): Target[] =>
   );
 
 /**
- * Passes connections at `addresses` to the unix socket of a proxy, which connects to the original destination from this
- * machine's own network. If that fails, the client's connection is reset.
+ * Listens on `addresses`, and forwards each connection to a proxy's unix socket. The proxy runs in the host's network,
+ * and connects to the original destination. If that fails, the client's connection is reset.
  */
 export async function startOutwardRelay(proxySocket: string, addresses: readonly Target[]): Promise<OutwardRelay> {
   const open = new Set<Socket>();

@@ -205,8 +205,8 @@ function imageMessage({ id, names, digests, sizeBytes, config, isBuiltIn, isInUs
     repoTags: [...names],
     repoDigests: [...digests],
     size: sizeBytes,
-    // pin images in use: all nodes share the store, and a kubelet would otherwise remove an image that only other nodes
-    // use
+    // pin images in use: all nodes share the image store, and a kubelet would otherwise remove an image that only other
+    // nodes use
     pinned: isBuiltIn || isInUse,
     ...(isNumber && { uid: { value: Number(user) } }),
     ...(!isNumber && user !== '' && { username: user }),
@@ -240,7 +240,7 @@ function imageHandlers({ options: { images } }: OciContainerRuntime): CriHandler
 const unsupported = (name: string): GrpcError =>
   new GrpcError(grpcCode.unimplemented, `${name} is not supported by this runtime`);
 
-/** Both services of runtime.v1, for real containers. `streaming`: Exec, Attach and PortForward */
+/** CRI's RuntimeService and ImageService for real containers. `streaming` handles Exec, Attach and PortForward. */
 export const ociCriServices = (runtime: OciContainerRuntime, streaming: CriHandlers): Method[] =>
   criServiceMethods(
     {

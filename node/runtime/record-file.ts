@@ -4,14 +4,14 @@ import { writeWhole } from '../../base/files/write-whole.ts';
 
 const name = 'record.json';
 
-/** Atomically replaces the record in `folder`. Writers of one folder wait for each other. */
+/** Atomically replaces the record in `folder`. It takes no lock, so callers must serialize saves to one folder. */
 export async function saveRecord(folder: string, record: object): Promise<void> {
   await writeWhole(join(folder, name), JSON.stringify(record), { isDurable: false });
 }
 
 /**
- * Reads the records in the folders of `parent`. `unfinished` has the folders without a record: the runtime was killed
- * while it made them.
+ * Reads the record in each subfolder of `parent`. `unfinished` lists the subfolders that have no record, because the
+ * runtime was killed while it was creating them.
  */
 export async function loadRecords(parent: string): Promise<{ records: unknown[]; unfinished: string[] }> {
   const records: unknown[] = [];

@@ -16,9 +16,9 @@ export interface OciRuntimeServer {
 const requestBytesMax = 16 * 1024 * 1024;
 
 /**
- * Serves CRI v1 on a unix socket, for containers that an OCI runtime of this machine runs. Works for root, and for root
- * of an ordinary user's namespaces. A kubelet may start this server in its own process, and still connects to it
- * through the socket.
+ * Serves CRI v1 on a unix socket, and runs the containers with this machine's OCI runtime. Works as root, and rootless
+ * in a user namespace. The server may run inside the kubelet's process; even then, the kubelet connects through the
+ * socket.
  */
 export async function startOciRuntime(
   endpoint: `unix://${string}`,

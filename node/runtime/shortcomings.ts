@@ -1,6 +1,6 @@
 import type { Log } from '../../base/log.ts';
 
-/** Features that containers lack on this machine, by name. Each is logged once. */
+/** The container features that this machine does not support, keyed by name. Each is logged once. */
 export class MissingFeatures {
   readonly #log: Log;
   readonly #found = new Map<string, string>();

@@ -9,9 +9,9 @@ export const criLogLine = (rfc3339: string, stream: 'stdout' | 'stderr', text: s
 const simulationNotice = 'kuorum-embedded: this container is simulated, no process runs';
 
 /**
- * Returns the log lines of a simulated process. If no output is known, there is a notice, so that users do not wait
- * for more. `command` is the container's command, or [] if the image's entry point runs. `because` is the reason for
- * simulating a pod whose user did not ask for simulation; if it is set, the log always begins with it.
+ * Returns the log lines of a simulated process. If it has no output, returns a notice that the container is simulated,
+ * so that users do not wait for output. `command` is the container's command, or [] if the image's entry point runs.
+ * `because` says why a pod is simulated although its user did not ask for that. If set, it is always the first line.
  */
 export function loggedLines(
   { lines }: Pick<SimulatedProcess, 'lines'>,

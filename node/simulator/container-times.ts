@@ -8,8 +8,8 @@ interface Timed {
 }
 
 /**
- * Simulated containers record their start and planned exit in wall clock time, because these times are saved.
- * A `sleep 60` must take a minute even if that clock jumps, so their times are shifted by each jump.
+ * Simulated containers record their start and planned exit in wall clock time, because these times must survive a
+ * restart. A `sleep 60` must take a minute even if that clock jumps, so this class shifts the times by each jump.
  */
 export class ContainerTimes {
   readonly #clock: Clock;

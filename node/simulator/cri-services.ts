@@ -46,7 +46,7 @@ function nodeHandlers(runtime: EmbeddedRuntime): CriHandlers {
       return {
         status: { conditions: [{ type: 'RuntimeReady', status: true, reason: '', message: '' }, network] },
         info: { simulation: 'containers are simulated: no process is started' },
-        // no process runs, so all features can be announced
+        // no process runs, so the simulator can claim to support these features
         runtimeHandlers: [{ name: '', features: { recursiveReadOnlyMounts: true, userNamespaces: true } }],
         features: { supplementalGroupsPolicy: true },
       };

@@ -44,7 +44,7 @@ void t.test('a container prints its last line, even if the clock ticks just as i
   }
 });
 
-void t.test('a resumed container has each log line once, even if its old log still exists', async (t) => {
+void t.test('resuming a container does not duplicate log lines, even if its old log file still exists', async (t) => {
   const metadata = { name: 'p', uid: 'p', namespace: 'default', attempt: 0 };
   const common = { metadata, labels: {}, annotations: {} };
   const folder = t.testdir();

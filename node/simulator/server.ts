@@ -23,7 +23,7 @@ export interface EmbeddedRuntimeServer {
   /** returns true if there is a sandbox or container with this id */
   has(id: string): boolean;
   readonly resume: (pod: EarlierPod) => void;
-  /** stops the server. Containers continue after a new start with the same folder */
+  /** stops the server. The simulated containers resume when a server starts again with the same `dataDir` */
   close(): Promise<void>;
 }
 

@@ -4,7 +4,7 @@
  *     sh -c "echo hello; sleep 2; exit 3"   →  prints "hello", exits with 3 after 2 s
  *     nginx -g "daemon off;"                →  runs until it is stopped
  *
- * Init containers, pods of Jobs and Helm hooks run to completion. In those containers, an unknown program exits with 0
+ * Init containers, Job pods and Helm hook pods run to completion. In those containers, an unknown program exits with 0
  * after a second.
  *
  * The annotation `kuorum.dev/simulate` (or `kuorum.dev/simulate.<container>`) sets the behaviour:
@@ -29,8 +29,8 @@ export interface SimulatedProcess {
 }
 
 /**
- * The kubelet sets this annotation on the sandbox of a pod that it simulates although the user did not ask for that.
- * The log of each container begins with the reason.
+ * If the kubelet simulates a pod although the user did not ask for simulation, it puts the reason into this sandbox
+ * annotation. The log of each container begins with that reason.
  */
 export const simulatedBecauseAnnotation = 'kuorum.dev/simulated-because';
 /** True if the annotations of a pod or sandbox request simulation on a node with real containers. */
@@ -39,10 +39,11 @@ export const asksForSimulation = (annotations: Readonly<Record<string, string>> 
     (key) =>
       key === simulateAnnotation || key.startsWith(`${simulateAnnotation}.`) || key === simulatedBecauseAnnotation,
   );
-/** The kubelet sets this annotation to 'true' on containers that must end before others continue. */
+/** The kubelet sets this annotation to 'true' on containers that are expected to exit, such as init containers. */
 export const runsToCompletionAnnotation = 'kuorum.dev/runs-to-completion';
 /**
- * An internal setting: a program that would exit later exits at once. Unlike with `after=0s`, a server keeps running.
+ * An internal key of `kuorum.dev/simulate`. A program that would exit later exits at once, but a server keeps running.
+ * With `after=0s`, the server would exit too.
  */
 export const instantSetting = 'instant';
 
@@ -53,11 +54,11 @@ export const exitCodeStartError = 128;
 const linesMax = 1000;
 const unknownEndsAfterMs = 1000;
 
-/** The state while we read a script. */
+/** The state of the interpreter while it steps through a script. */
 interface Walk {
   atMs: number;
   lastCode: number;
-  /** true when we know that the script exits or runs forever */
+  /** true after `exit` or `exec`, so that the rest of the script is skipped */
   ended: boolean;
   forever: boolean;
   /** true if an unknown program exits with 0 instead of running forever */
@@ -158,8 +159,8 @@ const shellImages = new Set(
 );
 
 /**
- * Guesses an image's own command from its name: a shell for `docker.io/library/busybox:1.36`.
- * Returns [] if it is unknown.
+ * Guesses an image's default command from the image name, such as `sh` for `docker.io/library/busybox:1.36`. Returns []
+ * for an unknown image.
  */
 export function ownCommandOf(image: string): string[] {
   const name = baseName(image).replace(/[:@].*$/, '');
@@ -167,7 +168,7 @@ export function ownCommandOf(image: string): string[] {
   return name === 'pause' ? ['pause'] : [];
 }
 
-/** `argv` is the command with its arguments. If it is empty, the image's own entry point runs, an unknown program. */
+/** `argv` is the command with its arguments. An empty `argv` stands for an unknown entry point of the image. */
 export function simulatedProcess(
   argv: readonly string[],
   simulation: Record<string, string> = {},

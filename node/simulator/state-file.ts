@@ -6,7 +6,7 @@ import { writeWhole } from '../../base/files/write-whole.ts';
 const writeDelayMs = 50;
 
 /**
- * A small JSON file that mirrors a state in memory. Each write replaces the whole file atomically, at most every 50 ms.
+ * A small JSON file that persists in-memory state. Each write replaces the whole file atomically, at most every 50 ms.
  */
 export class StateFile<T> {
   readonly #path: string;
@@ -32,7 +32,7 @@ export class StateFile<T> {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
     }
-    // a power failure ends all containers, and leaves the file empty or with blocks of zeros
+    // a power failure can leave the file empty or with blocks of zeros. It also ends all containers, so start afresh
     if (text === '' || text.includes('\0')) return undefined;
     try {
       return JSON.parse(text) as T;

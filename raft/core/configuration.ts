@@ -2,8 +2,8 @@ import type { JointVoters } from './quorum/joint.ts';
 import type { ConfState, NodeId } from './types.ts';
 
 /**
- * The members of a group. Invariants: no member is a voter of the incoming set and a learner at once; `learnersNext`
- * are voters of the outgoing set that become learners when the joint configuration is left.
+ * The members of a Raft group. Invariants: no member is a voter of the incoming set and a learner at once;
+ * `learnersNext` are voters of the outgoing set that become learners when the joint configuration is left.
  */
 export interface Configuration extends JointVoters {
   readonly learners: ReadonlySet<NodeId>;
@@ -28,10 +28,10 @@ export function configurationOf(state: ConfState): Configuration {
   };
 }
 
-/** Caches the results of `confStateOf`, because every status needs them and a configuration never changes. */
+/** Caches the results of `confStateOf`, which every Raft status report needs. Configurations are immutable. */
 const confStates = new WeakMap<Configuration, ConfState>();
 
-/** Sorted, so that equal configurations are equal byte for byte. */
+/** Sorts the member ids, so that equal configurations are encoded as the same bytes. */
 export function confStateOf(configuration: Configuration): ConfState {
   let confState = confStates.get(configuration);
   if (confState === undefined) {

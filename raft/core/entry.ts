@@ -11,7 +11,7 @@ export const entryBytes = (entry: Entry): number => entry.data.length + entryOve
 export const emptyData = new Uint8Array(0);
 
 /**
- * Counts only payloads. The limit on the uncommitted tail uses this, so a new leader's empty entry never exceeds it.
+ * Sums only the payloads, so that a new leader's empty entry never exceeds the size limit for uncommitted entries.
  */
 export function payloadBytes(entries: readonly Entry[]): number {
   let sum = 0;

@@ -3,7 +3,7 @@ import { hearLeader } from './roles.ts';
 import type { Raft } from './raft.ts';
 import type { Message, SnapshotMeta } from './types.ts';
 
-/** Section 5.3. The response is sent once the acknowledged entries are on disk. */
+/** Handles AppendEntries (Raft paper, section 5.3). The response is sent once the acknowledged entries are on disk. */
 export function handleAppend(raft: Raft, message: Message): void {
   hearLeader(raft, message.from);
   raft.gotAppend = true;
@@ -33,7 +33,7 @@ export function handleHeartbeat(raft: Raft, message: Message): void {
   raft.outbox.send({ type: 'heartbeat-resp', to, term: raft.term, index, context, reject });
 }
 
-/** Section 7. */
+/** Handles InstallSnapshot (Raft paper, section 7). */
 export function handleSnapshot(raft: Raft, message: Message): void {
   hearLeader(raft, message.from);
   const restored = message.snapshot !== undefined && maybeRestore(raft, message.snapshot);

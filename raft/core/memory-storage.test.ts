@@ -18,7 +18,7 @@ const termsOf = (storage: MemoryStorage): number[] => {
   return Array.from({ length }, (_, i) => storage.term(storage.firstIndex() + i));
 };
 
-void t.test('append replaces the log from its first entry on, ignores compacted entries, and refuses a gap', (t) => {
+void t.test('append overwrites the log from the first new index, skips compacted entries, and refuses a gap', (t) => {
   const cases: { name: string; appended: Entry[]; terms: number[] }[] = [
     { name: 'at the end', appended: [entry(6, 3)], terms: [1, 1, 2, 3] },
     { name: 'over the tail', appended: [entry(4, 3)], terms: [1, 3] },
@@ -37,7 +37,7 @@ void t.test('append replaces the log from its first entry on, ignores compacted 
 });
 
 void t.test(
-  'compact drops entries and keeps the term of the last one; reads below and above the log throw different errors',
+  'compact drops entries and keeps the last dropped term; reads below and above the log throw different errors',
   (t) => {
     const storage = storageOf(1, [1, 1, 2, 2]);
     storage.compact(2);
@@ -48,7 +48,7 @@ void t.test(
     t.throws(() => storage.entries(3, 6, 100), LogUnavailableError);
     t.throws(() => storage.compact(9), LogUnavailableError);
     storage.compact(1);
-    t.equal(storage.firstIndex(), 3, 'an older compaction changes nothing');
+    t.equal(storage.firstIndex(), 3, 'compacting to a lower index changes nothing');
     t.strictSame(
       storage.entries(3, 5, 0).map((e) => e.index),
       [3],

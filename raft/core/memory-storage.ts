@@ -34,7 +34,7 @@ export class MemoryStorage implements LogStorage {
     this.#hardState = hardState;
   }
 
-  /** Sets the configuration for a restart. It must match the applied index that the restarted core is given. */
+  /** Sets the configuration for a restart. Pass the one in effect at the applied index that the core restarts with. */
   setConfState(confState: ConfState): void {
     this.#confState = confState;
   }
@@ -69,7 +69,7 @@ export class MemoryStorage implements LogStorage {
   }
 
   /**
-   * Appends, and drops existing entries from the first new entry's index on.
+   * Appends `entries`, after dropping all existing entries at or after the first new index.
    * Entries that are already compacted are ignored.
    */
   append(entries: readonly Entry[]): void {
@@ -84,7 +84,7 @@ export class MemoryStorage implements LogStorage {
     for (const entry of fresh) this.#entries.push(entry);
   }
 
-  /** Sets the snapshot of our own state to offer to followers. It does not compact the log. */
+  /** Sets the snapshot that this member offers to followers. Does not compact the log. */
   setSnapshot(snapshot: SnapshotMeta): void {
     if (!this.#snapshot || snapshot.index >= this.#snapshot.index) this.#snapshot = snapshot;
   }
@@ -99,8 +99,8 @@ export class MemoryStorage implements LogStorage {
   }
 
   /**
-   * The state was replaced by a snapshot: the log restarts after it. A snapshot that covers only compacted entries is
-   * ignored.
+   * Discards the log and restarts it at the snapshot's index. Call it when a snapshot has replaced the state. A
+   * snapshot that covers only compacted entries is ignored.
    */
   applySnapshot(snapshot: SnapshotMeta): void {
     if (snapshot.index <= this.#entries[0]!.index) return;

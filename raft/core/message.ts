@@ -3,8 +3,8 @@ import type { Message, NodeId } from './types.ts';
 export type UnsentMessage = Omit<Message, 'from'> & { readonly from?: NodeId };
 
 /**
- * Sets every field, even absent ones, so that V8 optimizes all readers for a single object shape. (With one shape per
- * combination of fields, a simulation takes 10% longer.)
+ * Sets every field, even to undefined, so that all messages have the same object shape, which V8 optimizes for. (With
+ * one shape per combination of fields, a simulation takes 10% longer.)
  */
 export const wholeMessage = (message: UnsentMessage, from: NodeId): Message => ({
   type: message.type,

@@ -4,7 +4,7 @@ import { CheckedGroup } from './testing/checked-group.ts';
 
 const config = { heartbeatTicks: 4, restingHeartbeatTicks: 10, electionTicks: 40, random: () => 15 };
 
-/** A group of three that member 1 leads and that has nothing left to do. */
+/** Returns an idle Raft group of three members, with member 1 as the leader. */
 function settled(change: Partial<typeof config> = {}): CheckedGroup {
   const group = new CheckedGroup(seededRandom(1), 3, 0, { ...config, ...change });
   group.member('1').node.campaign('test');

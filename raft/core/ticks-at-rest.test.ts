@@ -2,7 +2,7 @@ import t from 'tap';
 import { seededRandom } from '../../base/random.ts';
 import { CheckedGroup } from './testing/checked-group.ts';
 
-void t.test('fewer than ticksAtRest ticks change neither the role nor hasReady', (t) => {
+void t.test('the role and hasReady stay unchanged until ticksAtRest ticks have passed', (t) => {
   let rests = 0;
   for (let seed = 0; seed < 60; seed++) {
     const random = seededRandom(seed);

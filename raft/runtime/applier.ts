@@ -21,8 +21,8 @@ class StateMachineError extends Error {
 
 /**
  * Gives committed entries to the state machine, in order and one batch at a time. It waits while the machine's buffer
- * is full or a snapshot replaces its state. The core bounds the queue, because it hands out only a limited amount
- * beyond the last applied entry.
+ * is full or a snapshot replaces its state. The queue stays bounded, because the Raft core limits the entries that it
+ * has handed out but that are not yet applied.
  */
 export class Applier {
   readonly #host: ApplierHost;

@@ -1,18 +1,18 @@
 /**
- * Places where a test can inject a fault into a member. Names are etcd's if etcd has the same failpoint.
- * Without a hook they cost nothing.
+ * Places where a test can inject a fault into a member. If etcd has the same failpoint, we use its name. A fault
+ * point costs nothing unless a hook is set.
  */
 export const raftFaultPoints = [
-  /** before a group of records is written to the log */
+  /** before a batch of records is written to the log */
   'raftBeforeSave',
-  /** written and durable, not acknowledged yet */
+  /** after the records are durable, but before they are acknowledged */
   'raftAfterSave',
   'walBeforeSync',
   'walAfterSync',
-  /** a received snapshot, before its file is made and after it is durable */
+  /** before the file of a received snapshot is created, and after it is durable */
   'raftBeforeSaveSnap',
   'raftAfterSaveSnap',
-  /** around the replacement of the state machine's content */
+  /** before and after a snapshot replaces the state machine's content */
   'raftBeforeApplySnap',
   'raftAfterApplySnap',
   /** before a snapshot is sent to a follower that is too far behind */
@@ -24,7 +24,6 @@ export const raftFaultPoints = [
 export type RaftFaultPoint = (typeof raftFaultPoints)[number];
 
 /**
- * A hook that the member awaits at each fault point. The member handles a rejection like an error of the disk or the
- * network.
+ * A hook that the member awaits at each fault point. The member handles a rejection like a disk or network error.
  */
 export type ReachFaultPoint<P extends string = RaftFaultPoint> = (point: P) => Promise<void> | undefined;

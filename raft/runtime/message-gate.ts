@@ -3,7 +3,7 @@ import type { LogIndex, Message, RawNodeApi } from '../core/types.ts';
 import type { LogWindow } from './log/log-window.ts';
 import type { StateMachine } from './types.ts';
 
-/** once the log in memory has this size, we accept entries only while at least half of it is applied */
+/** once the in-memory log reaches this size, new entries are refused unless at least half of the log is applied */
 const unappliedBytesMax = 256 * 1024 * 1024;
 
 export interface MessageGateHost {
@@ -11,7 +11,7 @@ export interface MessageGateHost {
   readonly machine: Pick<StateMachine, 'admitsConfChange'>;
   readonly window: LogWindow;
   readonly applied: () => LogIndex;
-  /** true if this process has just resumed, and may still have unhandled messages from the suspension */
+  /** true if this process has just resumed, so that queued messages may date from while it was suspended */
   readonly hasJustSlept: () => boolean;
 }
 
@@ -30,7 +30,7 @@ export class MessageGate {
       case 'prop':
         return this.#machineAdmits(message);
       case 'timeout-now':
-        // after a suspension the transfer request is stale, because the leader has given up in the meantime
+        // if this process was suspended, the request is stale: the leader has since aborted the leadership transfer
         return !this.#host.hasJustSlept();
       default:
         return true;
@@ -38,8 +38,8 @@ export class MessageGate {
   }
 
   /**
-   * A follower with a stuck state machine must stop accepting entries. They would fill its memory, and make its log on
-   * disk too large to load. The leader sends refused entries again later.
+   * A follower with a stuck state machine must stop accepting entries. More entries would fill its memory, and make its
+   * log on disk too large to load. The leader sends refused entries again later.
    */
   #hasRoomFor({ entries = [] }: Message): boolean {
     const { window, applied } = this.#host;
@@ -49,8 +49,8 @@ export class MessageGate {
 
   /**
    * A leader asks its state machine before it appends a configuration change. The core accepts no change while an
-   * earlier one is unapplied, so the machine has seen all earlier changes, and its decision still holds when it applies
-   * this one. A follower forwards the proposal unchecked, because the leader will check it.
+   * earlier one is unapplied, so the state machine has seen all earlier changes, and its decision still holds when this
+   * one is applied. A follower forwards the proposal unchecked, because the leader will check it.
    */
   #machineAdmits({ entries = [] }: Message): boolean {
     const { raw, machine } = this.#host;

@@ -1,11 +1,11 @@
 import type { Clock } from '../../base/clock.ts';
 
-/** Ticks per heartbeat: enough for random election timeouts to differ, and for early campaigns to start soon. */
+/** Makes ticks short enough for random election timeouts to differ, and for a fast election after a leader dies. */
 export const ticksPerHeartbeat = 4;
 /**
- * The longest time that the timer sleeps (called a "rest"), as a fraction of `pauseMs`. A late timer is our only sign
- * that the process was paused, so we miss a pause during a rest. Such a pause advances a follower's election timer by
- * at most one rest and one heartbeat interval, which is too little to start an election.
+ * The longest time that the timer sleeps (called a "rest"), as a fraction of `pauseMs`. We detect a process pause only
+ * by a late timer, so a pause within a rest goes unnoticed. Such a pause advances a follower's election timer by at
+ * most one rest and one heartbeat interval, which is too little to start an election.
  */
 const restShareMax = 1 / 2;
 
@@ -13,7 +13,7 @@ const restShareMax = 1 / 2;
 const sharedMs = 500;
 
 /**
- * Returns the heartbeat interval of an idle group, aligned to the shared wake-ups.
+ * Returns the heartbeat interval of an idle Raft group: a multiple of `sharedMs`, at most half the election timeout.
  * Undefined if the election timeout is too short for that.
  */
 export function idleHeartbeatMs(electionMs: number): number | undefined {
@@ -44,8 +44,8 @@ export interface TickerOptions {
 }
 
 /**
- * Counts ticks by the clock. The timer fires only for a tick that has an effect, and then also runs the ticks before
- * it. `catchUp` does the same before each message, so the core sees ticks and messages in the order of their times.
+ * Runs Raft's ticks in batches. The timer fires only for a tick that has an effect, and runs all ticks up to that one.
+ * `catchUp` runs the due ticks before each message, so the core sees ticks and messages in chronological order.
  *
  *     ticks      | | | | | | | | | | | |
  *     timer              x       x       x       a busy leader sends a heartbeat every four ticks
@@ -138,7 +138,7 @@ export class Ticker {
   #rest(): void {
     if (this.#stopped) return;
     this.#timerMs = this.#options.isBusy() ? this.#dueMs : this.#wantedMs();
-    // Node.js wakes up even for a cleared timer. So we keep a timer that is too early, and set it again when it fires.
+    // Node.js wakes up even for a cleared timer. So if the pending timer is too early, let it fire and set a new one.
     if (this.#timerMs < this.#firesMs) this.#setTimer();
   }
 
@@ -171,7 +171,7 @@ export class Ticker {
       this.#dueMs = nowMs + tickMs;
       tick();
     } else {
-      // run all ticks of the planned sleep and up to one heartbeat of lateness, and skip the rest
+      // run the due ticks, but if the timer is more than one heartbeat interval late, drop the excess ticks
       this.#dueMs += Math.max(0, lateMs - ticksPerHeartbeat * tickMs);
       for (; this.#dueMs <= nowMs + this.#earlyMs && !this.#stopped; this.#dueMs += tickMs) tick();
     }

@@ -1,23 +1,26 @@
 /**
- * A deliberate bug, as data. The product's code carries no trace of it. Only a test build (see test-build.ts) contains
- * its edits.
+ * A deliberate bug, described as edits to the source. The product's code does not contain the bug: the edits are
+ * applied only in a test build (see test-build.ts).
  */
 export interface Bug {
   readonly name: string;
-  /** one line, for the table */
+  /** a one-line description, for the table in docs/internals/simulation-bugs.md */
   readonly what: string;
-  /** the issue or pull request of etcd with the same bug */
+  /** the etcd issue or pull request about the same bug in etcd */
   readonly etcd?: string;
   readonly edits: readonly Edit[];
-  /** the number of seeds, starting at seed 1, after which the hunt gives up; default `defaultMaxSeeds` */
+  /** how many seeds the search for this bug tries, starting at seed 1, before it gives up; default `defaultMaxSeeds` */
   readonly maxSeeds?: number;
   /** the simulation that can show the bug; default 'cluster'. 'core' is for bugs that the store never triggers */
   readonly simulation?: Simulation;
-  /** set if the simulator cannot find the bug: why not, and which test finds it */
+  /** set only if the simulator cannot find the bug; explains why, and names the test that finds it instead */
   readonly notFound?: string;
 }
 
-/** Whole clusters, or groups of Raft cores alone: see cluster-seeds.ts and core-seeds.ts. */
+/**
+ * 'cluster' simulates whole clusters (cluster-seeds.ts). 'core' simulates only the Raft algorithm, without the store
+ * (core-seeds.ts).
+ */
 export type Simulation = 'cluster' | 'core';
 
 export interface Edit {

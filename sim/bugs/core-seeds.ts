@@ -1,7 +1,8 @@
 /**
- * The entry point of test builds that run groups of Raft cores alone, under random events (raft/core/testing). They
- * reach states that the store never causes: joint configurations, Raft without pre-vote, slow state machines. A seed
- * runs each kind of group once. There is no clock, so there is no simulated time.
+ * The entry point of test builds that run only the Raft core, without the store: Raft groups are driven by random
+ * events (see raft/core/testing). These runs cover cases that never occur in the store: joint configurations, Raft
+ * without pre-vote, and slow state machines. Each kind of Raft group runs once per seed. There is no clock, so there is
+ * no simulated time.
  */
 import { InvariantViolation } from '../../raft/core/testing/invariant-violation.ts';
 import { randomGroupNames, runRandomGroup } from '../../raft/core/testing/random-group.ts';

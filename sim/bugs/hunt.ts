@@ -1,5 +1,5 @@
 /**
- * Checks that the simulator finds every deliberate bug, and counts how many seeds each bug takes.
+ * Checks that the simulator finds every deliberate bug, and counts the seeds needed to find each one.
  *
  *     npm run sim:bugs -- [--bug <name or pattern>]… [--simulation cluster|core] [--max-seeds N] [--seconds S] [--missing] [--write]
  *
@@ -30,9 +30,9 @@ const { values } = scriptFlags(import.meta.url, {
     bug: { type: 'string', multiple: true },
     'max-seeds': { type: 'string' },
     seconds: { type: 'string' },
-    /** replaces the simulation that each bug names */
+    /** runs all bugs in this simulation, instead of the one that each bug specifies */
     simulation: { type: 'string' },
-    /** only bugs that no earlier hunt has found */
+    /** runs only the bugs that the saved results do not list as found */
     missing: { type: 'boolean', default: false },
     write: { type: 'boolean', default: false },
   },
@@ -85,7 +85,7 @@ for (const bug of wanted) {
   record[bug.name] = found;
   if (values.write) await save(record);
 }
-/** The build without a bug must pass as many seeds as the hardest bug took. */
+/** The build without a bug must pass as many seeds as it took to find the hardest bug. */
 for (const simulation of ['cluster', 'core'] as const) {
   const name = cleanName(simulation);
   const isWanted = values.bug === undefined || values.bug.includes(name);

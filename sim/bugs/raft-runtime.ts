@@ -1,6 +1,6 @@
 import type { Bug } from './bug.ts';
 
-/** Mistakes around the algorithm: in the log, snapshot files, reads and restarts. */
+/** Bugs in the Raft runtime, outside the core algorithm: in the log, snapshot files, reads and restarts. */
 export const runtimeBugs: readonly Bug[] = [
   {
     name: 'done-before-fdatasync',
@@ -80,11 +80,11 @@ export const runtimeBugs: readonly Bug[] = [
       },
     ],
     notFound:
-      'a restarted member mostly writes more than the incomplete record before the next fault; wal.test.ts finds it',
+      'a restarted member usually overwrites all of the incomplete record before the next fault; wal.test.ts finds it',
   },
   {
     name: 'damage-taken-for-torn-tail',
-    what: 'a restarted member cuts the log at damage in its middle instead of refusing to start',
+    what: 'a restarted member truncates a log that is corrupt in the middle instead of refusing to start',
     edits: [
       {
         file: 'raft/runtime/wal/segment-scan.ts',
@@ -140,7 +140,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'snapshot-name-not-synced',
-    what: 'a member does not sync the name of a received snapshot file, so a crash removes the file',
+    what: 'a member does not sync the directory of a received snapshot file, so a crash removes the file',
     edits: [
       {
         file: 'raft/runtime/log/snapshot-store.ts',
@@ -262,7 +262,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'segment-name-not-synced',
-    what: 'a member does not sync the name of a new log segment, so a crash removes the segment',
+    what: 'a member does not sync the directory of a new log segment, so a crash removes the segment',
     edits: [
       {
         file: 'raft/runtime/wal/segment-files.ts',
@@ -273,7 +273,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'new-segment-repeats-old-vote',
-    what: 'a new log segment repeats the term and vote from the start of the process',
+    what: 'a new log segment records the stale term and vote that the member had at startup',
     edits: [
       {
         file: 'raft/runtime/wal/wal.ts',
@@ -295,7 +295,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'cut-overtakes-snapshot',
-    what: 'a member cuts the log at its old state while it installs a received snapshot',
+    what: 'while it installs a received snapshot, a member cuts the log at the index of its old state',
     edits: [
       {
         file: 'raft/runtime/log/log-cutter.ts',
@@ -305,7 +305,7 @@ export const runtimeBugs: readonly Bug[] = [
     ],
     maxSeeds: 900,
     notFound:
-      'a member that needs a snapshot has mostly synced its own state long before, so nothing triggers a cut; log-cutter.test.ts finds it',
+      'a member that needs a snapshot has usually synced its own state long before, so nothing triggers a cut; log-cutter.test.ts finds it',
   },
   {
     name: 'restores-overlap',

@@ -4,7 +4,7 @@ import { messageOf } from '../../base/message-of.ts';
 export interface SeedLine {
   readonly seed: number;
   readonly simMs: number;
-  /** measured by the machine's clock */
+  /** the wall-clock duration */
   readonly realMs: number;
   readonly violation?: { readonly kind: string; readonly text: string };
 }
@@ -33,7 +33,7 @@ function guarded(run: () => SeedOutcome): SeedOutcome {
   try {
     return run();
   } catch (error) {
-    // the bug made the simulation itself throw
+    // the injected bug made the simulation itself throw
     const text = error instanceof Error ? (error.stack ?? error.message) : messageOf(error);
     return { simMs: 0, violation: { kind: 'broken', text } };
   }

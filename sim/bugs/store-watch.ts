@@ -2,7 +2,7 @@ import type { Bug } from './bug.ts';
 
 const hub = 'store/etcd/driver/watch-hub.ts';
 
-/** Mistakes in the events that watches get. */
+/** Deliberate bugs in the delivery of watch events. */
 export const watchBugs: readonly Bug[] = [
   {
     name: 'watch-skips-compacted',
@@ -30,7 +30,7 @@ export const watchBugs: readonly Bug[] = [
   },
   {
     name: 'watch-repeats-after-snapshot',
-    what: 'a watch returns to its start after a restored snapshot',
+    what: 'a watch goes back to its start revision after a restored snapshot',
     etcd: '15271',
     edits: [
       {

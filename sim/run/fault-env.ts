@@ -8,8 +8,8 @@ const restartAfterMs = 1000;
 const supervisedEveryMs = 500;
 
 /**
- * Applies faults to a cluster. Several faults may hit the same member or link, so it counts them, and the member or
- * link recovers only when the last one ends.
+ * Applies faults to a cluster. Several faults may hit the same member or link at once. They are counted, so that the
+ * member or link recovers only when the last one ends.
  */
 export class FaultEnv {
   readonly sim: Simulator;
@@ -29,7 +29,7 @@ export class FaultEnv {
   /** members whose removal was requested */
   readonly leaving = new Set<Place>();
   membershipBusy = false;
-  /** true if the phase of faults has ended, so that no fault may begin */
+  /** true once the fault phase has ended; no new fault may begin after that */
   over = false;
 
   constructor(sim: Simulator, stats: RunStats, clientNames: readonly string[]) {
@@ -41,7 +41,7 @@ export class FaultEnv {
 
   /**
    * Restarts members that exited by themselves, as a service manager does.
-   * Retires members that refuse to start from a damaged disk.
+   * Retires members that refuse to start because their disk is damaged.
    */
   supervise(): void {
     this.sim.after(supervisedEveryMs, () => {
@@ -78,7 +78,7 @@ export class FaultEnv {
     return this.sim.cluster.leader() ?? this.any(pick);
   }
 
-  /** Returns the members in an order that depends on `pick`. */
+  /** Returns the members shuffled, with `pick` as the seed. */
   shuffled(pick: number): SimMember[] {
     const members = [...this.members];
     for (let i = members.length - 1, draw = pick; i > 0; i--) {
@@ -126,7 +126,7 @@ export class FaultEnv {
     this.#paused.set(place, (this.#paused.get(place) ?? 0) + 1);
     cluster.pause(place);
     return once(() => {
-      // a crash has ended the paused process
+      // there is nothing to resume if the paused process has crashed since
       if (cluster.members[place]!.starts !== life || !this.#paused.has(place)) return;
       const left = this.#paused.get(place)! - 1;
       this.#paused.set(place, left);
@@ -154,7 +154,7 @@ export class FaultEnv {
     });
   }
 
-  /** Cuts the links between members of different groups. */
+  /** Partitions the network: cuts the links between members that are in different `groups`. */
   separate(groups: readonly (readonly SimMember[])[]): () => void {
     const pairs: [Endpoint, Endpoint][] = [];
     for (const a of groups) {
@@ -201,7 +201,7 @@ export class FaultEnv {
     this.sim.cluster.crash(place, { kind: 'process' });
   }
 
-  /** Ends all faults, and starts all members that did not retire. */
+  /** Ends all faults, and starts all members that are not retired. */
   healAll(): void {
     const { cluster, network } = this.sim;
     this.over = true;

@@ -3,7 +3,7 @@ import type { FaultEnv } from './fault-env.ts';
 import { addMember, removeMember, replaceMember } from './member-changes.ts';
 import type { FaultName, PlannedFault } from './schedule.ts';
 
-/** Begins a fault, and returns a function that ends it. Undefined if the fault has no target now. */
+/** Begins a fault. Returns a function that ends it, or undefined if the fault has no target now. */
 export type Fault = (env: FaultEnv, planned: PlannedFault) => (() => void) | undefined;
 
 const nothing = (): void => {};
@@ -47,7 +47,7 @@ const all = (ends: readonly (() => void)[]): (() => void) => {
   };
 };
 
-/** The disk operations at which power can fail. Most are syncs, because acknowledgements wait for syncs. */
+/** The disk operations at which power can fail. `sync` has the most weight, because acknowledgements wait for it. */
 const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name', 'write'];
 
 /** How long a member stays down if its power fails after the planned end of the fault. */
@@ -55,7 +55,7 @@ const lateRestartMs = 500;
 
 /**
  * Cuts the power during or right after an upcoming disk operation; `strength` selects which one. The returned function
- * restarts the member if it has crashed. Otherwise the trap stays armed, and the member restarts soon after its crash.
+ * restarts the member if it has crashed. If not, the trap stays armed, and the member restarts soon after the crash.
  */
 function crashAtTrap(env: FaultEnv, member: SimMember, strength: number, countMax: number): () => void {
   const operation = trapped[Math.floor(strength * trapped.length)]!;
@@ -89,7 +89,7 @@ const crashAmidSnapshot: Fault = (env, planned) => {
   let isOver = false;
   let end = (): void => {};
   env.onSnapshotOffered((member) => {
-    env.stats.add('snapshots met by a crash to come');
+    env.stats.add('crashes scheduled during a snapshot');
     if (pick < 0.5) member.disk.setSlowness(1 + 600 * pick);
     end = all([crashAtTrap(env, member, strength, 6), () => member.disk.setSlowness(1)]);
     if (isOver) env.sim.after(4 * lateRestartMs, end);
@@ -115,8 +115,8 @@ function oneWay(pairs: (env: FaultEnv, planned: PlannedFault) => readonly (reado
 }
 
 /**
- * Breaks all connections of the leader at once. The others elect a new one while the old one still believes that it
- * leads. The checkers verify its responses during this time.
+ * Breaks all connections of the leader at once. The others elect a new leader while the old one still believes that it
+ * leads. The checkers verify the old leader's responses during this time.
  */
 const leaderReset: Fault = (env, { pick }) => {
   const leader = env.leader(pick);
@@ -179,7 +179,7 @@ const restartInARow: Fault = (env, { pick, atMs, untilMs }) => {
   return nothing;
 };
 
-/** Flips a bit on the disk of a member that is down. It never damages more than a minority of members. */
+/** Crashes a member and flips a bit in one of its files. It never damages more than a minority of members. */
 function bitFlip(match: RegExp): Fault {
   return (env, { pick }) => {
     const minority = Math.floor((env.voters.length - 1) / 2);
@@ -200,7 +200,7 @@ function bitFlip(match: RegExp): Fault {
   };
 }
 
-/** Flips a bit in a snapshot file once a member starts to read it, because the file is deleted after the restore. */
+/** Flips a bit in a snapshot file as soon as a member starts to read it. After the restore, the file would be gone. */
 const flipInSnapshot: Fault = (env, planned) => {
   env.onSnapshotOffered(({ disk }) =>
     disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),

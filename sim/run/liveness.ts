@@ -5,7 +5,7 @@ import { bytesOf } from '../../check/wire.ts';
 import type { WatcherClient } from './watcher.ts';
 import type { WorkloadClient } from './workload.ts';
 
-/** The limits after the end of all faults, in milliseconds of virtual time. */
+/** How long each kind of recovery may take after all faults have ended, in milliseconds of virtual time. */
 export interface LivenessBounds {
   readonly leaderMs: number;
   readonly progressMs: number;
@@ -120,8 +120,8 @@ export function checkMembersRespond(parts: LivenessParts, members: readonly SimM
 }
 
 /**
- * Checks that there is a leader, that every client makes progress, and that the members become equal.
- * Returns false at a violation.
+ * Checks that there is a leader, that every client makes progress, and that every member runs and responds. Returns
+ * false on a violation.
  */
 export function checkLiveness(parts: LivenessParts): boolean {
   const { sim, env, clients, bounds } = parts;
@@ -187,7 +187,7 @@ export function checkLeases(parts: LivenessParts): boolean {
 }
 
 /**
- * Checks that the members become equal after the last write.
+ * Checks that the members converge to the same state after the last write.
  * Leases may still expire and change the store, so it waits for a moment at which all members are equal.
  */
 export function checkConvergence(parts: LivenessParts): boolean {

@@ -14,9 +14,9 @@ export interface SimOptions {
   readonly failuresMax: number;
   /** prints one line of JSON for each seed instead of text */
   readonly json: boolean;
-  /** a file for the summary, which stays up to date during the run */
+  /** the path of the summary file, which is updated during the run */
   readonly summary: string | undefined;
-  /** true if this process runs seeds for another process */
+  /** true in a child process that runs seeds for its parent (--jobs) */
   readonly worker: boolean;
   readonly help: boolean;
   readonly run: RunOptions;
@@ -35,11 +35,11 @@ export const usage = `Runs whole clusters in simulated time, each from one seed.
   --jobs N        the number of processes (1)
   --trace         print every step of one seed
   --shrink        look for a smaller run that fails in the same way
-  --only 1,4,7    inject only these faults of the schedule; "none" injects none
+  --only 1,4,7    inject only the scheduled faults with these numbers, or "none"
   --until T       the faults end after T simulated seconds
   --failures N    stop after N seeds with violations (10)
   --json          print one line of JSON per seed
-  --summary FILE  write version, seeds, simulated and CPU seconds and violations to FILE, as JSON
+  --summary FILE  write a JSON summary to FILE: version, seeds, simulated time, CPU time, violations
 `;
 
 /** Throws an error with a message for the user if an option is invalid. */

@@ -25,7 +25,7 @@ export const runJob = ({ seed, options }: Job): Promise<RunResult> =>
 /** `elsewhereCpuUs` is the CPU time that the worker process has used since its previous result. */
 export type OnResult = (result: RunResult, elsewhereCpuUs: number) => void;
 
-/** Runs the parent's jobs until the channel to it closes. */
+/** In a worker process: runs the jobs that the parent sends, until the IPC channel closes. */
 export function serveJobs(): void {
   let reportedUs = 0;
   const cpuUs = (): number => {

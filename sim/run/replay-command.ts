@@ -1,7 +1,7 @@
 import { defaultSeconds } from './run-config.ts';
 import type { RunOptions } from './run-config.ts';
 
-/** Returns the command that repeats a failed seed step by step. */
+/** Returns the command that reruns a failed seed and prints a trace of each step. */
 export function replayCommand(seed: number, options: RunOptions): string {
   const { seconds, members, clients, only, untilMs } = options;
   const parts = [

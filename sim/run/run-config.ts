@@ -28,7 +28,7 @@ export interface RunConfig {
   readonly safetyMs: number;
   /** the earliest end of the run */
   readonly totalMs: number;
-  /** the largest drift of a clock */
+  /** the maximum error of a clock's rate; 0.2 means 20% fast or slow */
   readonly clockDriftMax: number;
   readonly schedule: readonly PlannedFault[];
 }
@@ -56,7 +56,7 @@ const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(fro
 
 /**
  * Draws a different configuration for each seed ("swarm testing").
- * A run without some features tests the others more, and some bugs show only if a feature is absent.
+ * A run that omits some features exercises the remaining ones more, and some bugs show only if a feature is absent.
  */
 export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
   const random = seededRandom(Math.imul(seed, 0x9e3779b1) ^ 0x5eed);
@@ -76,7 +76,7 @@ export function drawConfig(seed: number, options: RunOptions = {}): RunConfig {
     electionMs: heartbeatMs * pick(random, [5, 10, 10]),
     snapshotCount: pick(random, [5, 5, 10, 10, 50, 300]),
     catchUpEntries: pick(random, [1, 1, 1, 5, 20, 100]),
-    // with a short sync interval the log is cut sooner, so a lagging member soon needs a snapshot
+    // with a short sync interval the log is compacted sooner, so a lagging member soon needs a snapshot
     storeSyncMs: pick(random, [200, 1000, 5000]),
     totalMs,
     clockDriftMax: 0.2,
@@ -100,7 +100,7 @@ function drawFaults(random: Random): FaultName[] {
   return faultNames.filter((name) => !calm && groups.has(faultPlans[name].group) && random.next() < 0.7);
 }
 
-/** Draws the weights. Some seeds omit kinds of requests, or prefer one. */
+/** Draws how often each kind of request is sent. Some seeds omit or favor certain kinds. */
 function drawWeights(random: Random): Weights {
   const weights: Record<string, number> = { ...defaultWeights };
   for (const kind of Object.keys(weights)) {

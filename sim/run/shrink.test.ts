@@ -7,7 +7,7 @@ import type { RunResult } from './run-seed.ts';
 import { faultNames } from './schedule.ts';
 import { shrink } from './shrink.ts';
 
-/** A seed with a schedule long enough to be cut down. */
+/** A seed whose fault schedule is long enough to shrink. */
 const seed = [...Array(100).keys()].find((at) => drawConfig(at).schedule.length > 40)!;
 
 function resultOf(options: RunOptions, fails: boolean, timeMs: number): RunResult {
@@ -33,7 +33,7 @@ void t.test('shrink keeps only the necessary faults and time', (t) => {
   t.end();
 });
 
-void t.test('shrink respects its limit of runs and the kind of the violation', (t) => {
+void t.test('shrink stops after runsMax runs, and accepts only runs with the same kind of violation', (t) => {
   let runs = 0;
   const other = (_seed: number, options: RunOptions): RunResult => {
     runs++;
@@ -64,7 +64,7 @@ void t.test('a replay command repeats its run', (t) => {
   t.end();
 });
 
-void t.test('the error for an invalid option names it', (t) => {
+void t.test('an invalid option is named in the error message', (t) => {
   for (const [argv, text] of [
     [['--seeds', 'many'], /--seeds must be a whole number/],
     [['--seeds', '0'], /--seeds must be a whole number of at least 1/],

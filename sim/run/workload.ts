@@ -29,7 +29,7 @@ const meetChance = 0.3;
 /** The chance that a client writes through one member while its read at another member is still in flight. */
 const overtakenChance = 0.06;
 const overtakenMs = 100;
-/** The pause before the first probe. */
+/** The pause before the first write that checks whether the cluster has recovered. */
 const probeFirstMs = 100;
 const probeEveryMs = 2500;
 
@@ -47,7 +47,7 @@ export function outcomeOf(request: Request, error: SimCallError): Outcome {
   return { status: isRefusal(reason) || readsOnly(request) ? 'failed' : 'unknown', reason };
 }
 
-/** A client that pauses, sends a request to its member, and switches to another member if there is no response. */
+/** A client that sends requests to one member, with pauses in between. It switches members if a request fails. */
 export class WorkloadClient {
   readonly name: string;
   readonly index: number;
@@ -155,7 +155,7 @@ export class WorkloadClient {
         request.kind === 'lease-keep-alive' ? await this.#keepAlive(request) : await this.#call(drawn, place);
       this.#checkSorting(drawn, answer, place);
       const response = responseOf(request.kind, answer);
-      // the history keeps answers sorted by key
+      // the history expects range results in key order, so undo the requested sorting
       if (drawn.sorting && response.kind === 'range') byKey(response.kvs as Kv[]);
       outcome = { status: 'ok', response };
     } catch (error) {

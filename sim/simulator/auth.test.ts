@@ -9,7 +9,7 @@ const roundsMin = 8;
 const faultsForMs = 40_000;
 const limitMs = 600_000;
 const useEveryMs = 40;
-/** after this time, an unanswered proposal is never applied; see requestTimeoutBaseMs */
+/** a proposal that is still unanswered after this time will never be applied; see requestTimeoutBaseMs */
 const forgottenAfterMs = 12_000;
 const denied = 'etcdserver: permission denied';
 const stale = new Set(['etcdserver: invalid auth token', 'etcdserver: revision of auth store is old']);

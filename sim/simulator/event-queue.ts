@@ -1,7 +1,7 @@
 /** A future event. `action` is undefined if it was cancelled. */
 export interface SimEvent {
   timeUs: number;
-  /** breaks ties: the event that was planned first comes first */
+  /** breaks ties: the event that was scheduled first runs first */
   sequence: number;
   action: (() => void) | undefined;
   life: ProcessLifetime | undefined;
@@ -76,14 +76,14 @@ export class EventQueue {
     return this.#run;
   }
 
-  /** Plans an event. `delayUs` is rounded up; 0 means after all other immediate events. */
+  /** Schedules an event. `delayUs` is rounded up; 0 means after all other immediate events. */
   plan(delayUs: number, life: ProcessLifetime | undefined, action: () => void): SimEvent {
     const event: SimEvent = { timeUs: 0, sequence: 0, action, life };
     this.again(event, delayUs);
     return event;
   }
 
-  /** Plans an event again. It must not be in the queue. */
+  /** Reschedules an event, which must not be in the queue. */
   again(event: SimEvent, delayUs: number): void {
     event.sequence = ++this.#sequence;
     if (delayUs <= 0) {
@@ -112,7 +112,7 @@ export class EventQueue {
   }
 
   #take(untilUs: number): SimEvent | undefined {
-    // events of the heap that are due now were planned before the immediate ones
+    // heap events that are due now run first, because they were scheduled before the immediate ones
     const first = this.#heap[0];
     if (this.#nowHead < this.#nowTail && (first === undefined || first.timeUs > this.#timeUs)) {
       const event = this.#now[this.#nowHead]!;

@@ -1,10 +1,10 @@
 /**
- * Runs all promise jobs and `process.nextTick` callbacks that are ready, and all that these create, before it returns.
+ * Runs all promise jobs and `process.nextTick` callbacks that are ready, including any that they schedule.
  *
  * A simulation takes an event from the queue and runs it. All its consequences must be complete before the next event.
  * An `await` would cost a turn of the event loop or a promise job for each event. Node.js itself drains the queues
- * after each callback with `process._tickCallback`, which takes 0.2 µs. The function is not documented, so we test it
- * once, and throw a clear error if it does not drain.
+ * after each callback with `process._tickCallback`, which takes 0.2 µs. That function is undocumented, so
+ * `assertDrains` checks that it works.
  */
 const drain = (process as unknown as { _tickCallback?: () => void })._tickCallback;
 
@@ -17,8 +17,8 @@ export function drainMicrotasks(): void {
 }
 
 /**
- * Throws a CannotDrainError if `drainMicrotasks` would leave jobs behind. That happens on a runtime without the
- * function, and inside a promise job (such as an async function after an `await`), in which V8 runs no further jobs.
+ * Throws a CannotDrainError if `drainMicrotasks` would leave jobs behind. That happens if `process._tickCallback` is
+ * missing, or inside a promise job (such as code after an `await`), because V8 does not nest jobs.
  */
 export function assertDrains(): void {
   if (drain === undefined) {

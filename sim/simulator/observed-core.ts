@@ -3,15 +3,15 @@ import type { Inspection } from '../../raft/core/inspection.ts';
 import type { Entry, LogIndex, Message, RawNodeApi, Ready } from '../../raft/core/types.ts';
 import type { RaftInvariants } from '../../raft/core/testing/invariants.ts';
 
-/** Calls that change nothing. */
+/** Read-only methods, which need no invariant check afterwards. */
 const reads: ReadonlySet<string> = new Set(['constructor', 'status', 'bestSuccessor']);
 
 type Method = (this: RawNode, a?: unknown, b?: unknown) => unknown;
 
 /**
  * A Raft core whose invariants are checked after every call, before any message is sent. All wrappers share
- * this class, so that V8 keeps their optimized code. The most frequent methods are written out here. `addTheRest`
- * wraps all other methods of RawNode, including any that are added later.
+ * this class, so that V8 keeps their optimized code. The most frequently called methods are wrapped by hand.
+ * `addTheRest` wraps all other methods of RawNode, including any that are added later.
  */
 class ObservedCore {
   readonly core: RawNode;
@@ -103,7 +103,7 @@ class ObservedCore {
   }
 }
 
-/** Adds the methods and properties of a core that the class does not write out. */
+/** Adds a wrapper for each method and getter of RawNode that ObservedCore does not define itself. */
 function addTheRest(observed: ObservedCore): void {
   for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(RawNode.prototype))) {
     if (Object.hasOwn(observed, name)) continue;

@@ -17,7 +17,7 @@ const verdictMs = 50;
 /** The maximum number of frames that wait for a blocked path. Further messages are dropped. */
 const heldMax = 2_000;
 const lateMsMax = 1_500;
-/** How often TCP tries again on a blocked path. */
+/** The interval between TCP retransmissions on a blocked path. */
 const retryUs = 1_000_000;
 const stalledUs = 6_000_000;
 
@@ -32,7 +32,7 @@ interface Link {
   isStalled?: boolean;
 }
 
-/** One of the two streams to a peer, which reopens after a break. It simulates OutboundLane. */
+/** Simulates OutboundLane: one of the two streams to a peer. The stream reopens after a break. */
 export class PeerLane {
   readonly #own: SimTransport;
   readonly #peer: PeerAddress;
@@ -83,7 +83,7 @@ export class PeerLane {
     const frame = [message];
     this.#frame = frame;
     this.#frameAtUs = queue.timeUs;
-    // earlier messages still arrive, but this one and the following do not
+    // if the connection breaks here, earlier messages still arrive, but this one and later ones are lost
     if (chance(random, faults.breaks)) queue.plan(0, undefined, () => link.connection.reset());
     else link.stream.send(() => this.#deliver(link, frame));
     return true;
@@ -103,14 +103,14 @@ export class PeerLane {
     const { back } = link;
     const learn = (): void => {
       if (this.#link !== link) return;
-      // the path is blocked, so we learn of the peer's end only from the keep-alive or from TCP's next retransmission
+      // the path is blocked, so only the keep-alive or TCP's next retransmission reveals that the peer has exited
       if (back.blocked) back.queue.plan(retryUs, this.#own.life, learn);
       else this.#break(link);
     };
     back.queue.plan(back.delayUs(), this.#own.life, learn);
   }
 
-  /** Called if the peer runs again as a new process. The old connection breaks. */
+  /** Called if the peer has restarted as a new process. The old connection breaks. */
   targetReplaced(target: SimTransport): void {
     const old = this.#link?.target;
     if (old !== undefined && old !== target) this.targetEnded(old);
@@ -152,7 +152,7 @@ export class PeerLane {
     target.called(this.#own.id, this.#own.urls);
   }
 
-  /** Called if an open connection breaks from outside. */
+  /** Called if the network or the peer breaks an open connection. */
   #break(link: Link): void {
     if (this.#link !== link) return;
     this.#disconnect();

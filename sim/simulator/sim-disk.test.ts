@@ -53,7 +53,7 @@ void t.test('a power failure keeps a random prefix of the unsynced directory cha
     disk.lose(undefined);
     outcomes.add(await run(names(files)));
   }
-  t.strictSame([...outcomes].sort(), ['', 'a', 'b'], 'the creation and the rename survive in order, if at all');
+  t.strictSame([...outcomes].sort(), ['', 'a', 'b'], 'the rename never survives without the creation');
 });
 
 void t.test('a trap fires once, during or right after its disk operation', async (t) => {
@@ -69,7 +69,7 @@ void t.test('a trap fires once, during or right after its disk operation', async
       moments.add(synced ? 'after' : 'during');
     });
     await run(files.syncDir('/d'));
-    t.equal(sprung, 0, 'the first sync does not trigger the fault');
+    t.equal(sprung, 0, 'the first sync does not fire the trap');
     await run(files.syncDir('/d').then(() => (synced = true)));
     await run(files.syncDir('/d'));
     await run(new Promise<void>((resolve) => void queue.plan(1_000_000, life, resolve)));
@@ -81,7 +81,7 @@ void t.test('a trap fires once, during or right after its disk operation', async
   await run(files.mkdir('/d'));
 });
 
-void t.test('each fault of the disk ends when it is reset', async (t) => {
+void t.test('each disk fault takes effect, and ends when it is turned off', async (t) => {
   const { queue, disk, files, run } = machine();
   await run(files.mkdir('/d'));
   const file = await run(files.open('/d/a', 'w'));
@@ -116,7 +116,7 @@ void t.test('each fault of the disk ends when it is reset', async (t) => {
 });
 
 void t.test(
-  'the sync of a paused process completes on disk, but the process gets no result if it then ends',
+  'a sync reaches the disk while its process is paused, but never resolves if the process ends without resuming',
   async (t) => {
     const { queue, disk, life, files, run } = machine();
     await run(files.mkdir('/d'));
@@ -136,7 +136,7 @@ void t.test(
   },
 );
 
-void t.test('a directory has one owner, until that process ends', async (t) => {
+void t.test('only one process at a time can lock a directory', async (t) => {
   const { queue, disk, life, files, run } = machine();
   const lock = await run(files.lock('/d'));
   const other = disk.of(new ProcessLifetime(queue));
@@ -161,7 +161,7 @@ void t.test('a flipped bit changes one byte of a matching file permanently', asy
   t.notOk(disk.mayFail);
 });
 
-/** wraps a backend so that its promises settle by themselves, as those of a real backend do */
+/** wraps a backend so that each call runs the event queue until its promise settles, and can simply be awaited */
 function awaited(backend: Backend, run: <T>(promise: Promise<T>) => Promise<T>): Backend {
   return {
     ...backend,

@@ -26,15 +26,15 @@ import { traceLog } from './trace-log.ts';
 import type { CrashOptions, MemberLife, Place, SimMember, StoreState } from './types.ts';
 import type { SeededSimulator } from './simulator.ts';
 
-/** Replaces bcrypt, which takes real time and gets its salts from the kernel. */
+/** Replaces bcrypt, which is not deterministic: it runs outside of simulated time and uses random salts. */
 const simPasswords: PasswordHasher = {
   hash: (password, cost) => Promise.resolve(new TextEncoder().encode(`${cost}:${password}`)),
   matches: (password, hash) => Promise.resolve(Buffer.from(hash).toString().split(':').slice(1).join(':') === password),
 };
 
-/** The default size of the log's segments. It is small, so that new ones begin often. */
+/** The default size of a Raft log segment. It is small, so that the log often rolls over to a new segment. */
 export const smallSegmentBytes = 4 * 1024;
-/** The chance that a machine that loses power disappears from the network without resetting its connections. */
+/** The probability that a power loss is silent: the machine's peers get no connection reset. */
 const silentChance = 0.5;
 
 /** One machine and its process. */

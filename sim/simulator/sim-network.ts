@@ -11,7 +11,7 @@ export const clientUrl = (place: Place): string => `http://n${place}:2379`;
 /** All paths between members and clients, and all listening servers. */
 export class SimNetwork implements SimNetworkControl {
   readonly queue: EventQueue;
-  /** true if messages pass through the wire's codec */
+  /** true if messages are encoded and decoded, as on a real connection */
   readonly encode: boolean;
   readonly transfers = new Set<Transfer>();
   messagesSent = 0;
@@ -23,7 +23,7 @@ export class SimNetwork implements SimNetworkControl {
   /** machines without power, which do not even refuse connections */
   readonly #dark = new Set<Place>();
   readonly #places = new Map<string, Place>();
-  /** the faults of single links, which override those of all peer links */
+  /** faults set for an individual link; on that link they override `#peerFaults` */
   readonly #linkFaults = new Map<SimPath, LinkFaults>();
   #peerFaults = healthyLink;
   #clientFaults = healthyLink;
@@ -86,7 +86,7 @@ export class SimNetwork implements SimNetworkControl {
     for (const path of this.#towards(transport.place)) path.suspect(() => true);
   }
 
-  /** Called when a process is paused. Connections to it end when their keep-alive expires, unless it resumes first. */
+  /** Called when a process is paused. Unless it resumes in time, connections to it end by keep-alive timeout. */
   paused(transport: SimTransport): void {
     for (const path of this.#towards(transport.place))
       path.suspect(() => transport.life.alive && transport.life.paused);
@@ -113,7 +113,7 @@ export class SimNetwork implements SimNetworkControl {
 
   block(from: Endpoint, to: Endpoint): void {
     this.path(from, to).block();
-    // the other end gets no responses, so its keep-alive expires too
+    // connections in the reverse direction get no responses, so they also end by keep-alive timeout
     this.path(to, from).suspect(() => this.path(from, to).blocked);
   }
 

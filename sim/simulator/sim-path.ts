@@ -17,14 +17,14 @@ export const healthyLink: LinkFaults = {
 const retransmitMs = 200;
 const retransmissionsMax = 5;
 const resetAtHealing = 0.3;
-/** HTTP/2's keep-alive closes a silent connection after the first time plus a random share of the second. */
+/** HTTP/2's keep-alive closes a silent connection after this time: [minimum, largest random addition]. */
 const keepAliveMs = [5_000, 3_000] as const;
 
 /** A connection on a path. */
 export interface Connection {
   /** called if this side notices that the other is silent */
   expire(): void;
-  /** called if a reset from outside breaks the connection; both ends notice */
+  /** called if the network resets the connection; both ends notice */
   reset(): void;
 }
 
@@ -66,7 +66,7 @@ export class SimPath {
     this.suspect(() => this.#blocked);
   }
 
-  /** Waiting data arrives with TCP's next retransmission, unless the connection has broken. */
+  /** Heals the path. Held data arrives with TCP's next retransmission, unless its connection has broken. */
   unblock(): void {
     if (!this.#blocked) return;
     this.#blocked = false;
@@ -93,7 +93,7 @@ export class SimPath {
     });
   }
 
-  /** Returns the delay of a message that is sent now, with all faults, in microseconds. */
+  /** Returns the delay in microseconds of a message that is sent now, including retransmissions and clogging. */
   delayUs(): number {
     const { latencyMinMs, latencyMeanMs, loss } = this.faults;
     let ms = latencyMinMs + randomExponential(this.#random, latencyMeanMs);

@@ -9,7 +9,7 @@ export interface ServedCall {
   lost(): void;
 }
 
-/** The client port of a member's process. */
+/** The simulated gRPC server on which a member's process serves clients. */
 export class SimServer implements GrpcServer {
   readonly ports: readonly number[] = [2379];
   readonly life: ProcessLifetime;
@@ -52,5 +52,5 @@ export class SimServer implements GrpcServer {
   }
 }
 
-/** The running servers, by place. */
+/** The running servers, keyed by the number of their member. */
 export type Servers = ReadonlyMap<Place, SimServer>;

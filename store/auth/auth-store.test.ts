@@ -12,7 +12,7 @@ const range = (key: string, rangeEnd = ''): { key: Uint8Array; rangeEnd: Uint8Ar
 });
 const permission = (permType: number, key: string, rangeEnd = '') => ({ permType, ...range(key, rangeEnd) });
 
-/** a store with root, who may do everything, and user u with the role r, which may read [a,c) */
+/** Returns a store with two users: root, who may do everything, and u, whose role r may read the keys in [a,c). */
 function populated(): AuthStore {
   const store = new AuthStore();
   store.userAdd({ name: 'root', password: secret, noPassword: false });
@@ -163,7 +163,7 @@ void t.test('users have the rights of their roles, and root has all', (t) => {
   t.end();
 });
 
-void t.test('a repeated grant replaces the permission for that range, not one with the same start key', (t) => {
+void t.test('a grant replaces the permission for the same range, but not one that shares only the start key', (t) => {
   const store = populated();
   store.roleGrantPermission('r', permission(permissionType.readWrite, 'a', 'b'));
   store.roleGrantPermission('r', permission(permissionType.write, 'a', 'c'));
@@ -216,7 +216,7 @@ void t.test('the role root is reported with all permissions', (t) => {
   t.end();
 });
 
-void t.test('saved changes load unchanged', (t) => {
+void t.test('loading the changes of a store into a new store gives the same state', (t) => {
   const store = populated();
   store.enable();
   store.userDelete('u');

@@ -110,7 +110,7 @@ void t.test(
 );
 
 void t.test(
-  'level: a log is synced just before it is closed, so a power failure loses only the latest writes',
+  'level: a log file is synced just before it is closed, so a power failure loses only the latest writes',
   async (t) => {
     const directory = await mkdtemp(join(tmpdir(), 'kuorum-backend-'));
     const backend = await LevelBackend.open(directory);

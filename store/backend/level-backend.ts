@@ -44,7 +44,7 @@ const entryOverheadBytes = 128;
 const noKey = new Uint8Array(1);
 /** sorts after all keys */
 const lastKey = new Uint8Array([0xff, 0xff]);
-/** larger than LevelDB's 4 KiB, because we read all entries and hardly ever a single one */
+/** larger than LevelDB's default of 4 KiB, because we mostly scan all entries, and rarely look up a single one */
 const blockSize = 32 * 1024;
 const readBatchEntries = 2000;
 /** the size of the batches that LevelDB returns; its default of 16 KiB is just 45 entries */
@@ -77,7 +77,7 @@ function openError(location: string, error: unknown): BackendError {
   return new BackendError('unusable', `cannot open the store ${location}: ${detail}`, { cause: error });
 }
 
-/** Throws if a table is damaged. LevelDB would not notice, and would copy the damage under valid checksums. */
+/** Throws if a table is damaged. LevelDB would not notice, and a compaction would give bad data valid checksums. */
 async function refuseDamagedTables(location: string): Promise<void> {
   for (const file of filesInUse(location).tables) {
     // another process that has the database open may delete a table; `openDb` then fails on its lock
@@ -114,7 +114,7 @@ async function syncFile(path: string): Promise<void> {
   try {
     file = await open(path, 'r+');
   } catch (error) {
-    // LevelDB has just turned the log into a table, and has synced that
+    // LevelDB has just replaced this log file with a table, which it has synced itself
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return;
     throw error;
   }
@@ -202,7 +202,7 @@ export class LevelBackend implements Backend {
   }
 
   static async open(directory: string, log: Log = silentLog): Promise<LevelBackend> {
-    // As in etcd, only the owner may read the data. This usually also creates the data directory.
+    // As in etcd, only the owner may read the data. This call usually also creates the parent, the data directory.
     await makeFolder(directory, 0o700);
     const named = await readFile(join(directory, 'current'), 'utf8').catch(undefinedIfMissing);
     const name = named?.trim() ?? 'db-1';
@@ -233,13 +233,13 @@ export class LevelBackend implements Backend {
 
   /**
    * LevelDB closes a log without syncing it. After a power failure, the end of that log could be missing although the
-   * next log exists. The stored applied index would then cover lost data. So we close each log ourselves, right after a
-   * sync.
+   * next log exists. The store would then claim to have applied entries that it lost. So we close each log ourselves,
+   * right after a sync.
    */
   async #write(ops: readonly WriteOp[]): Promise<void> {
     if (this.#logBytes > logBytesMax) {
       await this.sync();
-      // compacting an empty key range only turns the current log into a table and starts a new log
+      // with an empty key range, compaction does nothing but turn the current log into a table and start a new log
       await this.#db.compactRange(noKey, noKey, views);
       this.#logBytes = 0;
     }
@@ -278,7 +278,7 @@ export class LevelBackend implements Backend {
     return read(this.#db, range);
   }
 
-  /** Reads the table files directly. That works only until the first write, because newer data is in the log. */
+  /** Reads the table files directly. After a write it uses an iterator instead, because the tables lack new data. */
   async scan(visit: VisitEntry): Promise<void> {
     if (this.#isWritten) return visitEntries(this, visit);
     const tables = await holdLiveTables(this.#db);
@@ -308,7 +308,7 @@ export class LevelBackend implements Backend {
     let db = await openDb(location);
     try {
       await fill(db, entries);
-      // closing and reopening turns the logs into tables; the rest is synced below
+      // sync all files while the database is closed; reopening it turns the logs into tables
       await db.close();
       await this.#syncAll(location);
       db = await openDb(location);
@@ -328,7 +328,7 @@ export class LevelBackend implements Backend {
     await this.#removeOthers();
   }
 
-  /** LevelDB compacts in a separate thread. It first closes the current log, so we sync before that; see `#write`. */
+  /** Compacts in LevelDB's thread. A compaction starts by closing the current log, so we sync first; see `#write`. */
   async compact(): Promise<void> {
     let compacting: Promise<void> | undefined;
     await this.#enqueueWrite(async () => {
@@ -368,7 +368,7 @@ export class LevelBackend implements Backend {
     await writeWhole(join(this.#directory, 'current'), `${name}\n`);
   }
 
-  /** Deletes the leftovers of a crash in `replace`, and the database that it replaced. */
+  /** Deletes the inactive databases: the old one after `replace`, and any that a crash in `replace` left behind. */
   async #removeOthers(): Promise<void> {
     for (const file of await readdir(this.#directory)) {
       if (file !== this.#name && file.startsWith('db-')) {

@@ -149,7 +149,7 @@ void t.test('a flipped bit is reported with its offset, or changes at most one e
       t.match(error.message, `${damaged} is damaged at byte ${error.offset}: `);
     }
   }
-  t.ok(found > 20, `${found} were found`);
+  t.ok(found > 20, `${found} flipped bits were detected`);
 });
 
 void t.test('an incomplete file, or one of another format, is refused with the offset', async (t) => {

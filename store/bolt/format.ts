@@ -9,14 +9,14 @@
  *     meta      | magic u32 | version u32 | page size u32 | flags u32 | root page u64 | sequence u64 |
  *               | freelist page u64 | pages in use u64 | transaction u64 | FNV-1a of all before it u64 |
  *
- * `pos` counts from the element itself to its key; the value follows the key. A bucket is an entry of the root tree
- * whose value is its root page and its sequence, both u64. A bucket that is small enough has root page 0, and its only
- * leaf page (with its own header of 16 bytes) follows in the value.
+ * `pos` is the offset from the element to its key; the value follows the key. Each bucket is an entry in the root tree.
+ * The entry's value is the bucket's root page and sequence, both u64. A bucket that is small enough has root page 0,
+ * and its only leaf page (with its own header of 16 bytes) follows in the value.
  *
  * A file with the buckets `key` (three entries of 2,000 bytes) and `meta` (one of 3 bytes):
  *
  *     page 0  meta, transaction 2        ─┐ root page 6, freelist 2, 7 pages in use
- *     page 1  meta, transaction 1        ─┘ the newer valid one counts
+ *     page 1  meta, transaction 1        ─┘ the newer valid one is used
  *     page 2  freelist, no entries
  *     page 3  leaf    a b               ◀─┐
  *     page 4  leaf    c                 ◀─┤
@@ -35,7 +35,7 @@ export const inlinePageBytesMax = pageBytes / 4;
 
 export const pageFlag = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const;
 export const bucketFlag = 0x01;
-/** a freelist with at least this many pages has the count in its first element */
+/** a freelist that lists at least this many pages stores its count in its first element, not in the page header */
 export const freelistCountMax = 0xffff;
 /** the freelist's page number if there is no freelist */
 const noFreelist = 0xffff_ffff_ffff_ffffn;

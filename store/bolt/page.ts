@@ -1,7 +1,7 @@
 import { elementBytes, freelistCountMax, pageFlag, pageHeaderBytes } from './format.ts';
 import type { BranchElement, LeafElement } from './tree-writer.ts';
 
-/** A page with all of its overflow, or the page of an inline bucket. */
+/** A page together with its overflow pages, or the page of an inline bucket. */
 export interface ReadPage {
   readonly id: number;
   readonly flags: number;
@@ -10,7 +10,7 @@ export interface ReadPage {
   readonly bytes: Buffer;
 }
 
-/** A fault within a page, with its offset in the page. */
+/** Corrupt data in a bbolt page. `at` is its offset in the page. */
 export class PageFault extends Error {
   override name = 'PageFault';
   readonly at: number;

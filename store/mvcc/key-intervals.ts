@@ -10,7 +10,7 @@ export interface KeyInterval {
 const reaches = (end: KeyName | undefined, other: KeyName | undefined): boolean =>
   end === undefined || (other !== undefined && end >= other);
 
-/** A single key is the interval up to its successor. */
+/** Converts an etcd key range to an interval. A single key becomes [key, key + '\0'). */
 export function intervalOf(key: Uint8Array, rangeEnd: Uint8Array | undefined): KeyInterval {
   const { start, end, single } = keyRange(key, rangeEnd);
   return single ? { start, end: `${start}\0` } : { start, end };

@@ -14,7 +14,7 @@ export const keyBytes = (name: KeyName): Uint8Array => {
   return bytes;
 };
 
-/** [start, end); `end` undefined: no upper bound; `single`: `start` alone */
+/** The keys in [start, end), with no upper bound if `end` is undefined. If `single` is true, only the key `start`. */
 export interface KeyRange {
   readonly start: KeyName;
   readonly end: KeyName | undefined;

@@ -60,7 +60,7 @@ function example(): { store: MvccStore; kept: Kept } {
   return made;
 }
 
-void t.test('put, delete and put again make generations that can each be read', (t) => {
+void t.test('a key that is put, deleted and put again can be read at each past revision', (t) => {
   const { store } = example();
   t.strictSame(all(store, 2), ['x=a@2/2/1']);
   t.strictSame(all(store, 4), ['x=b@2/3/2', 'y=c@4/4/1']);
@@ -163,7 +163,7 @@ void t.test('txn: comparisons with each target', (t) => {
   for (const [name, [compare, holds]] of Object.entries(table)) {
     t.equal(store.txn({ compare: [compare], success: [], failure: [] }).succeeded, holds, name);
   }
-  t.equal(store.revision, 4, 'no operation, no revision');
+  t.equal(store.revision, 4, 'a txn without operations creates no revision');
   t.end();
 });
 
@@ -210,7 +210,7 @@ void t.test('txn: a failure changes nothing', (t) => {
   const { store } = example();
   const first: RequestOp = { requestPut: { key: b('q'), value: b('1') } };
   const bad: Record<string, [RequestOp, string]> = {
-    'a lease that is not there': [{ requestPut: { key: b('r'), value: b(''), lease: 5n } }, 'lease-not-found'],
+    'a missing lease': [{ requestPut: { key: b('r'), value: b(''), lease: 5n } }, 'lease-not-found'],
     'ignoreValue, new key': [{ requestPut: { key: b('r'), value: b(''), ignoreValue: true } }, 'key-not-found'],
     'a future revision': [{ requestRange: { key: b('r'), revision: 99 } }, 'future-revision'],
   };
@@ -260,7 +260,7 @@ void t.test('compact does not change reads at or after the compaction revision',
       'future-revision',
     );
     const reloaded = reload(store, kept);
-    t.strictSame(reloaded.hash(), store.hash(), `at ${at}: loaded again, the same hash`);
+    t.strictSame(reloaded.hash(), store.hash(), `at ${at}: a reloaded store has the same hash`);
     t.strictSame(all(reloaded), all(store));
     t.equal(reloaded.sizeBytes, store.sizeBytes);
   }
@@ -278,7 +278,7 @@ function reload(store: MvccStore, kept: Kept): MvccStore {
   return loaded;
 }
 
-void t.test('compact at a deletion keeps its event for watchers that begin there (etcd 19179)', (t) => {
+void t.test('compacting at a delete event keeps it for watches from that revision (etcd 19179)', (t) => {
   const { store, kept } = example();
   store.compact(5);
   settle(store);
@@ -307,7 +307,7 @@ void t.test('the revision does not go down when the newest records are compacted
 });
 
 void t.test(
-  'the store loads data without records at the compaction revision, as etcd leaves it after compacting at a deletion',
+  'loading accepts a compaction revision that has no records, which etcd leaves after compacting at a deletion',
   (t) => {
     const compacted = (revision: number, records: readonly LoadedRecord[]): MvccStore => {
       const { store } = make();
@@ -373,11 +373,11 @@ void t.test('leases: keys disappear with their lease in one revision, and each p
   t.equal(store.revision, 10);
   store.leaseGrant(9n, 60);
   store.leaseRevoke(9n);
-  t.equal(store.revision, 10, 'a lease without keys leaves the revision alone');
+  t.equal(store.revision, 10, 'revoking a lease without keys creates no revision');
   t.end();
 });
 
-void t.test('hash: a revision’s hash is stable, and shows any difference', (t) => {
+void t.test('hash: a revision’s hash is unchanged by later writes, and differs for different data', (t) => {
   const { store } = example();
   const at8 = store.hash();
   put(store, 'q', '1');
@@ -391,7 +391,7 @@ void t.test('hash: a revision’s hash is stable, and shows any difference', (t)
   t.end();
 });
 
-void t.test('counting 100,000 keys is fast, because it visits chunks and not keys', (t) => {
+void t.test('counting 100,000 keys is fast, because it visits chunks of the index and not each key', (t) => {
   const { store } = make();
   for (let i = 0; i < 100_000; i++) put(store, `/registry/pods/ns-${i % 100}/${i}`, 'v');
   // use the fastest of many runs: a busy machine slows down some of them, but visiting each key would slow down all

@@ -37,7 +37,7 @@ function orderOf(r: RangeRequest): Order | undefined {
 const isBackwards = (r: RangeRequest): boolean =>
   (r.sortTarget ?? sortTarget.key) === sortTarget.key && r.sortOrder === sortOrder.descend;
 
-/** How many keys to read before sorting. As in etcd, that is only `limit + 1` if there is no filter or sort order. */
+/** How many keys to read before sorting. As in etcd: all if there is a filter or sort order, otherwise `limit + 1`. */
 const limitBeforeSort = (r: RangeRequest, filtered: boolean, limit: number): number =>
   filtered || (r.sortOrder ?? sortOrder.none) !== sortOrder.none ? Infinity : limit + 1;
 
@@ -61,8 +61,8 @@ export interface Readable {
 }
 
 /**
- * Finds up to `limit` values of [start, end) as of `at`.
- * The count covers all of them if `counted`, otherwise only those found.
+ * Returns the log positions of up to `limit` keys in `bounds` at the revision of `at`. `count` is the number of all
+ * keys in the range if `counted` is true, otherwise the number of returned positions.
  */
 export function collect(
   index: KeyIndex,

@@ -18,13 +18,13 @@ const slotMask = (1 << slotBits) - 1;
 /** positions stay below 2^31, so V8 stores them without extra memory */
 const segmentsMax = 1 << (31 - slotBits);
 
-/** The size limits of segments. A log's first segment is small, and each next one may be twice as large. */
+/** The size limits of segments. The first segment is small, and each later one may double in size. */
 export interface SegmentLimits {
   readonly slotsMin: number;
   /** at most 4096 */
   readonly slotsMax: number;
   readonly bytesMin: number;
-  /** the maximum size of keys and values; a larger record gets its own segment */
+  /** the maximum total size of a segment's keys and values; a larger record gets its own segment */
   readonly bytesMax: number;
 }
 const defaults: SegmentLimits = { slotsMin: 16, slotsMax: slotMask + 1, bytesMin: 1024, bytesMax: 1024 * 1024 };
@@ -32,7 +32,7 @@ const defaults: SegmentLimits = { slotsMin: 16, slotsMax: slotMask + 1, bytesMin
 /** a settled segment (one that has left the history) is emptied if its fraction of live records is below this */
 const liveShareMin = 1 / 4;
 
-/** Keeps positions of records, and updates them when the log moves a record. */
+/** An object that stores positions of records. The log notifies it when a record moves. */
 export interface PositionTracker {
   /** the record at `from` is still readable during the call */
   moved(from: Position, to: Position): void;
@@ -40,7 +40,7 @@ export interface PositionTracker {
 
 /**
  * All records in the order of their creation. The history is the tail of the log, from some revision on. Each record
- * has a link to the previous one with the same key, while that one is readable.
+ * has a link to the previous record with the same key, until that record is dropped.
  *
  *     two records per segment; x is put in the revisions 2, 4 and 6, y is put in 3 and deleted in 5:
  *
@@ -53,7 +53,7 @@ export interface PositionTracker {
  *                      [6x 7z] [8z  ]  history from 8 on; the segment of 6x is settled, and half of it is live
  *
  * If less than a quarter of a settled segment is live, its records move to another segment outside the
- * history. So one old key does not keep the memory of a whole segment.
+ * history. That way, one old key does not keep a whole segment in memory.
  */
 export class RecordLog {
   readonly #limits: SegmentLimits;
@@ -61,7 +61,7 @@ export class RecordLog {
   readonly #freeIds: number[] = [];
   /** segments of the history, oldest first; the last one is open */
   readonly #history: RecordSegment[] = [];
-  /** receives moved records */
+  /** the open segment outside the history, to which `repack` moves records */
   #settling: RecordSegment | undefined;
   /** settled segments that should be emptied */
   readonly #sparse = new Set<RecordSegment>();
@@ -71,8 +71,8 @@ export class RecordLog {
   }
 
   /**
-   * Copies a record, which must not be older than the last one. `previous` is the newest record with the same key, or
-   * -1.
+   * Appends a copy of a record, which must not be older than the last one. `previous` is the position of the newest
+   * record with the same key, or -1.
    */
   append(record: StoredValue, previous: Position): Position {
     const bytes = record.key.length + record.value.length;

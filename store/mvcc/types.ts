@@ -15,7 +15,7 @@ export interface KeyValue {
   readonly lease: bigint;
 }
 
-/** A stored key value. Key and value are views of the store's memory and never change. */
+/** A stored key-value pair. `key` and `value` are views of the store's memory and never change. */
 export interface StoredValue extends KeyValue {
   /** the index among the changes of its revision, from 0 */
   readonly sub: number;
@@ -39,7 +39,7 @@ export interface Commit {
 
 export interface RangeRequest {
   readonly key: Uint8Array;
-  /** empty means the key alone, a zero byte all keys from `key` on, otherwise the range is [key, rangeEnd) */
+  /** empty: only `key`; a single zero byte: all keys from `key` on; otherwise the range [key, rangeEnd) */
   readonly rangeEnd?: Uint8Array;
   /** 0 means all */
   readonly limit?: number;
@@ -134,7 +134,7 @@ export interface Lease {
   readonly id: bigint;
   /** seconds */
   readonly ttl: number;
-  /** the number of renewals. A revocation of an expired lease names the count it saw, and fails if that has changed */
+  /** the number of renewals. A command to revoke an expired lease carries this number, and fails if it has changed */
   readonly renewals: number;
   /** the names (see key-name.ts) of the lease's keys */
   readonly keys: Set<string>;
@@ -145,7 +145,7 @@ export type RecordId = Pick<StoredValue, 'modRevision' | 'sub'>;
 
 /** Receives the data that must become durable. The store calls it in order while it applies a change. */
 export interface StoreSink {
-  /** Key and value belong to the request, so copy them to keep them. */
+  /** The key and value buffers belong to the request. Copy them if you need them after this call. */
   putRecord(record: StoredValue): void;
   /** a compaction has removed the record */
   dropRecord(record: RecordId): void;

@@ -1,4 +1,4 @@
-import 'reflect-metadata'; // @peculiar/x509 needs this import before its own
+import 'reflect-metadata'; // must be imported before @peculiar/x509
 import * as x509 from '@peculiar/x509';
 
 const plain = (serial: string): string => serial.toLowerCase().replace(/^0+(?=.)/, '');

@@ -13,7 +13,7 @@ const channelOptions = {
   'grpc.enable_channelz': 0,
   'grpc.enable_retries': 0,
   'grpc.service_config_disable_resolution': 1,
-  // a new client connects at once, even if another one has just failed
+  // do not share connections, so that a new client does not inherit the reconnect backoff of another one
   'grpc.use_local_subchannel_pool': 1,
   'grpc.initial_reconnect_backoff_ms': 50,
   'grpc.max_reconnect_backoff_ms': 500,

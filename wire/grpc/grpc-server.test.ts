@@ -78,7 +78,7 @@ function each(title: string, run: (t: Test, kind: Kind) => Promise<void>): void 
     void t.test(`${kind}: ${title}`, (sub) => run(sub as unknown as Test, kind));
 }
 
-each('unary: answers, metadata and errors reach the client as the handler gave them', async (t, kind) => {
+each('unary: the handler gets the metadata, and its response or error reaches the client', async (t, kind) => {
   const server = await serve(t, kind, [
     { kind: 'unary', path: '/t.T/Sync', ...codecs, handle: (request: string) => `${request} at once` },
     { kind: 'unary', path: '/t.T/Echo', ...codecs, handle: async (request, c) => `${request} ${c.metadata('token')}` },
@@ -270,7 +270,7 @@ each('an oversized request is refused with ResourceExhausted; the next one succe
 });
 
 each(
-  'mutual TLS: the certificate names the caller; a client without one is refused; ALPN selects the protocol',
+  'mutual TLS: the certificate identifies the caller; a client without one is refused; ALPN selects the protocol',
   async (t, kind) => {
     const authority = await TestCa.make('CN=test CA');
     const own = await authority.tlsFor('server');

@@ -120,7 +120,7 @@ for (const [name, serve] of [
     return { authority, files, errors, refused, port: server.ports[0]! };
   };
 
-  void t.test(`${name}: new connections get a replaced certificate, without a logged error`, async (t) => {
+  void t.test(`${name}: after a certificate rotation, new connections get the new one without errors`, async (t) => {
     const { authority, files, errors, port } = await setUp(t);
     const own = await authority.tlsFor('client');
     t.equal(await shown(port, own), 'first');
@@ -142,11 +142,11 @@ for (const [name, serve] of [
       files.write('tls.crt', 'no certificate');
       await eventually('an error is logged', async () => (await shown(port, own)) === 'first' && errors.length === 2);
       files.pair(third);
-      await eventually('the whole pair is used', async () => (await shown(port, own)) === 'third');
+      await eventually('the new pair is served', async () => (await shown(port, own)) === 'third');
     },
   );
 
-  void t.test(`${name}: new clients are verified against a replaced CA`, async (t) => {
+  void t.test(`${name}: after the CA file is replaced, clients are verified against the new CA`, async (t) => {
     const { authority, files, port } = await setUp(t);
     const other = await TestCa.make('CN=other');
     const own = await authority.tlsFor('client');
@@ -159,7 +159,7 @@ for (const [name, serve] of [
     t.match(await ask(port, authority, own), /UNAVAILABLE/);
   });
 
-  void t.test(`${name}: expired and revoked certificates, and those with other names, are refused`, async (t) => {
+  void t.test(`${name}: a certificate is refused if it is expired or revoked, or has a wrong CN`, async (t) => {
     const keys = await crypto.subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, true, ['sign', 'verify']);
     const list = (serials: string[]): Promise<string> =>
       x509.X509CrlGenerator.create({

@@ -54,9 +54,9 @@ function whyNotAllowed(certificate: PeerCertificate, allowed: TlsAllowed): strin
 }
 
 /**
- * Certificates in files that can change at any time, as in etcd: each new connection uses the current files. If
- * they are unusable (for example, only one of a pair is new), we keep the previous certificates and log it.
- * Rejects if they are unusable at the start.
+ * Loads certificates from files, and reloads them as etcd does: each new connection uses the current files. If the
+ * files become unusable (for example, the certificate is new but its key is still old), we log an error and keep the
+ * previous certificates. Rejects if the files are unusable at the start.
  */
 export async function tlsFromFiles(
   paths: TlsPaths,

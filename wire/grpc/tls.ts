@@ -17,19 +17,19 @@ export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface TlsSettings extends TlsPem {
   /**
-   * returns the PEM strings for each new connection: the same object until they change. Without it, the fields of
-   * `TlsPem` are used
+   * is called for each new connection, and must return the same object until the PEM strings change; default: the
+   * inherited `TlsPem` fields
    */
   readonly current?: (() => TlsPem) | undefined;
   readonly minVersion?: TlsVersion | undefined;
   readonly maxVersion?: TlsVersion | undefined;
   /** the ciphers of TLS 1.2 with OpenSSL's names, separated by `:` */
   readonly ciphers?: string | undefined;
-  /** returns the reason to refuse a certificate with a valid signature; undefined to accept it */
+  /** an extra check of a validly signed certificate; returns the reason to refuse it, or undefined to accept it */
   readonly refuses?: ((certificate: PeerCertificate) => string | undefined) | undefined;
   /** a server refuses clients without a certificate from `ca`; default: true if there is a `ca` */
   readonly requireClientCert?: boolean | undefined;
-  /** trusts any server; only for self-signed certificates */
+  /** skips the verification of the server's certificate; meant only for self-signed certificates */
   readonly trustsAnybody?: boolean | undefined;
 }
 
@@ -57,7 +57,7 @@ const clientContexts = new WeakMap<TlsSettings, { readonly pem: TlsPem; readonly
 export interface ClientTls {
   /** returns the context for each new connection */
   readonly context: () => SecureContext;
-  /** by default, the server's certificate must be from a trusted CA and match the URL's host */
+  /** skips the check that the server's certificate is from a trusted CA and matches the URL's host */
   readonly trustsAnybody?: boolean | undefined;
 }
 

@@ -50,11 +50,11 @@ export interface StreamTable<Stream, Head> {
   open(streamId: number, head: Head, fields: HeaderFields, endStream: boolean): void;
   /** `frameBytes` is the size for the flow-control window, including padding */
   receive(stream: Stream, data: Buffer, frameBytes: number, endStream: boolean): void;
-  /** a header block of an open stream: the trailers of a request, or any headers of a response */
+  /** receives a header block on an open stream: the trailers of a request, or any headers of a response */
   headers(stream: Stream, block: DecodedBlock<Head>, endStream: boolean): void;
-  /** either side has reset the stream; `code` is an HTTP/2 error code */
+  /** called when either side has reset the stream; `code` is an HTTP/2 error code */
   drop(stream: Stream, code: number): void;
-  /** the connection is closed; `why` describes the error, if there was one */
+  /** called when the connection has closed; `why` describes the error, if there was one */
   cancelAll(why?: string): void;
 }
 
@@ -64,7 +64,7 @@ export interface ConnectionOptions<Stream extends ServedStream, Head> extends An
   readonly readHead: ReadHead<Head>;
   readonly nowMs: () => number;
   /**
-   * only on the client side, which opens the streams (`nextStreamId`): called when the server accepts no more of them
+   * called when the server accepts no new streams. Only clients set it; they open streams with `nextStreamId`
    */
   readonly onGoAway?: (lastStreamId: number) => void;
 }
@@ -136,13 +136,13 @@ export class Connection<Stream extends ServedStream, Head> {
     return (this.#lastStreamId += this.#lastStreamId === 0 ? 1 : 2);
   }
 
-  /** call it when the socket has written everything */
+  /** Call this when the socket has written all buffered data. */
   drained(): void {
     this.#writer.drained();
     if (this.#socket.isPaused()) this.#socket.resume();
   }
 
-  /** Call it when the socket is closed or unusable. */
+  /** Call this when the socket is closed or unusable. */
   lost(why?: string): void {
     this.#ended = true;
     this.#streams.cancelAll(why);
@@ -304,7 +304,7 @@ export class Connection<Stream extends ServedStream, Head> {
     const stream = this.#streams.get(streamId);
     if (stream === undefined || stream.halfClosed) {
       if (streamId > this.#lastStreamId) throw protocolError('DATA on a stream that was not opened');
-      if (this.#isClient || this.#writer.hasReset(streamId)) return; // as in #onHeaderBlock
+      if (this.#isClient || this.#writer.hasReset(streamId)) return; // it may have been sent before our reset
       throw new StreamError(streamId, errorCode.streamClosed, 'the stream is closed');
     }
     this.#streams.receive(stream, data, payload.length, end);
@@ -339,7 +339,7 @@ export class Connection<Stream extends ServedStream, Head> {
   }
 
   #onHeaderBlock(streamId: number, block: Buffer, endStream: boolean): void {
-    const decoded = this.#heads.decode(block); // always decode it, because later blocks depend on it
+    const decoded = this.#heads.decode(block); // always decode it, because it updates the HPACK table
     const open = this.#streams.get(streamId);
     if (open !== undefined) {
       this.#streams.headers(open, decoded, endStream);
@@ -354,5 +354,5 @@ export class Connection<Stream extends ServedStream, Head> {
   }
 }
 
-/** The maximum number of continuation frames, because many small frames are expensive. */
+/** Limits the CONTINUATION frames of one header block, because many small frames are expensive. */
 const continuationsMax = (headerListBytesMax: number): number => 32 + headerListBytesMax / defaultFrameBytes;

@@ -18,11 +18,11 @@ export interface ReceivingStream {
 }
 
 const debugDataBytesMax = 256;
-/** we remember this many streams that we reset, because the peer may still send frames on them */
+/** how many of our stream resets to remember, because the peer may still send frames on those streams */
 const recentResetsMax = 1_000;
-/** answers wait while the socket has more unwritten data than this */
+/** DATA frames are held back while the socket has more unwritten data than this */
 const socketBytesMax = 1024 * 1024;
-/** sets the size of the table to 0 (RFC 7541, section 6.3) */
+/** sets the size of HPACK's dynamic table to 0 (RFC 7541, section 6.3) */
 const emptyTable = Buffer.of(0x20);
 
 /** The sending half of a connection. All output of an event loop turn goes out in one write. */
@@ -35,7 +35,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
   readonly #resets = new Set<number>();
   #flushPlanned = false;
   #socketIsFull = false;
-  /** the next header block must set the table's size to 0, because the peer's table is smaller than the default */
+  /** the next header block must set the HPACK table's size to 0, because the peer's limit is below the default */
   #needsTableSizeUpdate = false;
   protected usesTable = true;
 
@@ -117,14 +117,14 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     this.frame(frameType.ping, 0, 0, Buffer.alloc(8));
   }
 
-  /** gives the peer more window; stream 0 is the connection */
+  /** sends a WINDOW_UPDATE; stream 0 means the whole connection */
   giveWindow(streamId: number, bytes: number): void {
     const payload = Buffer.alloc(4);
     payload.writeUInt32BE(bytes);
     this.frame(frameType.windowUpdate, 0, streamId, payload);
   }
 
-  /** Replenishes a stream's window in steps, but not while its reader lags behind. Returns the increment. */
+  /** Replenishes a stream's window once a quarter is used, unless its reader lags behind. Returns the increment. */
   giveBack(stream: ReceivingStream, windowBytes: number): number {
     const { id, owedBytes, backlogBytes } = stream;
     if (owedBytes < windowBytes / 4 || backlogBytes > windowBytes / 2) return 0;
@@ -146,7 +146,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     const { bytes } = this.out;
     if (bytes === 0 || this.#socket.destroyed) return;
     const parts = this.out.take();
-    // a write after the end would reset the connection, and the peer would lose unread data
+    // a write after `socket.end()` would reset the connection, and the peer would lose unread data
     if (this.#socket.writableEnded) return;
     if (parts.length === 1) this.#socket.write(parts[0]!);
     else if (!this.#isEncrypted || !writeMerged(this.#socket, parts, bytes)) {

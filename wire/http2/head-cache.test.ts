@@ -3,12 +3,12 @@ import { HeadCache } from './head-cache.ts';
 import { HpackDecoder, indexedLiteralField, literalField } from './hpack.ts';
 import { requestHead } from './request-head.ts';
 
-/** :method POST, :scheme http, as indexes of the static table, and a path */
+/** Builds a header block: `:method POST` and `:scheme http` from HPACK's static table, then the `path` field. */
 const request = (path: Buffer): Buffer => Buffer.concat([Buffer.of(0x83, 0x86), path]);
 /** the newest entry of the dynamic table */
 const newest = Buffer.of(0x80 | 62);
 
-void t.test('a block is decoded once until the table changes', (t) => {
+void t.test('a decoded header block is cached until the dynamic table changes', (t) => {
   const cache = new HeadCache(new HpackDecoder(1000), requestHead);
   const first = cache.decode(request(indexedLiteralField(':path', '/a')));
   t.equal(first.head(1).path, '/a');
@@ -22,7 +22,7 @@ void t.test('a block is decoded once until the table changes', (t) => {
   t.end();
 });
 
-void t.test('an invalid block is refused each time, for its own stream', (t) => {
+void t.test('an invalid header block is refused each time, and the error has the ID of the current stream', (t) => {
   const cache = new HeadCache(new HpackDecoder(1000), requestHead);
   for (const streamId of [1, 3]) {
     t.throws(() => cache.decode(Buffer.of(0x83)).head(streamId), { streamId, message: /a request needs :method/ });

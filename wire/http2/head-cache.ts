@@ -6,7 +6,7 @@ const blockBytesMax = 128;
 /** Reads the header block of a request. Throws StreamError if it is invalid. */
 export type ReadHead<Head> = (streamId: number, fields: HeaderFields) => Head;
 
-/** A decoded header block that interprets the request's headers on demand. */
+/** An HPACK-decoded header block. Its fields are parsed into a `Head` on first use. */
 export class DecodedBlock<Head> {
   readonly fields: HeaderFields;
   readonly #read: ReadHead<Head>;
@@ -17,7 +17,7 @@ export class DecodedBlock<Head> {
     this.#read = read;
   }
 
-  /** All requests with this block share the result, so do not change it. */
+  /** Do not modify the result, because all requests with this block share it. */
   head(streamId: number): Head {
     return (this.#head ??= this.#read(streamId, this.fields));
   }

@@ -61,7 +61,7 @@ export class OutBuffer {
     this.#to += length;
   }
 
-  /** Returns the output since the last call. The bytes do not change until the socket has written them. */
+  /** Returns the output since the last call. Its bytes are never overwritten, so the socket can write them later. */
   take(): Buffer[] {
     this.#closePart();
     const parts = this.#parts;

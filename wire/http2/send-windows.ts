@@ -1,11 +1,11 @@
 import { ConnectionError, defaultFrameBytes, defaultWindow, errorCode, StreamError, windowMax } from './frame.ts';
 import type { SendingStream } from './sending-stream.ts';
 
-/** the amount of one answer that is sent before the next waiting one gets a turn */
+/** how many bytes one stream may send before the next waiting stream gets a turn */
 const turnBytes = 64 * 1024;
 
 export interface SendWindowsOptions<Stream> {
-  /** Writes a piece of a stream's answer as a DATA frame. */
+  /** Writes a piece of a stream's response as a DATA frame. */
   readonly write: (stream: Stream, piece: Buffer) => void;
   /** called when all waiting data of a stream is written */
   readonly onSent: (stream: Stream) => void;
@@ -40,7 +40,7 @@ export class SendWindows<Stream extends SendingStream> {
     return this.#queuedBytes;
   }
 
-  /** the total size of queued data that has been sent */
+  /** the total number of bytes sent from the queues so far */
   get wentOutBytes(): number {
     return this.#wentOut;
   }
@@ -62,7 +62,7 @@ export class SendWindows<Stream extends SendingStream> {
     return true;
   }
 
-  /** Appends bytes to the stream's queue until the window allows sending them. */
+  /** Appends bytes to the stream's queue. They are sent as soon as the window allows. */
   queue(stream: Stream, bytes: Uint8Array): void {
     stream.outbound.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
     stream.outboundBytes += bytes.length;
@@ -71,7 +71,7 @@ export class SendWindows<Stream extends SendingStream> {
     this.#pump(stream);
   }
 
-  /** WINDOW_UPDATE of the connection (`stream` undefined) or of a stream */
+  /** Handles a WINDOW_UPDATE for a stream, or for the connection if `stream` is undefined. */
   grow(stream: Stream | undefined, bytes: number): void {
     if (stream === undefined) {
       this.#connection += bytes;
@@ -102,7 +102,7 @@ export class SendWindows<Stream extends SendingStream> {
     }
   }
 
-  /** Continues after the socket's buffer was full. */
+  /** Resumes sending after the socket's buffer has drained. */
   resume(): void {
     if (!this.#isBlockedBySocket) return;
     this.#isBlockedBySocket = false;
@@ -124,7 +124,7 @@ export class SendWindows<Stream extends SendingStream> {
     }
   }
 
-  /** Sends data of one stream. Returns true if its turn ended although it could continue. */
+  /** Sends one stream's queued data. Returns true if it reached `bytesMax` and has more to send. */
   #pump(stream: Stream, bytesMax = Infinity): boolean {
     if (!this.#waiting.has(stream)) return false;
     const before = stream.outboundBytes;

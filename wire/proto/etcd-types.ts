@@ -1,5 +1,5 @@
 /**
- * The etcd messages as load.ts decodes them. To encode, any field may be left out (see `Loose`).
+ * The etcd messages as load.ts decodes them. When encoding, any field may be left out (see `Loose`).
  * Revisions, counts, TTLs and watch ids are numbers; lease, member and cluster ids are bigints.
  */
 export interface KeyValue {
@@ -71,7 +71,7 @@ export interface DeleteRangeResponse extends Headed {
   deleted: number;
   prevKvs: KeyValue[];
 }
-/** has one of these fields */
+/** Exactly one of these fields is set. */
 export interface RequestOp {
   requestRange: RangeRequest | undefined;
   requestPut: PutRequest | undefined;

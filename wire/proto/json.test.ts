@@ -65,7 +65,7 @@ void t.test('JsonSplitter refuses invalid JSON with Go’s message', (t) => {
 const range = (text: string): object => messageFromJson(etcd.type('etcdserverpb.RangeRequest'), text);
 const txn = (text: string): object => messageFromJson(etcd.type('etcdserverpb.TxnRequest'), text);
 
-void t.test('messageFromJson reads names in both forms, bytes, numbers of any form, and enums', (t) => {
+void t.test('messageFromJson reads snake_case and camelCase names, bytes, any number notation, and enums', (t) => {
   t.strictSame(range('{"key":"Zm9v","range_end":"Zm8=","limit":null}'), { key: bytes('foo'), rangeEnd: bytes('fo') });
   t.strictSame(range('{"rangeEnd":"_-8","sortOrder":"DESCEND","sort_target":3}'), {
     rangeEnd: new Uint8Array([0xff, 0xef]),
@@ -119,7 +119,7 @@ void t.test('messageFromJson refuses invalid input with protojson’s message an
   t.end();
 });
 
-void t.test('messageToJson writes proto names in order, without defaults', (t) => {
+void t.test('messageToJson writes snake_case names in field order, and omits default values', (t) => {
   const type = etcd.type('etcdserverpb.RangeResponse');
   const kv = { key: bytes('k'), createRevision: 2, modRevision: 3, version: 1, value: bytes(''), lease: 7n };
   t.equal(

@@ -155,7 +155,7 @@ export class WireReader {
     return this.pos + length;
   }
 
-  /** steps over an unknown field, after its tag */
+  /** skips the value of an unknown field whose tag has already been read */
   skipField(tag: number): void {
     if (tag >>> 3 === 0) throw new WireError(`field number 0 at offset ${this.pos}`);
     this.skip(tag & 7);
@@ -231,7 +231,7 @@ export class WireWriter {
     this.#pos = this.#capacity;
   }
 
-  /** Returns a copy of the message. Small results come from Node.js' buffer pool, so keep them only briefly. */
+  /** Returns a copy of the message. Do not keep a small one for long: it pins a whole slab of Node.js' buffer pool. */
   finish(): Uint8Array {
     const size = this.#capacity - this.#pos;
     const out = Buffer.allocUnsafe(size);
@@ -281,7 +281,7 @@ export class WireWriter {
   }
 
   /**
-   * Writes values of 2 ** 63 or more as the largest int64, because decoding rounds the largest int64 up to 2 ** 63.
+   * Clamps to the largest int64, so that it round-trips: decoding it as a number rounds it up to 2 ** 63.
    */
   int64(value: number): void {
     if (value >= 0 && value < two32) this.uint32(value);
@@ -299,8 +299,8 @@ export class WireWriter {
   }
 
   /**
-   * Caches the encoding, because the same ids recur, and bigint arithmetic costs several times as much as
-   * the rest of a message.
+   * Caches the encoded bytes, because values such as member ids recur, and bigint arithmetic takes several times as
+   * long as encoding the rest of a message.
    */
   uint64Big(value: bigint): void {
     const bytes = knownVarintOf(value);

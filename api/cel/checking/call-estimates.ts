@@ -11,7 +11,7 @@ export interface Operand {
   readonly expr: Expr;
   readonly type: CelType;
   readonly size: Range;
-  /** the size of the elements, if it is a list */
+  /** the size of the elements, if the operand is a list */
   readonly elementSize: Range;
 }
 
@@ -107,7 +107,7 @@ const join: Estimator = ({ target, args: [separator] }) => {
   return { cost: scaled(all, traversalFactor), size: all };
 };
 
-/** Assumes one regex state per four characters of the pattern. Adds 1 to the text's size, so that '' is not free. */
+/** Assumes one regex state per four characters of the pattern. Adds 1 to the string's size, so that '' has a cost. */
 const patternCost = (text: Operand, pattern: Operand): Range =>
   productOf(scaled(sumOf(text.size, one), traversalFactor), scaled(pattern.size, regexFactor));
 

@@ -1,6 +1,6 @@
 /**
- * Estimates the highest cost of an expression from the limits that schemas set for lists, maps and strings. The numbers
- * equal those of cel-go, because they determine which validation rules a CRD may have.
+ * Estimates the highest cost of an expression from the limits that schemas set for lists, maps and strings. The
+ * estimates must equal those of cel-go, because they determine which validation rules a CRD may have.
  *
  *     self.names.all(name, name != '')     names: maxItems 20, each maxLength 5
  *     cost: 2 (self.names) + 20 × (2 (loop condition) + 1 (accumulator) + 1 (name) + 0 to 1 (!=)) + 1 (result)
@@ -57,7 +57,10 @@ const childOf = (shape: Shape | undefined, step: Step): Shape | undefined => {
 const fieldOf = (shape: Shape | undefined, field: string): Shape | undefined =>
   shape?.kind === 'object' ? shape.fields.get(field)?.shape : undefined;
 
-/** True for loops without iterations, which only name a value: `cel.bind` and the macros on optional values. */
+/**
+ * True for loops without iterations, which only bind a value to a variable: `cel.bind` and the macros on optional
+ * values.
+ */
 const isBinding = ({ range, condition }: ComprehensionNode): boolean =>
   range.kind === 'list' && range.elements.length === 0 && condition.kind === 'literal' && condition.value === false;
 
@@ -221,7 +224,7 @@ class Estimator {
     return a && b && { kind: a.kind, key: unionOf(a.key, b.key), value: unionOf(a.value, b.value) };
   }
 
-  /** Returns the cost of a call without its arguments, for all possible overloads. */
+  /** Returns the cost of a call, not counting the cost of its arguments. The range covers all possible overloads. */
   #function(expr: CallNode): Range {
     const { name } = expr;
     const isMember = this.#checked.overloads.get(expr)?.[0]?.member ?? false;

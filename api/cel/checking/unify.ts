@@ -86,7 +86,7 @@ export const substitute = (bindings: Bindings, type: CelType, freeIsDyn: boolean
   return new CelType(type.kind, type.name, parameters);
 };
 
-/** Renames the parameters of a signature, so that each call has its own. */
+/** Gives the type parameters of a signature fresh names, so that different calls do not share their bindings. */
 export const instantiate = (types: readonly CelType[], fresh: () => string): CelType[] => {
   const names: Bindings = new Map();
   const rename = (type: CelType): CelType => {

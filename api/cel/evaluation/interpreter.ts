@@ -1,6 +1,6 @@
 /**
- * Compiles a checked tree into functions, which can run many times. Each step adds its cost in the
- * units of cel-go, and above the limit the run ends with CostExceeded.
+ * Compiles a type-checked syntax tree into functions that can run many times. Each step adds its cost in the units of
+ * cel-go. A run that exceeds the cost limit ends with CostExceeded.
  */
 import type { CallNode, ComprehensionNode, Expr, ListNode, MapNode, SelectNode, StructNode } from '../syntax/ast.ts';
 import type { Checked } from '../checking/checker.ts';
@@ -33,7 +33,7 @@ const asBool = (value: CelValue): boolean => {
 
 const emptyFrame = (): Frame => new Frame(() => undefined, Number.POSITIVE_INFINITY);
 
-/** Plans a literal map. An invalid one fails when it runs. */
+/** Builds a constant map at compile time. If the map is invalid, the error is thrown at run time instead. */
 const knownMap = (fill: Step): Plan => {
   try {
     return constantPlan(fill(emptyFrame()));

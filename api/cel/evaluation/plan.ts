@@ -4,11 +4,11 @@ import { CelOptional, type CelValue } from '../values.ts';
 export type Step = (frame: Frame) => CelValue;
 
 /**
- * The compiled form of a node. `constant` is its value if that is known before the run.
+ * The compiled form of an AST node. `constant` is its value if that is known before evaluation.
  *
  * A path leads from a variable, or the result of a call, through fields and indexes: `self.ports[0].name`. In cel-go,
- * each step costs one unit, and the path as a whole costs one more (`endCost`). That unit is not
- * charged if the path is part of a longer path, is used as an index, or is a branch of `?:`.
+ * each field or index costs one unit, and the path as a whole costs one more (`endCost`). `endCost` is not charged if
+ * the path is part of a longer path, is used as an index, or is a branch of `?:`.
  *
  *     self.a         2      .a and endCost; the variable itself costs nothing
  *     x ? self.a : 1 2      x, .a
@@ -34,7 +34,7 @@ export const pathPlan = (path: Step, endCost: number): Plan => {
 /** Returns the node's step without its `endCost`, for use inside a longer path. */
 export const partOf = ({ path, step }: Plan): Step => path ?? step;
 
-/** Adds a step to a path. An optional step without a value costs nothing. */
+/** Adds a field or index to a path. An optional one (`.?a`) costs nothing if it finds no value. */
 export const extendPath = (
   start: Plan,
   isOptional: boolean,

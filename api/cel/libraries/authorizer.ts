@@ -33,7 +33,7 @@ export interface ResourceAttributes {
 export interface CheckResult {
   readonly allowed: boolean;
   readonly reason: string;
-  /** '' without an error */
+  /** '' if there was no error */
   readonly error: string;
 }
 

@@ -48,7 +48,7 @@ export const clauseTypeError = (verb: string, type: CelType): string | undefined
 const wrong = (verb: string, value: CelValue): EvaluationError =>
   new EvaluationError(clauseError(verb, typeName(value)));
 
-/** Rounds half to even, like Go and unlike `toFixed`. From 10^21 on, `toFixed` would print an exponent. */
+/** Formats like `toFixed`, but as in Go it rounds half to even and prints no exponent for values of 10^21 or more. */
 const fixedDigits = (value: number, precision: number): string => {
   const size = Math.abs(value);
   if (size >= 1e21) return precision === 0 ? `${BigInt(size)}` : `${BigInt(size)}.${'0'.repeat(precision)}`;
@@ -75,7 +75,7 @@ const fixed = (value: CelValue, precision = precisionDefault): string => {
 const superscript = (text: string): string =>
   text.replaceAll(/\d/g, (digit) => '⁰¹²³⁴⁵⁶⁷⁸⁹'[Number(digit)]!).replace('-', '⁻');
 
-/** `1.500000×10⁰³`. Like cel-go, it uses the precision as the width. */
+/** Formats `%e`, such as `1.500000×10⁰³`. As in cel-go, the clause's precision sets the minimum width. */
 const scientific = (value: CelValue, width = precisionDefault): string => {
   const number = special(value);
   if (number === undefined) throw wrong('e', value);

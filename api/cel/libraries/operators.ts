@@ -124,7 +124,7 @@ export const operators: Library = {
   ],
 };
 
-/** Only for type checks, because the interpreter implements these. */
+/** Signatures of indexing, conditional and logical operators, for the type checker. The interpreter evaluates them. */
 function selections(): FunctionEntry[] {
   const unplanned = (): never => {
     throw noSuchOverload();

@@ -5,7 +5,7 @@ type Expansion = { readonly expr: Expr } | { readonly offset: number; readonly e
 /** The variable for a loop's result. Expressions cannot use this name. */
 const accumulator = '@result';
 
-/** Creates nodes at the macro's source position. */
+/** Returns helpers that create syntax tree nodes at the macro's source position. */
 const maker = (offset: number) => {
   const literal = (value: boolean | bigint): Expr => ({ kind: 'literal', offset, value });
   const accu: Expr = { kind: 'ident', offset, name: accumulator };
@@ -152,7 +152,7 @@ const has = ({ args, offset }: CallNode): Expansion => {
   return { expr: { ...arg, offset, testOnly: true } };
 };
 
-/** A loop without iterations, which gives a value a name. */
+/** Binds `value` to the variable `name` within `body`. It uses the accumulator of a loop that never iterates. */
 const bound = (offset: number, name: string, value: Expr, body: Expr): Expr => {
   const { list, literal } = maker(offset);
   return {

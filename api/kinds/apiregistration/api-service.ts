@@ -87,7 +87,7 @@ export const apiService = kind<APIService>({
   validateUpdate: validateApiService,
   validateStatusUpdate: validateStatusUpdate,
   partDefaults: { ServiceReference: serviceReferenceDefaults },
-  /** Local services are available at once. For remote ones, a controller sets the condition. */
+  /** A local APIService is Available at once. For remote ones, a controller sets the condition. */
   prepareForCreate(object, { nowMs }) {
     const { service } = (object.spec ?? {}) as { service?: unknown };
     object.status = service ? {} : { conditions: [{ ...localAvailableCondition, lastTransitionTime: rfc3339(nowMs) }] };

@@ -143,7 +143,7 @@ export const daemonSet = kind<DaemonSet>({
     const changed = !specEqual(templateOf(object), templateOf(old));
     setGeneration(object, generationOf(old) + (changed ? 1 : 0));
   },
-  /** `/status` cannot change the annotation, because it belongs to the spec. */
+  /** A write to `/status` cannot change the template generation annotation, which counts as part of the spec. */
   prepareForStatusUpdate(object, old) {
     setGeneration(object, generationOf(old));
   },

@@ -6,7 +6,7 @@ import { validateStatusUpdate, validateUpdate } from '../validate.ts';
 
 const deployment = gvkOf('Deployment', 'apps');
 
-void t.test('Deployment validation checks the selector, the strategy and the counts', (t) => {
+void t.test('Deployment validation checks the selector, the strategy and the replica counts', (t) => {
   const spec = (labels: Json, selector: Json | null, more: Json = {}): Json =>
     completeObject(deployment, {
       spec: {
@@ -42,7 +42,7 @@ void t.test('Deployment validation checks the selector, the strategy and the cou
       ["spec.strategy.rollingUpdate: Forbidden: may not be specified when strategy `type` is 'Recreate'"],
     ],
     [
-      'deadline',
+      'a progress deadline that equals minReadySeconds',
       spec({ a: 'b' }, { matchLabels: { a: 'b' } }, { progressDeadlineSeconds: 5, minReadySeconds: 5 }),
       ['spec.progressDeadlineSeconds: Invalid value: 5: must be greater than minReadySeconds'],
     ],

@@ -42,7 +42,7 @@ interface MetricSides {
   readonly current?: MetricValueStatus;
 }
 
-/** Target and current value of a metric of any source. */
+/** Returns a metric's target and current value, whatever its source type (Resource, Pods, and so on). */
 function sidesOf(spec: MetricSpec, status: MetricStatus | undefined): MetricSides {
   switch (spec.type) {
     case 'Resource':
@@ -95,7 +95,7 @@ export const horizontalPodAutoscaler = kind<HorizontalPodAutoscaler>({
   validateStatusUpdate: validateAutoscalerStatus,
   defaults: autoscalerDefaults,
   prepareForCreate(object) {
-    // a real server writes null if there are no metrics
+    // kube-apiserver writes null if there are no metrics
     object.status = { desiredReplicas: 0, currentMetrics: null as unknown as MetricStatus[] };
   },
   columns: {

@@ -11,7 +11,7 @@ import { kind } from '../kind.ts';
 import { validateSpecBody } from './job-spec-validation.ts';
 import { jobSpecWarnings } from './job-warnings.ts';
 
-/** 63 minus the length of the suffix that is added to the names of its Jobs */
+/** a Job's name limit of 63 characters, minus the suffix that the controller appends to the CronJob's name */
 const nameLengthMax = 52;
 const concurrencyPolicies = ['Allow', 'Forbid', 'Replace'];
 const zonePart = /^[A-Za-z._0-9+-]{1,14}$/;

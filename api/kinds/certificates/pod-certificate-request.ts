@@ -23,7 +23,9 @@ const versioned = (version: string): GroupVersionKind => ({
   kind: 'PodCertificateRequest',
 });
 
-/** These rules apply to both v1 and v1beta1. The store keeps v1beta1, because v1 lacks the field `pkixPublicKey`. */
+/**
+ * These rules apply to both v1 and v1beta1. Objects are stored as v1beta1, because v1 lacks the field `pkixPublicKey`.
+ */
 export const podCertificateRequest = kind<PodCertificateRequest>({
   group: 'certificates.k8s.io',
   version: 'v1',

@@ -2,7 +2,7 @@ import { unknown } from '../../columns/cell-text.ts';
 import type { Cell, ColumnText } from '../../columns/columns.ts';
 import { since } from '../../columns/human-duration.ts';
 
-/** Both event groups show the same columns; events.k8s.io has the same fields under different names. */
+/** The fields for an Event's columns. The API groups core and events.k8s.io have them under different names. */
 interface EventFacts {
   readonly name: string;
   readonly first?: string;

@@ -33,7 +33,7 @@ function validateRemoved(now: Container | undefined, before: Container, path: st
     .map((key) => forbidden(`${path}.${key}`, `resource ${key} cannot be removed`));
 }
 
-/** Returns the new resources with the old CPU and memory values. Any remaining difference is forbidden. */
+/** Returns `now` with the CPU and memory values of `before`. If it still differs, the change is forbidden. */
 function withoutAllowed(
   now: ResourceRequirements | undefined,
   before: ResourceRequirements | undefined,

@@ -15,7 +15,7 @@ export function takeEphemeralContainers(object: Pod, old: Pod): void {
 
 /**
  * Returns the old containers with the new resources.
- * If the names differ, it returns the new containers, which validation then refuses.
+ * If the container names differ, it returns the new containers, which validation then refuses.
  */
 function withResources(now: Container[] | undefined, before: Container[] | undefined): Container[] | undefined {
   if (now === undefined || before === undefined) return now;

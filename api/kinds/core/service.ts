@@ -49,7 +49,7 @@ function keepAllocated(service: Service, old: Service): void {
 const same = (a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): boolean =>
   (a ?? []).join() === (b ?? []).join();
 
-/** Removes fields that the new type does not need. Fields that the request changed stay, so validation reports them. */
+/** Removes fields that the new Service type does not use. If the request changed one, it stays and fails validation. */
 function dropUnused(service: Service, old: Service): void {
   const { spec } = service;
   const before = old.spec;

@@ -33,7 +33,7 @@ function validatePort({ protocol, port, endPort }: NetworkPolicyPort, at: string
   return errors;
 }
 
-/** `known` holds the CIDRs of the old object, which stay valid. */
+/** `known` lists the old object's CIDRs. They are accepted even if they fail the current, stricter validation. */
 function validateBlock(block: IPBlock, at: string, known: readonly string[]): FieldError[] {
   if (!block.cidr) return [required(`${at}.cidr`)];
   const errors = validateCidr(block.cidr, `${at}.cidr`, known);

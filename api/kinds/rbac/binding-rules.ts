@@ -13,7 +13,7 @@ export function bindingDefaults(binding: RoleBinding | ClusterRoleBinding): void
   if (binding.roleRef && !binding.roleRef.apiGroup) binding.roleRef.apiGroup = rbacGroup;
 }
 
-/** Service accounts are in the core group, whose name is empty. */
+/** Defaults `apiGroup` for users and groups. Service accounts need no default: their API group is the empty string. */
 export function subjectDefaults(subject: Subject): void {
   if (!subject.apiGroup && (subject.kind === 'User' || subject.kind === 'Group')) subject.apiGroup = rbacGroup;
 }

@@ -1,4 +1,4 @@
-/** The attribute by which the partitions of a device are counted, such as `gpu.example.com/profile`. */
+/** Validates the attribute that gives the type of a device's partition, such as `gpu.example.com/profile`. */
 import { invalid, required, tooLong, type FieldError } from '../../meta/field-error.ts';
 import { byteLength, isDns1123Subdomain, regexMessage } from '../../meta/names.ts';
 import type { Device, DeviceAttribute, ResourceSliceSpec } from '../../types/resource-v1.ts';
@@ -24,7 +24,7 @@ export function validateIdentifier(id: string, path: string): FieldError[] {
 
 export function validateFullName(name: string, path: string): FieldError[] {
   const parts = name.split('/');
-  // a real server accepts names with more than one slash
+  // kube-apiserver accepts names with more than one slash
   if (parts.length > 2) return [];
   const id = parts.pop() ?? '';
   const [domain] = parts;
@@ -44,7 +44,7 @@ export function validateFullName(name: string, path: string): FieldError[] {
 
 const isPartition = ({ consumesCounters }: Device): boolean => (consumesCounters?.length ?? 0) > 0;
 
-/** All devices of the slice that use counters must have the attribute. */
+/** Each device that consumes counters must have the attribute that `partitionTypeAttribute` names. */
 export function validatePartitionAttribute(spec: ResourceSliceSpec): FieldError[] {
   const { driver, devices, partitionTypeAttribute: name } = spec;
   if (name === undefined) return [];

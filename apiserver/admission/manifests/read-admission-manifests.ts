@@ -11,10 +11,10 @@ import type {
 } from '../../../api/types/admissionregistration-v1.ts';
 import { objectsIn, type ManifestObject } from '../../../api/codec/manifest-objects.ts';
 
-/** The policies and webhooks of one plugin that come from files, by resource. */
+/** The policies and webhook configurations that one admission plugin reads from files, keyed by resource name. */
 export type AdmissionManifests = ReadonlyMap<string, readonly KubeObject[]>;
 
-/** The kinds that the files of each plugin may hold, with their resources in the API. */
+/** The kinds that the files of each plugin may hold, each mapped to its API resource name. */
 const kindsOf = {
   ValidatingAdmissionPolicy: {
     ValidatingAdmissionPolicy: 'validatingadmissionpolicies',

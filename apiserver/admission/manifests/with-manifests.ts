@@ -18,9 +18,9 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
 }
 
 /**
- * Lists policies and webhooks from files before those from the API. When a request writes a policy or webhook, only
- * those from files apply to it, because a broken policy or webhook from the API could otherwise block the write that
- * fixes it.
+ * Combines the policies and webhooks from manifest files (first) with those from the API. A request that writes a
+ * policy or webhook is checked only by those from files. Otherwise a broken policy or webhook from the API could block
+ * the write that fixes it.
  */
 export function hookSource(store: ObjectStore, manifests: (() => AdmissionManifests) | undefined): HookSource {
   if (manifests === undefined) return (request) => (isExempt(request) ? undefined : store);

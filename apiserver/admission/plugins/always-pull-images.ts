@@ -13,7 +13,7 @@ function appliesTo(request: AdmissionRequest): boolean {
   return containersIn(request.object).some(([{ image }]) => !before.has(image));
 }
 
-/** Forces image pulls, so that no pod uses a cached image without the permission to pull it. */
+/** Forces image pulls, so that a pod cannot use a cached image that it has no permission to pull. */
 export const alwaysPullImages: AdmissionPlugin = {
   name: 'AlwaysPullImages',
   resources: ['pods'],

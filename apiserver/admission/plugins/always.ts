@@ -1,7 +1,7 @@
 import { refusal } from '../admission.ts';
 import { type AdmissionPlugin, type AdmissionRequest } from '../../objects/admission-plugin.ts';
 
-/** Does nothing. It exists so that old plugin lists stay valid. */
+/** Does nothing. It exists so that old configurations that enable it still work. */
 export const alwaysAdmit: AdmissionPlugin = { name: 'AlwaysAdmit' };
 
 const deny = (request: AdmissionRequest): never => {

@@ -9,7 +9,7 @@ import { isFor, refusal } from '../admission.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
 
 /**
- * To write a request's certificate or conditions through `/status`, a user needs the `sign` permission on its signer.
+ * To write a CSR's certificate or conditions through `/status`, a user needs the `sign` permission on the CSR's signer.
  */
 export const certificateSigning = (authorizer: Authorizer): AdmissionPlugin => ({
   name: 'CertificateSigning',

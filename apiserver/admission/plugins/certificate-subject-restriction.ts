@@ -6,7 +6,7 @@ import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 const signer = 'kubernetes.io/kube-apiserver-client';
 const forbiddenGroup = 'system:masters';
 
-/** Refuses client certificates for the group system:masters, which no policy can restrict. */
+/** Refuses CSRs for client certificates in the group system:masters, because that group bypasses authorization. */
 export const certificateSubjectRestriction: AdmissionPlugin = {
   name: 'CertificateSubjectRestriction',
   resources: ['certificatesigningrequests.certificates.k8s.io'],

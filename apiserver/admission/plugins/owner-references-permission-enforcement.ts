@@ -19,7 +19,7 @@ const accessCheck = (more: Partial<RequestInfo>): RequestInfo => ({
   ...more,
 });
 
-/** Returns new references that block their owner's deletion. */
+/** Returns the owner references on which this request newly sets `blockOwnerDeletion`. */
 function newBlocking({ object, old }: AdmissionRequest): OwnerReference[] {
   const before = new Map((old?.metadata?.ownerReferences ?? []).map((ref) => [ref.uid, ref]));
   return (object?.metadata?.ownerReferences ?? []).filter(

@@ -6,7 +6,7 @@ import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import { isFor } from '../admission.ts';
 
-/** Returns why the node can never give the pod its new resources, with the type of the error's cause. */
+/** Returns why the node can never give the pod its new resources. `cause` goes into `details.causes` of the Status. */
 function refusalOf(pod: Pod, nodeName: string, node: Node | undefined): { why: string; cause?: string } | undefined {
   if (node === undefined) return { why: `node "${nodeName}" not found` };
   const os = node.metadata?.labels?.['kubernetes.io/os'] ?? 'linux';

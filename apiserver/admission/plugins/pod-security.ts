@@ -66,7 +66,7 @@ const templates: Readonly<Record<string, (object: KubeObject) => PodTemplateSpec
       ?.template,
 };
 
-/** True if an update changes images or adds containers. Other updates are not checked against the level. */
+/** True if an update changes images or adds containers. Other updates skip the Pod Security checks. */
 function isSignificant(pod: Pod, old: Pod): boolean {
   const lists = ['containers', 'initContainers'] as const;
   for (const list of lists) {
@@ -80,7 +80,7 @@ function isSignificant(pod: Pod, old: Pod): boolean {
   });
 }
 
-/** Sorts pods so that one pod of each owner comes first, because an owner's pods are similar. */
+/** Puts one pod of each owner first. An owner's pods are similar, so this covers the most within `podsCheckedMax`. */
 function byOwner(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();
   const alike: Pod[] = [];

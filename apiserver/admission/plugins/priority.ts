@@ -25,7 +25,7 @@ class Priority implements AdmissionPlugin {
     if (request.operation !== 'UPDATE' || request.subresource !== '' || !isFor(request, '', 'pods')) return;
     const pod = request.object as unknown as Pod;
     const old = request.old as unknown as Pod;
-    // An update without these fields keeps the values from the pod's creation.
+    // If an update omits `priority` or `preemptionPolicy`, keep the old value.
     if (pod.spec === undefined) return;
     if (old.spec?.priority !== undefined) pod.spec.priority ??= old.spec.priority;
     if (old.spec?.preemptionPolicy !== undefined) pod.spec.preemptionPolicy ??= old.spec.preemptionPolicy;
@@ -42,7 +42,7 @@ class Priority implements AdmissionPlugin {
     throw refusal(request, `PriorityClass ${name} is already marked as default. Only one default can exist`);
   }
 
-  /** Returns the class that the spec names. Otherwise returns the default class, and writes its name into the spec. */
+  /** Returns the class that the spec names. If it names none, returns the default class and sets it in the spec. */
   async #classOf(
     request: AdmissionRequest,
     spec: Pick<PodGroupSpec, 'priorityClassName'>,

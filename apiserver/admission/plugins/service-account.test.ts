@@ -53,7 +53,7 @@ void t.test('ServiceAccount mounts no token if a pod opts out', async (t) => {
   t.equal(
     (await admitted(wants, { automountServiceAccountToken: false })).spec?.volumes?.length,
     1,
-    'the pod overrides its account',
+    'the setting of the pod overrides that of its service account',
   );
   const mounted = [{ name: 'own', mountPath }];
   const own = pod({ initContainers: [], containers: [{ name: 'a', volumeMounts: mounted }] });

@@ -60,7 +60,7 @@ export const conditionsOf = (
 ): ReturnType<typeof conditionsHold> =>
   conditionsHold(program.conditions, policyLookup(subject, param, program.variables, new Budget(budgetMax)));
 
-/** Applies a patch. A failed `test` is not an error; the patch then does nothing. */
+/** Applies a JSON patch. If a `test` operation fails, it returns the object unchanged instead of throwing. */
 const patched = (object: KubeObject, operations: readonly Record<string, unknown>[]): KubeObject => {
   let result: unknown = object;
   for (const operation of operations) {

@@ -318,7 +318,7 @@ void t.test('MutatingAdmissionPolicy', async (t) => {
       });
     });
 
-    await t.test('a mutating policy sees /scale as a Scale, and merges lists by all their keys', async (t) => {
+    await t.test('a mutating policy sees /scale as a Scale, and merges list items by all map keys', async (t) => {
       const mutate = (name: string, resource: string, expression: string) =>
         install(server, 'Mutating', name, {
           spec: {

@@ -38,7 +38,7 @@ export const namespaceFor = async (request: AdmissionRequest, store: ObjectStore
   return found;
 };
 
-/** Returns the request as policies see it, converted to the version `shown`. */
+/** Returns the request as policies see it, with its objects converted to the API version of `shown`. */
 export const subjectOf = async (
   request: AdmissionRequest,
   shown: ResourceEntry,
@@ -56,7 +56,7 @@ export const subjectOf = async (
 export const authorizationOf = (authorizer: Authorizer, request: AdmissionRequest): Authorization =>
   new Authorization(authorizer, request.user);
 
-/** Returns the variables of a policy's expressions. */
+/** Returns a function that looks up the CEL variables of a policy's expressions by name. */
 export const policyLookup = (
   subject: Subject,
   param: KubeObject | undefined,

@@ -121,7 +121,7 @@ const validateAll = (program: ValidatingProgram, lookup: Lookup, budget: Budget)
   });
 };
 
-/** Runs a policy on a request with one parameter. It has no side effects, because it may run again. */
+/** Evaluates a policy for a request and one param object. Must have no side effects, as the caller may repeat it. */
 export const validateOnce = (program: ValidatingProgram, subject: Subject, param: KubeObject | undefined): Verdict => {
   const budget = new Budget(budgetMax);
   const lookup = policyLookup(subject, param, program.variables, budget);

@@ -12,8 +12,8 @@ const portDefault = 443;
 const identity = (): Readonly<Record<string, string>> => ({ 'user-agent': 'kube-apiserver-admission' });
 
 /**
- * Returns the Service's external name or a ready endpoint, or its cluster IP if it has no EndpointSlices at all.
- * Throws otherwise.
+ * Resolves a Service to its external name or a ready endpoint. A Service without EndpointSlices resolves to its cluster
+ * IP. Throws if there is no address to call.
  */
 const resolveService = async (
   { namespace, name, port = portDefault }: ServiceReference,

@@ -15,7 +15,7 @@ import { targetOfClientConfig } from './target-of-client-config.ts';
 
 const secondsDefault = 10;
 
-/** The services for webhook calls. */
+/** The dependencies that a webhook call needs. */
 export interface WebhookServices {
   readonly store: ObjectStore;
   readonly egress: Egress;

@@ -35,7 +35,7 @@ const tokenOf = (client: string, seed: number): string =>
   client === 'admin' ? client : `${seed}-${client.replaceAll(':', '-')}`;
 
 /**
- * Returns a file for --token-auth-file. Each seed has its own uids, because Kubernetes caches impersonations by user.
+ * Returns a file for --token-auth-file. Uids differ by seed, because Kubernetes caches impersonation checks per user.
  */
 export function tokenFile(seeds: readonly number[]): string {
   const linesOf = (seed: number): string[] =>
@@ -95,7 +95,7 @@ export class CasePlayer {
     await Promise.all(policy.map((object) => this.#put(object)));
     await Promise.all(['', 'a'].map((namespace) => this.#awaitCaches(namespace, seed)));
     const verdicts: string[] = [];
-    // each client sends its requests in order, because an impersonation can depend on the previous one
+    // each client sends its requests in order, because an impersonation check can depend on the previous request
     const play = async (client: string): Promise<void> => {
       for (const [i, each] of cases.entries()) {
         if (each.client === client) verdicts[i] = verdictOf(each, await this.#send(each, tokenOf(client, seed)));

@@ -8,7 +8,7 @@ export interface TestProxy {
   readonly port: number;
   /** requested destinations: `192.0.2.1:443` */
   readonly asked: string[];
-  /** the local port for each destination; others get 502 */
+  /** the local port to forward each destination to; unlisted destinations get a 502 */
   readonly routes: Map<string, number>;
   stop(): Promise<void>;
 }

@@ -17,7 +17,7 @@ import { placeOf, writeOf, type ResourceRequest } from '../resource-request.ts';
 import { getObject } from '../../objects/get-object.ts';
 import { scaleKind, scaleOf, changeScale } from '../../objects/change-scale.ts';
 
-/** Scale has no resource of its own, but its tables need columns. */
+/** Scale is only a subresource. This stand-in resource provides the columns for printing a Scale as a Table. */
 const scaleInfo: ResourceInfo = {
   ...scaleKind,
   resource: 'scales',
@@ -61,7 +61,7 @@ async function scaled(request: ResourceRequest, access: ScaleAccess<KubeObject>)
 
 const scaleScope = fieldScopeOfKind(scaleKind, 'scale');
 
-/** Reads the request once, and returns a function that makes the next Scale. */
+/** Reads the request once, and returns a function that computes the new Scale from the current one. */
 function scaleMaker(request: ResourceRequest, options: WriteOptions): (live: KubeObject) => KubeObject {
   const { ctx, services } = request;
   if (ctx.info.verb === 'patch' && isApply(ctx)) return applierOf(ctx, options, scaleScope, services.clock);

@@ -3,7 +3,7 @@ import { Slices } from '../../../base/time/slices.ts';
 /** the approximate size of a part */
 export const partBytes = 256 * 1024;
 
-/** Copies each string once. Joining them first would copy all of them twice. */
+/** Writes the strings into one buffer. Joining them first would copy each string twice. */
 function bytesOf(texts: readonly string[]): Buffer {
   const bytes = Buffer.allocUnsafe(texts.reduce((sum, text) => sum + Buffer.byteLength(text), 0));
   let at = 0;
@@ -11,7 +11,7 @@ function bytesOf(texts: readonly string[]): Buffer {
   return bytes;
 }
 
-/** Yields the JSON of all items, with commas between them. */
+/** Yields the comma-separated JSON of all items, in parts of about `partBytes`. */
 export async function* jsonParts<T>(
   items: readonly T[],
   jsonOf: (item: T) => string,

@@ -48,7 +48,7 @@ const brief = (seen: Frame[]): string[] => seen.map(({ type, object }) => `${typ
 
 void t.test('watch', async (t) => {
   const etcd = new MemoryEtcd();
-  // Advance the store's revision before the server starts, so that version 1 is older than its watch cache.
+  // Advance the store's revision before the server starts, so that version 1 predates the server's watch cache.
   for (const key of ['/x/1', '/x/2']) {
     await etcd.client().write({ guards: [], operations: [{ put: { key, value: new Uint8Array() } }] });
   }
@@ -212,9 +212,9 @@ void t.test('an open watch does not keep its initial objects in memory', async (
     storage: { prefix, store: { cache }, reader: { catchUpOrFail: () => Promise.resolve() } },
   } as unknown as ResourceRequest;
   const watching = watch(request);
-  await eventually('the state is sent', () => sent.includes('first'));
+  await eventually('the initial object is sent', () => sent.includes('first'));
 
-  // once the object has a newer version and the ring buffer has other events, only the watch could still reference it
+  // evict the first version from the cache and its event buffer, so that only the watch could still reference it
   for (const name of ['first', 'other', 'other']) await write(name);
   for (let i = 0; i < 50 && first.deref() !== undefined; i++) {
     await sleep(10);

@@ -4,7 +4,7 @@ import { formatIp, parseIp } from '../../../api/meta/ip.ts';
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { IPAddress } from '../../../api/types/networking-v1.ts';
 
-/** Returns the canonical form for store keys, because clients may write an IPv6 address in several ways. */
+/** Returns the canonical form of an IP address. Store keys use it, because an IPv6 address has several spellings. */
 export const canonical = (ip: string): string => {
   const parsed = parseIp(ip);
   return parsed === undefined ? ip : formatIp(parsed);

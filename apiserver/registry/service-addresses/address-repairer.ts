@@ -17,8 +17,8 @@ import type { AddressRepair } from './address-repair.ts';
 /** as in kube-apiserver */
 const periodMs = 3 * 60_000;
 /**
- * The delay between the deletion of an IPAddress and the next check. Most deletions come from deleted Services and need
- * no repair, so one check covers many of them.
+ * The delay between the deletion of an IPAddress and the next check. The delay batches deletions, most of which come
+ * from deleted Services and need no repair.
  */
 const deletionDelayMs = 1_000;
 

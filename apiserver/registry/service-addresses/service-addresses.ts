@@ -20,7 +20,7 @@ import type { ServiceRange, ServiceRanges } from './service-ranges.ts';
 
 const serviceKind = { group: '', kind: 'Service' };
 const nodePortsDefault = { first: 30_000, last: 32_767 };
-/** The number of random picks before a full scan. */
+/** How many random IPs or ports to try before scanning the whole range for a free one. */
 const randomPicksMax = 64;
 /** A transaction allows only a few guards. Above this many new ports, a single range guard covers all port keys. */
 const portGuardsMax = 32;
@@ -61,7 +61,7 @@ const needsHealthCheck = (service: Service | undefined): boolean =>
 
 /**
  * Allocates cluster IPs and node ports. Each one in use is a key of the store. The transaction that writes or deletes
- * the Service also writes or deletes the key, so two API servers never allocate the same value, and none is lost.
+ * the Service also writes or deletes the key, so two API servers never allocate the same value, and no value leaks.
  *
  *     /registry/ipaddresses/10.96.0.10      an IPAddress object, as in kube-apiserver
  *     /registry/servicenodeports/30080      the name of the Service
@@ -211,7 +211,7 @@ export class ServiceAddresses implements Allocator {
     const used = new Set([...taken, ...chosen]);
     for (const port of ports) {
       if (port.nodePort) continue;
-      // in a new Service, the protocols of one port share a node port
+      // in a new Service, entries with the same port number but different protocols share a node port
       const twin = before ? undefined : ports.find((each) => each.port === port.port && each.nodePort);
       port.nodePort = twin?.nodePort ?? this.#freePort(used);
       used.add(port.nodePort);

@@ -73,7 +73,7 @@ function overlapErrors(names: readonly string[], at: string): FieldError[] {
   return errors;
 }
 
-/** Decodes base64 like Go, with padding and no other characters except line ends. */
+/** Decodes base64 as strictly as Go: padding is required, and only line breaks are ignored. Undefined if invalid. */
 function secretBytes(text: string): Uint8Array | undefined {
   const bytes = Buffer.from(text, 'base64');
   return bytes.toString('base64') === text.replace(/[\r\n]/g, '') ? bytes : undefined;
@@ -157,7 +157,7 @@ export type Transformers = ReadonlyMap<string, ValueTransformer>;
 
 const keyOf = ({ group, resource }: { group: string; resource: string }): string => `${resource}.${group}`;
 
-/** Returns the transformer with the most specific rule; undefined if values are not encrypted. */
+/** Returns the transformer of the most specific rule that matches the resource; undefined if no rule matches. */
 export const transformerFor = (
   transformers: Transformers,
   resource: { group: string; resource: string },

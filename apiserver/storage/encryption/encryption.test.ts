@@ -44,7 +44,7 @@ void t.test('values are encrypted and decrypted', (t) => {
   t.end();
 });
 
-void t.test('AES-GCM has Kubernetes’ layout: nonce, ciphertext, tag, with the store’s key as associated data', (t) => {
+void t.test('AES-GCM has Kubernetes’ layout: nonce, ciphertext, tag, with the etcd key as associated data', (t) => {
   const nonce = Buffer.alloc(12, 7);
   const cipher = createCipheriv('aes-256-gcm', Buffer.alloc(32, 1), nonce).setAAD(Buffer.from(at));
   const sealed = Buffer.concat([cipher.update('x'), cipher.final()]);
@@ -57,7 +57,7 @@ void t.test('AES-GCM has Kubernetes’ layout: nonce, ciphertext, tag, with the 
   t.throws(
     () => transformer?.open(stored, '/registry/secrets/default/b'),
     /message authentication failed/,
-    'a value that was moved to another key is rejected',
+    'a value that was moved to another etcd key is rejected',
   );
   t.end();
 });
@@ -128,18 +128,18 @@ void t.test('an API server on an encrypted store', async (t) => {
   t.equal((await admin.request('POST', path, { body: secret })).status, 201);
   t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k1:'));
   t.hasStrict((await admin.request('GET', `${path}/a`)).json, { data: { password: 'aHVudGVyMg==' } });
-  t.equal(((await admin.request('GET', path)).json['items'] as object[]).length, 1, 'the watch cache reads it, too');
+  t.equal(((await admin.request('GET', path)).json['items'] as object[]).length, 1, 'the watch cache decrypts, too');
 
-  await t.test('writing all objects again rotates a key', async (t) => {
+  await t.test('rewriting an object encrypts it with the new key', async (t) => {
     current = readEncryptionConfiguration(configuration([['secrets'], gcm(['k2', key(32, 2)], ['k1', key(32, 1)])]));
     const { json } = await admin.request('GET', `${path}/a`);
     t.equal((await admin.request('PUT', `${path}/a?dryRun=All`, { body: json })).status, 200);
-    t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k1:'), 'a dry run does not rotate it');
+    t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k1:'), 'a dry run keeps the old key');
     t.equal((await admin.request('PUT', `${path}/a`, { body: json })).status, 200);
     t.ok((await stored('a')).toString('latin1').startsWith('k8s:enc:aesgcm:v1:k2:'));
   });
 
-  await t.test('a Secret stored as encrypted protobuf, as kube-apiserver does, is readable', async (t) => {
+  await t.test('a Secret stored in kube-apiserver’s format, encrypted protobuf, is readable', async (t) => {
     const object = { metadata: { name: 'p', namespace: 'default', uid: 'u' }, data: { x: 'eA==' }, type: 'Opaque' };
     const bytes = encodeObject(object, { group: '', version: 'v1', kind: 'Secret' });
     const at = '/registry/secrets/default/p';
@@ -152,7 +152,7 @@ void t.test('an API server on an encrypted store', async (t) => {
     });
   });
 
-  await t.test('an undecryptable value is reported for the object and for lists', async (t) => {
+  await t.test('a value that cannot be decrypted causes an error in both get and list', async (t) => {
     current = readEncryptionConfiguration(configuration([['secrets'], gcm(['k3', key(32, 3)])]));
     const other = await startTestServer({ etcdClient: etcd.client(), encryption: () => current, log: silentLog });
     t.teardown(() => other.stop());
@@ -189,7 +189,7 @@ void t.test('an API server on an encrypted store', async (t) => {
     t.equal(
       (await other.admin.request('DELETE', gone.replace('/a?', '/fresh?'))).status,
       409,
-      'a readable object is not deleted this way',
+      'an unsafe delete is refused for a readable object',
     );
     t.equal((await other.admin.request('DELETE', gone)).status, 200);
     t.equal((await other.admin.request('DELETE', gone)).status, 404);

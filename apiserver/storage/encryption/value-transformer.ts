@@ -30,7 +30,7 @@ interface Reader {
   readonly keys: readonly { readonly prefix: Buffer; readonly form: string; readonly cipher: ValueCipher }[];
 }
 
-/** Encrypts and decrypts the values of a resource. It encrypts with the first provider, and decrypts with all. */
+/** Encrypts and decrypts the values of a resource. The first provider encrypts, and any provider can decrypt. */
 export class ValueTransformer {
   readonly #readers: readonly Reader[];
   readonly #writer: { readonly prefix: Buffer; readonly form: string; readonly cipher: ValueCipher };
@@ -72,7 +72,7 @@ export class ValueTransformer {
         try {
           return { value: key.cipher.open(inner.subarray(key.prefix.length), at), form: key.form };
         } catch (error) {
-          // an empty `form` is the provider for plain values, which has no key that could have failed
+          // `form` is empty for the identity provider, which has no key whose failure we could report
           if (key.form !== '') problems.push(messageOf(error));
         }
       }

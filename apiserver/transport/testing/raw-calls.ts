@@ -1,4 +1,4 @@
-/** Clients of both HTTP versions that can read slowly, and disconnect at any stage of a request. */
+/** HTTP/1.1 and HTTP/2 clients that can read slowly, and disconnect at any stage of a request. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { connect, constants, type ClientHttp2Session } from 'node:http2';
@@ -40,7 +40,7 @@ export interface RawClient {
 const authorization = ({ token }: Credentials): Record<string, string> =>
   token === undefined ? {} : { authorization: `Bearer ${token}` };
 
-/** Keeps one connection, until a call disconnects. */
+/** Reuses a single connection until a call disconnects it. */
 export function http1Client(port: number, credentials: Credentials): RawClient {
   const agent = new Agent({ ...credentials, keepAlive: true, maxSockets: 1 });
   return {
@@ -56,7 +56,7 @@ export function http1Client(port: number, credentials: Credentials): RawClient {
   };
 }
 
-/** Disconnects by alternately resetting the stream and closing the connection. */
+/** To disconnect, this client alternates between resetting the stream and closing the connection. */
 export function http2Client(port: number, credentials: Credentials): RawClient {
   let session: ClientHttp2Session | undefined;
   let leaves = 0;

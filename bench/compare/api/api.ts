@@ -21,7 +21,7 @@ import { ControlPlane, realEtcd, realProgram } from './control-plane.ts';
 
 const members = 3;
 const namespace = 'bench';
-/** A pause that lets buffers flush. */
+/** A pause before memory is measured, which lets buffers flush. */
 const settleMs = 5000;
 
 const { values: flags } = scriptFlags(import.meta.url, {
@@ -33,7 +33,7 @@ const { values: flags } = scriptFlags(import.meta.url, {
 });
 const isWanted = (name: string): boolean => flags.only.some((part) => name.includes(part));
 const phases = { durationMs: Number(flags.seconds) * 1000, rounds: Number(flags.rounds) };
-// there are no nodes that could start pods
+// skip 'pod starts', because these control planes have no nodes
 const workloads = [...apiWorkloads, ...furtherWorkloads].filter(({ name }) => isWanted(name) && name !== 'pod starts');
 const results = new Results();
 setMaxListeners(0);

@@ -1,7 +1,6 @@
 /**
- * Measures the event loop delay of a cluster's three replicas under load. It creates large CRDs one
- * after another. Then our scheduler, and after it the real kube-scheduler in the same cluster, schedules pods
- * with anti-affinity. Run:
+ * Measures the event loop delay of a cluster's three replicas under load. The loads, in order: creating large CRDs, and
+ * scheduling pods with anti-affinity, first with our scheduler and then with the real kube-scheduler. Run:
  *
  *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900]
  *

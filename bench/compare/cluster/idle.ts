@@ -4,8 +4,8 @@
  *
  *   npm run bench -- idle [--starts 1] [--seconds 60] [--settle 30] [--replicas 3] [--nodes 2] [--runtime auto]
  *
- * Percentages refer to one core. A wake-up is a voluntary context switch of a thread, which had nothing to
- * do and was then woken.
+ * Percentages refer to one core. Wake-ups are measured as voluntary context switches, which occur when a thread goes to
+ * sleep.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../../base/clock.ts';

@@ -1,7 +1,7 @@
 /**
- * Measures `kuorum up`: the CPU time of each process until the cluster is ready, first with an empty folder (it creates
- * certificates and initial objects) and then with the existing data, and the memory some seconds later. --objects adds
- * a start with that many ConfigMaps:
+ * Measures `kuorum up`: each process's CPU time until the cluster is ready, and its memory some seconds later. The
+ * first start has an empty folder, so it creates certificates and initial objects. The second start reuses that data,
+ * plus as many ConfigMaps as --objects says:
  *
  *   npm run bench -- start [--rounds 3] [--objects 12000] [--runtime simulated|auto]
  *

@@ -84,7 +84,7 @@ export class ControllerWork {
     await this.#fleet?.stop();
   }
 
-  /** Waits until the controllers work, and fills the namespace that will be deleted. */
+  /** Waits until the controllers are running, and fills the namespace that will be deleted. */
   async prepare(namespace: string): Promise<void> {
     for (const name of [namespace, `${namespace}-full`]) {
       await this.#client.resource(namespaces).create({ metadata: { name } });
@@ -114,7 +114,7 @@ export class ControllerWork {
     await this.#deleteNamespace(namespace);
   }
 
-  /** The measured parts; each returns the seconds that the controllers took. */
+  /** The benchmark's scenarios, by name; each returns the seconds that the controllers took. */
   parts(namespace: string): Record<string, () => Promise<number>> {
     const count = this.#sizes.pods;
     const resource = this.#client.resource<Deployment>(deployments);
@@ -165,7 +165,7 @@ export class ControllerWork {
     });
   }
 
-  /** Measures from the moment when the controllers notice that the node is unreachable. */
+  /** Halts a node, and returns the seconds from when it is marked as not ready until its pods run on other nodes. */
   async #loseNode(namespace: string): Promise<number> {
     const informers = new InformerFactory(this.#client);
     const { lister } = informers.informer<Pod>(pods, { namespace, labelSelector: 'app=lost' });

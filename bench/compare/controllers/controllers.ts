@@ -1,6 +1,6 @@
 /**
- * Measures our controllers and scheduler, and then the real ones, on the same Kuorum API server with simulated
- * nodes: a Deployment grows from 0 pods, it is updated, a namespace full of objects is deleted, and a node fails.
+ * Measures our controllers and scheduler, then those of Kubernetes, on the same Kuorum API server with simulated nodes:
+ * a Deployment scales up from 0 and is updated, a namespace full of objects is deleted, and a node fails.
  *
  *   npm run bench -- controllers [--rounds 1] [--nodes 1000] [--pods 3000] [--objects 10000] [--lost 100] [--whole]
  *   [--limited]
@@ -51,7 +51,7 @@ const sides = {
 type Side = keyof typeof sides;
 const results = new Results();
 
-/** Runs the work with one side's programs, and records the costs of each part. */
+/** Runs the scenarios with one side's programs, and records the duration, CPU time and memory of each. */
 async function measure(group: ControlPlane, side: Side, work: ControllerWork): Promise<void> {
   const common = [`--kubeconfig=${group.kubeconfig}`, '--leader-elect=false'];
   const running = sides[side].map(([program = '', ...args]) => new LoggedProcess(program, [...args, ...common]));
@@ -77,7 +77,7 @@ async function measure(group: ControlPlane, side: Side, work: ControllerWork): P
   }
 }
 
-/** Measures the named sides one after the other on an API server and store. */
+/** Measures the named sides one after the other, on the same API server and store. */
 async function measureOn(group: ControlPlane, names: readonly Side[]): Promise<void> {
   const client = createKubeClient(loadKubeconfig(group.kubeconfig));
   const [nodes, pods, objects, lost] = [flags.nodes, flags.pods, flags.objects, flags.lost].map(Number);

@@ -11,7 +11,7 @@ const zone = 'topology.kubernetes.io/zone';
 const labelSelector = { matchLabels: { app: 'a' } };
 const secondsMs = 1000;
 
-/** The pods' requirements by a short name. */
+/** The scheduling constraints of each kind of test pod. */
 export const podKinds: Readonly<Record<string, Partial<PodSpec>>> = {
   plain: {},
   spread: {

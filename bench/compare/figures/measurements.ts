@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import type { Comparison } from '../report/comparison.ts';
 
-/** The benchmarks behind the manual's figures, by the name of their raw file. */
+/** The benchmark runs that supply the figures in the manual. Each key names a file in bench/results. */
 export const measurements = {
   api: { node: 24, args: 'api --rounds 3' },
   controllers: { node: 24, args: 'controllers --whole --rounds 3 --nodes 200 --pods 1000 --objects 3000' },

@@ -1,4 +1,4 @@
-/** Writes the manual's figures from the raw files. A page marks each place with `<!-- figures: NAME -->`. */
+/** Inserts benchmark results from the raw result files into the docs, at each `<!-- figures: NAME -->` marker. */
 import { numberText } from '../../report/bench-result.ts';
 import { median } from '../../report/median.ts';
 import type { Row } from '../report/comparison.ts';
@@ -36,7 +36,7 @@ function setUp(): string {
   return [
     `- Commit: ${theOnly('commit', of('commit'))}`,
     `- Machine: ${theOnly('machine', of('machine'))}, Linux`,
-    `- Node.js: ${[...new Set(of('node'))].join(', and where it says so ')}`,
+    `- Node.js: ${[...new Set(of('node'))].join(', or, in tables that say so, ')}`,
     `- Peers: ${peer('etcd')} and ${peer('Kubernetes')}`,
   ].join('\n');
 }

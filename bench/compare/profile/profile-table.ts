@@ -1,7 +1,7 @@
 import type { Shares } from './profile-shares.ts';
 
 export interface WorkloadProfile extends Shares {
-  /** microseconds of CPU time for an operation, of the leader and of all members */
+  /** CPU microseconds per operation: on the leader, and summed over all members */
   readonly leaderUs: number;
   readonly membersUs: number;
 }

@@ -8,8 +8,8 @@
  *
  * It first measures stores with a million keys, and then the workloads. Each round has new processes. A later round of
  * the workloads is skipped if it would end after `--minutes`. `--seconds` is the length of each phase. `--quick` runs
- * one round of the main workloads with phases of 1.5 s. It skips the million-key stores unless `--only` names them, and
- * then fills them with only 100,000 keys.
+ * one round of the main workloads with phases of 1.5 s. With `--quick`, the million-key stores get just 100,000 keys,
+ * and are measured only if `--only` names them.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { systemClock } from '../../../base/clock.ts';
@@ -26,8 +26,8 @@ import { measureBigStore } from './big-store.ts';
 import { measureFloor } from './floor.ts';
 
 /**
- * Compares our leader's busiest thread with etcd's whole leader process, which uses all cores.
- * The ratio shows how many cores etcd needs to keep up.
+ * This figure compares CPU time: that of our leader's busiest thread with that of etcd's whole leader process, which
+ * uses all cores. The ratio shows how many cores etcd needs to match our throughput.
  */
 const threadFigure = 'µs: thread / leader';
 const replicas = 3;

@@ -28,7 +28,7 @@ export async function fill({ client }: StoreMember, count: number, keyOf: (numbe
 
 const bigKey = (number: number): string => `big/${String(number).padStart(9, '0')}`;
 
-/** Returns the milliseconds until the member answers and has applied as much as `leader`. */
+/** Returns the milliseconds until the member answers and its applied index has reached that of `leader`. */
 async function untilCurrent(member: StoreMember, leader: StoreMember): Promise<number> {
   const startedMs = systemClock.monotonicMs();
   const applied = ({ client }: StoreMember): Promise<number> =>
@@ -45,7 +45,7 @@ async function untilCurrent(member: StoreMember, leader: StoreMember): Promise<n
   }
 }
 
-/** Measures a store with many keys: its memory, its start, and how long a member takes to catch up. */
+/** Measures a store with many keys: its memory use, its startup time, and how long a member takes to catch up. */
 export async function measureBigStore(group: StoreProcesses, keys: number): Promise<Figures> {
   const leader = await group.healthy();
   const startedMs = systemClock.monotonicMs();

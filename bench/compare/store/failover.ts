@@ -1,11 +1,11 @@
 /**
- * Measures how long three replicas accept no writes after their leader dies or hangs: from the signal to the first
- * acknowledgement of a write that began after it.
+ * Measures how long three replicas accept no writes after their leader dies or hangs: from the fault to the first
+ * acknowledgement of a write that began after the fault.
  *
  *     npm run bench -- failover [--tries 20] [--fault kill|stop|pause|disk] [--cluster]
  *
  * It writes to the followers of our store, and then to those of etcd. With `--cluster`, two clients write ConfigMaps
- * through the balancer of `kuorum up`. The fault `disk` works only on our store, and its figure is the longest time
+ * through the balancer of `kuorum up`. The fault `disk` works only on our store, and its result is the longest time
  * between two acknowledgements.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';

@@ -1,7 +1,7 @@
 /**
  * A baseline program that shows the minimum cost of a replicated put in Node.js. It has a synced log and just enough
- * HTTP/2 for the load generator, but no elections, checksums, protobuf or history. Arguments: the log file, its port,
- * and for the leader the ports of two followers. It prints a line when it listens.
+ * HTTP/2 for the load generator, but no elections, checksums, protobuf or history. Arguments: the log file, the port to
+ * listen on, and (leader only) the ports of two followers. It prints a line when it listens.
  */
 import { constants, openSync, write, writeFileSync } from 'node:fs';
 import { type Socket, connect, createServer } from 'node:net';

@@ -18,7 +18,7 @@ async function withFloor(use: (target: StoreTarget) => Promise<void>): Promise<v
   const ports = (await freePorts(3)).map(String);
   const members: ChildProcess[] = [];
   try {
-    // the leader comes last, and gets the ports of the others
+    // the leader starts last, and also gets the followers' ports as arguments
     for (const own of [[ports[1]!], [ports[2]!], ports]) {
       const args = [...process.execArgv, program, join(folder, own[0]!), ...own];
       const member = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
@@ -38,7 +38,7 @@ async function withFloor(use: (target: StoreTarget) => Promise<void>): Promise<v
   }
 }
 
-/** Measures workloads of puts on three processes of floor-member.ts. */
+/** Measures put workloads on the baseline: three processes of floor-member.ts, a minimal replicated log. */
 export const measureFloor = (run: BenchRun, workloads: readonly StoreWorkload[]): Promise<void> =>
   measureTemporary<StoreTarget, StoreTarget>(
     run,

@@ -24,7 +24,7 @@ const callsEach = 10;
 const startTimeoutMs = 900_000;
 
 const growths: Record<string, Growth> = {
-  // like real names, the keys are unordered and share a prefix
+  // as in a real cluster, the keys share a prefix and are not written in sorted order
   keys: {
     size: 1_000_000,
     work: (member, count) => fill(member, count, (i) => `/registry/bench/${(i * 7919) % count}`),
@@ -65,7 +65,7 @@ for (const [name, growth] of Object.entries(growths).filter(([each]) => each ===
       await group.signal(member, 'SIGTERM');
       group.restart(member);
       await group.healthy(startTimeoutMs);
-      rows[`a start with ${count} keys`] = usageOf(member);
+      rows[`restart with ${count} keys`] = usageOf(member);
     } finally {
       for (const client of clients) client.close();
       await group.stop();

@@ -26,7 +26,7 @@ export const sampleFaults: readonly FaultRecord[] = [
   },
 ];
 
-/** A write every 100 ms, but none from 3.0 to 4.2 s. */
+/** One write every 100 ms. The writes from 3.0 to 4.2 s fail. */
 export const sampleCalls: readonly Done[] = Array.from({ length: 100 }, (_, i) => ({
   startMs: i * 100,
   endMs: i * 100 + 50,

@@ -92,7 +92,7 @@ void t.test('differencesOf: a missed step’s object may be absent once a later 
   t.strictSame(texts({ from: 2, to: 2 }), ['Job migrate-1 is never created', 'Secret a is never created']);
 });
 
-void t.test('fieldsOf names the elements of a list by their key, and replaces times', async (t) => {
+void t.test('fieldsOf names list elements by their key, and replaces times with a placeholder', async (t) => {
   const fields = fieldsOf(shop({ conditions: [{ type: 'Ready', at: '2026-01-02T03:04:05Z' }] }));
   t.strictSame(Object.fromEntries(fields), {
     'status.conditions[Ready].type': '"Ready"',
@@ -188,7 +188,7 @@ void t.test(
   },
 );
 
-void t.test('fieldsOf tells sizes and limits from Unix times', async (t) => {
+void t.test('fieldsOf does not mistake sizes and limits for Unix times', async (t) => {
   const textOf = (value: number) => fieldsOf(shop({ value })).get('status.value');
   for (const size of [2e9, 1.8e12, 2 ** 31, 2 ** 31 - 1, 2000 * 2 ** 20, 2 ** 41]) t.equal(textOf(size), String(size));
   for (const unit of [1, 1e3, 1e6, 1e9]) t.equal(textOf(1_798_458_368 * unit), '<time>');

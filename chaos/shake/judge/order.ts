@@ -30,12 +30,12 @@ const periods: Readonly<Record<Fault['type'], number>> = {
 const shortTurns = 10;
 const shortTurnPlansMax = 3;
 const turnPlansMax = 6;
-/** How far a plan's rank moves for each symptom that its subject has shown. */
+/** How much a plan's rank changes for each symptom that an earlier plan with the same `subject` has found. */
 const ranksPerSymptom = 2;
 
 /**
- * Returns when a fault type's next turn is due. Each new symptom that the type has found brings that forward by one
- * period, and each known symptom delays it by one.
+ * Returns when a fault type's next turn is due. Each new symptom that the type has found makes the turn one period
+ * earlier, and each already known symptom makes it one period later.
  */
 function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
   const own = turns.filter(({ plans }) => plans[0]?.fault.type === type);

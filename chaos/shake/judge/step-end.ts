@@ -4,35 +4,38 @@
  */
 
 export interface Timing {
-  /** the quiet time that ends a step in a reference run, or a step whose state differs from the reference */
+  /** the quiet time needed to end a step of a reference run, or a step whose state differs from the reference */
   readonly settleMs: number;
-  /** how long a wrong state must last to be a finding: `--patience` */
+  /** how long a wrong state must last before it is reported as a finding; set by `--patience` */
   readonly timeoutMs: number;
-  /** like `timeoutMs`, but after a failed write, because operators may wait long before they retry */
+  /** replaces `timeoutMs` after a failed write, because operators may back off for a long time before they retry */
   readonly retryTimeoutMs: number;
 }
 
-/** The quiet time that ends a step whose state matches the reference. */
+/** The minimum quiet time after which a step ends if its state matches the reference. */
 export const quietMsMin = 150;
 /** After this time, an operator that has just started is assumed to have opened all its watches. */
 export const startUpMs = 1500;
-/** A lasting fault ends after this many changes, even if the operator never settles. */
+/** A fault that stays active over time ends after this many object changes, even if the operator never settles. */
 const lastingChangesMax = 100;
 
 export interface StepFacts {
   /**
-   * `search`: the first run of a plan. `confirm`: its repetition. `observe`: a run without faults that waits for late
-   * changes
+   * `search`: the first run of a fault plan. `confirm`: a repetition of that run. `observe`: a run without faults that
+   * waits for late changes
    */
   readonly purpose: 'search' | 'confirm' | 'observe';
   readonly quietMs: number;
-  /** the time within which the operator reacts to a step without faults */
+  /** the longest time that the operator took to react to a step in the reference runs */
   readonly reactionMs: number;
-  /** true if the operator runs and has its watches */
+  /** true if the operator is running and has opened its watches */
   readonly isUp: boolean;
   /** true if a write has failed in a run with a fault, and has not succeeded since */
   readonly awaitsRetry: boolean;
-  /** compares with the reference, which costs CPU time. A `damaged` state is permanent */
+  /**
+   * Compares the current state with the reference. A call is expensive. `damaged` means that the state is wrong and
+   * that waiting cannot repair it.
+   */
   readonly state: () => 'right' | 'wrong' | 'damaged';
 }
 
@@ -44,7 +47,7 @@ function wrongStateMs({ purpose, awaitsRetry }: StepFacts, timing: Timing): numb
   return Math.max(timing.settleMs, awaitsRetry ? timing.retryTimeoutMs : timing.timeoutMs);
 }
 
-/** True if a step is over, in a run that is compared with the reference. */
+/** True if a step is over. Used in runs that are compared with the reference. */
 export function isStepOver(facts: StepFacts, timing: Timing): boolean {
   const { quietMs } = facts;
   if (quietMs < reactedMs(facts.reactionMs, timing)) return false;
@@ -55,13 +58,13 @@ export function isStepOver(facts: StepFacts, timing: Timing): boolean {
 }
 
 export interface FaultFacts extends Pick<StepFacts, 'quietMs' | 'reactionMs' | 'isUp'> {
-  /** true if the operator starts again only when the fault ends */
+  /** true if the fault keeps the operator stopped until the fault ends */
   readonly keepsDown: boolean;
-  /** the number of changes while waiting */
+  /** the number of object changes since the wait for the fault's end began */
   readonly changes: number;
 }
 
-/** True if a lasting fault can end, because the operator and the cluster have reacted to it. */
+/** True if a fault that is still active can end now, because the operator and the cluster have reacted to it. */
 export function isFaultOver({ quietMs, reactionMs, isUp, keepsDown, changes }: FaultFacts, timing: Timing): boolean {
   if (changes > lastingChangesMax) return true;
   return keepsDown ? quietMs >= quietMsMin : isUp && quietMs >= 2 * reactedMs(reactionMs, timing);
@@ -72,14 +75,14 @@ export interface CleanStepFacts {
   readonly quietMs: number;
   readonly hasStarted: boolean;
   readonly isWatching: boolean;
-  /** true if the operator has asked for objects since the last change */
+  /** true if the operator has requested objects from the API server since the last change */
   readonly hasPolled: boolean;
   /** true if RBAC has refused a request, so that waiting longer would not help */
   readonly isForbidden: boolean;
   readonly isHealthy: () => boolean;
 }
 
-/** True if a step is over, in a clean run that becomes the reference. */
+/** True if a step is over. Used in the runs without faults, whose results become the reference. */
 export function isCleanStepOver(facts: CleanStepFacts, { settleMs, timeoutMs }: Timing): boolean {
   const { step, quietMs, isWatching } = facts;
   const usualMs = step === 0 && isWatching ? Math.min(startUpMs, settleMs) : settleMs;

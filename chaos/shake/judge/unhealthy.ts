@@ -16,7 +16,7 @@ function podProblem({ metadata, spec, status = {} }: Pod): string | undefined {
 function problemOf(object: KubeObject): string | undefined {
   const { kind, metadata, spec, status } = object as KubeObject &
     Record<'spec' | 'status', Record<string, unknown> | undefined>;
-  // the operator does not manage volumes, and their deletion may be slow
+  // PersistentVolumes are exempt: the operator under test does not manage them, and their deletion may be slow
   if (metadata?.deletionTimestamp !== undefined && kind !== 'PersistentVolume') {
     return `is stuck in deletion; its finalizers are ${metadata.finalizers?.join(', ') ?? 'none'}`;
   }
@@ -28,7 +28,7 @@ function problemOf(object: KubeObject): string | undefined {
 }
 
 /**
- * Returns why a state cannot serve as a reference. If the reference is already broken, every fault would pass.
+ * Lists the unhealthy objects of the fault-free run. Runs with faults are compared to that run, so it must be healthy.
  */
 export const unhealthy = (objects: readonly KubeObject[]): string[] =>
   objects.flatMap((object) => {

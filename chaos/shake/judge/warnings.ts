@@ -12,8 +12,8 @@ function listed(title: string, lines: readonly string[]): string[] {
 }
 
 /**
- * Returns warnings about problems in clean runs. Such a problem may keep the operator from reaching some of its code,
- * which no plan then tests.
+ * Returns warnings about problems in runs without faults. Such a problem may keep the operator from reaching some of
+ * its code, so no fault plan would test that code.
  */
 export function warningsOf(
   runs: readonly Pick<Run, 'failedRequests' | 'errorLines' | 'writes'>[],

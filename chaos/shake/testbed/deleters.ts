@@ -10,14 +10,14 @@ export const isDeletion = ({ before, after }: Pick<Change, 'before' | 'after'>):
 
 export interface SeenChange extends Pick<Change, 'revision' | 'before' | 'after'> {
   readonly isOperators: boolean;
-  /** the step during which it has happened */
+  /** the scenario step during which the change happened */
   readonly step: Step | undefined;
 }
 
 const deletes = (step: Step, { kind, metadata }: KubeObject): boolean =>
   step.action === 'delete' && step.objects.some((one) => one.kind === kind && one.metadata.name === metadata?.name);
 
-/** Returns who has deleted each object, by the revision of that change. The store itself does not record that. */
+/** Maps the revision of each deletion to who deleted the object. The store does not record who made a change. */
 export function deletersOf(changes: readonly SeenChange[]): Map<number, string> {
   const deletedUids = new Set<string | undefined>();
   const deleterOf = ({ before, isOperators, step }: SeenChange): string => {

@@ -7,7 +7,7 @@ export interface OperatorOptions {
   readonly env: NodeJS.ProcessEnv;
   /** called before each start */
   readonly prepare: () => void;
-  /** called if it exits on its own */
+  /** called if the operator exits on its own */
   readonly onExit: (how: string) => void;
 }
 
@@ -33,11 +33,11 @@ export function lastLines(log: string, count: number): string[] {
 
 /** `ERROR`, `"level":"error"`, `TypeError: `, klog's `E0102 `, and the like. */
 const errorLine = /\b(error|fatal|panic|failed|forbidden)\b|[a-z](Error|Exception)\b|^[EF]\d{4} /i;
-/** A line's log level takes precedence over its keywords. */
+/** A line with one of these log levels is not an error, even if it matches `errorLine`. */
 const harmlessLevel = /\b(INFO|DEBUG|TRACE)\b|level"?[=:] ?"?(info|debug|trace)|^I\d{4} /;
 const errorLinesMax = 200;
 
-/** Returns the first lines of a log that report errors. */
+/** Returns the log lines that report errors, up to `errorLinesMax`. */
 export const errorLines = (log: string): string[] =>
   log
     .split('\n')
@@ -52,7 +52,7 @@ export const errorLines = (log: string): string[] =>
 
 /** The operator's process, with all its descendants. */
 export class Operator {
-  /** describes each time in this run that the operator exited with an error */
+  /** one description for each failed start or error exit of the operator in this run */
   failures: string[] = [];
   readonly #options: OperatorOptions;
   #process: ChildProcess | undefined;
@@ -88,12 +88,12 @@ export class Operator {
     );
   }
 
-  /** Sends SIGKILL to all its processes. */
+  /** Sends SIGKILL to all processes of the operator. */
   kill(): void {
     const { pids } = this;
     this.#process = undefined;
-    // signal both process groups and descendants: orphaned processes are found only through their group, and processes
-    // that left the group only as descendants
+    // signal each process and its process group: an orphan can be reached only through its group, and a process that
+    // left the group only through its PID
     signalAll(
       pids.flatMap((pid) => [-pid, pid]),
       'SIGKILL',

@@ -72,7 +72,7 @@ async function serveNames(address: string, objects: PodPortsOptions['objects']):
 }
 
 /**
- * Serves pods' ports and names until the process ends.
+ * Serves the mock HTTP responses of pods, and DNS for their names, until the process ends.
  * It listens on all addresses, so the process must have its own network namespace.
  */
 export async function servePodPorts(options: PodPortsOptions): Promise<void> {
@@ -83,6 +83,6 @@ export async function servePodPorts(options: PodPortsOptions): Promise<void> {
     }
     for (const address of new Set(nameservers())) await serveNames(address, options.objects);
   } catch (error) {
-    throw new UserError(`cannot serve the answers for pods' ports: ${messageOf(error)}`);
+    throw new UserError(`cannot start the servers that answer on pods' ports: ${messageOf(error)}`);
   }
 }

@@ -23,7 +23,7 @@ export interface Request {
   readonly info: RequestInfo;
   /** such as `statefulsets.apps` */
   readonly resource: string;
-  /** the caller may change it before it forwards the request */
+  /** an `Intercept` function may change this URL before it forwards the request */
   readonly url: URL;
   readonly body: Buffer;
 }
@@ -71,7 +71,7 @@ const statusOf = (code: number, reason: string, message: string): object => ({
   code,
 });
 
-/** Protobuf clients accept errors in JSON, too. */
+/** Builds an error response. It is always JSON, because protobuf clients accept errors in JSON, too. */
 export const failure = (code: number, reason: string, message: string, headers: Headers = {}): Answer => ({
   code,
   headers: { 'content-type': 'application/json', ...headers },
@@ -79,17 +79,17 @@ export const failure = (code: number, reason: string, message: string, headers: 
 });
 
 /**
- * The API server as the operator sees it, over HTTP/2 and HTTP/1.1.
+ * A proxy between the operator and the API server. It accepts HTTP/2 and HTTP/1.1.
  * It has no credentials of its own: it forwards the operator's token.
  */
 export class Proxy {
   intercept: Intercept = (_request, forward) => forward();
   /** called for each request, including streams */
   onRequest: (request: Request) => void = () => {};
-  /** called if the API server refuses a watch or a log */
+  /** called if the API server refuses a watch, or a request to follow a pod's log */
   onRefusedStream: (request: Request, code: number) => void = () => {};
   answerExec: AnswerExec = () => undefined;
-  /** the number of requests that wait for the API server */
+  /** the number of forwarded requests that the API server has not answered yet */
   underWay = 0;
   readonly #server;
   readonly #upstream: { readonly url: string; readonly ca: string };
@@ -120,7 +120,7 @@ export class Proxy {
     });
   }
 
-  /** Resolves with its URL. */
+  /** Starts listening, and resolves with the proxy's URL. */
   async listen(): Promise<string> {
     await once(this.#server.listen(0, '127.0.0.1'), 'listening');
     return `https://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
@@ -130,7 +130,9 @@ export class Proxy {
     return new Set([...this.#watches].map(({ resource }) => resource));
   }
 
-  /** Holds back the events of these resources, including in watches that begin later. */
+  /**
+   * Holds back the watch events of the resources that `isHeld` selects. This also applies to watches that begin later.
+   */
   hold(isHeld: (resource: string) => boolean): void {
     this.#isHeld = isHeld;
     for (const { resource, source } of this.#watches) {
@@ -156,7 +158,7 @@ export class Proxy {
     this.#watches.clear();
   }
 
-  /** Drops all connections, with the requests that were not read yet. */
+  /** Drops all connections. Requests that the proxy has not read yet are lost. */
   disconnect(): void {
     for (const socket of this.#sockets) socket.destroy();
     for (const { source } of this.#watches) source.destroy();

@@ -7,7 +7,7 @@ import type { Manifest } from '../steps.ts';
 /** controller-runtime's default */
 const portDefault = 9443;
 
-/** Returns the port on which the operator serves a Service. */
+/** Resolves a webhook's Service port to the port on which the operator listens. */
 function portOf({ name, port = 443 }: NonNullable<WebhookClientConfig['service']>, setup: readonly Manifest[]): number {
   const service = ofKind<Service>(setup, /^Service$/).find(({ metadata }) => metadata?.name === name);
   const found = service?.spec?.ports?.find((one) => one.port === port);
@@ -20,8 +20,8 @@ function portOf({ name, port = 443 }: NonNullable<WebhookClientConfig['service']
 }
 
 /**
- * Returns the object with its admission and conversion webhooks pointed at the operator's process, whose certificate
- * `ca` has signed.
+ * Returns the object with its admission and conversion webhooks pointed at the operator's process. `ca` is the CA that
+ * signed the operator's certificate.
  */
 export function withLocalWebhooks(object: Manifest, setup: readonly Manifest[], ca: string): Manifest {
   if (!/^(\w+WebhookConfiguration|CustomResourceDefinition)$/.test(object.kind)) return object;

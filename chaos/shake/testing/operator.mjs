@@ -1,4 +1,4 @@
-// Tiny operators for Shops, each with one bug: `node operator.mjs NAME`. A second argument `fixed` corrects the bug.
+// Tiny operators for the test kind Shop, each with one bug. Run `node operator.mjs NAME`; add `fixed` to fix the bug.
 import { randomBytes } from 'node:crypto';
 import { api, get, inform, workQueue } from './tiny-client.mjs';
 
@@ -65,7 +65,7 @@ const operators = {
     await create('configmaps', { metadata: { name: 'shop', ...(isFixed && ownedBy(shop)) } });
   },
 
-  /** Bug: relies on its Lease, although a write of a former leader may still arrive. */
+  /** Bug: assumes that its Lease makes it the only writer, although a former leader's write may still arrive. */
   async 'two-leaders'(shop) {
     await create('leases', { metadata: { name: 'shop-operator' }, spec: { holderIdentity: random() } });
     const naming = isFixed ? { name: 'worker' } : { generateName: 'worker-' };

@@ -11,10 +11,7 @@ import { stepsOf, testingFile } from './shake-operator.ts';
 
 const nothing = (): void => {};
 
-/**
- * Returns a function like `shakeOperator`. All operators with the same folder of steps share one cluster, which saves
- * cluster starts.
- */
+/** Returns a function like `shakeOperator`. To save time, operators with the same scenario share one cluster. */
 export function sharedShaker(t: Test): (operator: string, plans?: readonly string[]) => Promise<ShakeResult> {
   buildOnce();
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-shake-test-'));

@@ -1,5 +1,5 @@
 /**
- * Finds the target of a request to the port that serves Services by name.
+ * Finds the Service for an HTTP request, based on the request's Host header.
  *
  *     hello.default.localhost           →  Service hello, or the rules of Ingress hello
  *     9090.hello.default.localhost      →  port 9090 of the Service; a port's name works, too
@@ -7,7 +7,7 @@
  *     shop.localhost                    →  the Ingress with that host
  *     shop.example.com.localhost        →  the Ingress with the host shop.example.com
  *     shop.example.com                  →  the same
- *     localhost, 127.0.0.1              →  the rules without a host
+ *     localhost, 127.0.0.1              →  the Ingress rules that have no host
  */
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.ts';
@@ -34,8 +34,8 @@ export interface ServiceRoute {
 export type NameRoute =
   | ServiceRoute
   /**
-   * the Host header is not a local name. A web page can send such a request only by pointing its own name at this
-   * machine (DNS rebinding)
+   * the Host header is not a local name. This may be DNS rebinding: a website that points its own domain at this
+   * machine
    */
   | { readonly kind: 'refused' }
   | { readonly kind: 'unknown' }
@@ -111,7 +111,7 @@ function ingressRoute(ingresses: readonly Ingress[], host: string, path: string,
   return { kind: 'nowhere', why: `no rule of Ingress ${names} matches the path ${path}` };
 }
 
-/** Returns the first host in an Ingress' rules. A request by the Ingress' name uses this host. */
+/** Returns the first host in an Ingress' rules. Requests to `<ingress>.<namespace>.localhost` use this host. */
 const firstHostOf = ({ spec }: Ingress): string =>
   (spec?.rules?.find(({ host }) => host)?.host ?? '').toLowerCase().replace(/^\*/, 'any');
 
@@ -128,7 +128,7 @@ function hostlessRoute(name: string, path: string, objects: NamedObjects): NameR
   return chosen === undefined ? { kind: 'unknown' } : ingressRoute([chosen], name, path, objects);
 }
 
-/** `host` is the client's header. `path` has no query. */
+/** `host` is the request's Host header. `path` has no query string. */
 export function nameRoute(host: string | undefined, path: string, objects: NamedObjects): NameRoute {
   const { services, ingresses } = objects;
   const name = hostName(host);

@@ -72,7 +72,7 @@ const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer |
     second.maxConnections = connectionsMax;
     second.once('error', ({ code }: NodeJS.ErrnoException) => {
       if (code === 'EADDRINUSE') {
-        log.warn({ port }, `another program uses this port of ${hostV6}, so browsers may show it instead of Services`);
+        log.warn({ port }, `another program uses this port of ${hostV6}, so browsers may reach it instead of Services`);
       }
       resolve(undefined);
     });

@@ -60,7 +60,7 @@ export async function passRequest(
 ): Promise<void> {
   if (response.destroyed) throw new Error('the client has left');
   const headers = { ...grouped(passedHeaders(incoming)), ...forwardedHeaders(incoming), host };
-  delete (headers as OutgoingHttpHeaders)['expect']; // this server has already answered it
+  delete (headers as OutgoingHttpHeaders)['expect']; // this server has already sent 100 Continue
   const isChunked = incoming.headers['transfer-encoding'] !== undefined;
   const outgoing = startRequest({
     method: incoming.method,
@@ -79,7 +79,7 @@ export async function passRequest(
   else outgoing.end();
   const answer = await answered;
   response.writeHead(answer.statusCode ?? 502, answer.statusMessage, passedHeaders(answer).flat());
-  // send the headers at once, because the first bytes may come late, as with server-sent events
+  // send the headers at once, because the body may start much later, as with server-sent events
   response.flushHeaders();
   await pipeline(answer, response);
 }

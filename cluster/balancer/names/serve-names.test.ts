@@ -143,7 +143,7 @@ void t.test('Services are reachable by their names under .localhost, but not fro
     });
     incoming.end();
   });
-  t.equal(echoed, 'hello', 'a WebSocket passes');
+  t.equal(echoed, 'hello', 'a WebSocket upgrade is forwarded');
   if (hasIpv6Loopback) t.equal((await ask(port, host, { host: '::1' })).status, 201, 'browsers try ::1 first');
 
   const status = { loadBalancer: { ingress: [{ ip: '127.9.9.9' }] } };
@@ -193,14 +193,14 @@ void t.test('Services are reachable by their names under .localhost, but not fro
   const other = createServer();
   await new Promise<void>((resolve) => other.listen(port, '127.0.0.1', resolve));
   balancer = await start();
-  t.not(namesPortOf(layout), port, 'another program has the port');
+  t.not(namesPortOf(layout), port, 'a different port is used while another program has the original one');
   await balancer.stop();
   await new Promise((resolve) => other.close(resolve));
   balancer = await start();
   t.equal(namesPortOf(layout), port, 'the original port is used again once it is free');
 });
 
-void t.test('an upload whose client left while the balancer connected fails at once', async (t) => {
+void t.test('an upload fails at once if its client disconnected while the balancer was connecting', async (t) => {
   const incoming = Object.assign(new PassThrough(), { rawHeaders: [], headers: { 'content-length': '9' }, socket: {} });
   const response = new PassThrough().destroy();
   await once(response, 'close');

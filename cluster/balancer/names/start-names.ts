@@ -15,7 +15,7 @@ export async function startNames(layout: Layout, port: number, log: Log): Promis
   const latest = latestLayout(layout);
   const client = createKubeClient({
     servers: [...layout.replicas.map(({ apiUrl }) => apiUrl), layout.balancerUrl],
-    // the controller manager's user may list and watch all kinds
+    // use the controller manager's certificate, because that user may list and watch all kinds
     ...(await renewedPair(layout, 'controller-manager', log, 'ca')),
     userAgent: 'kuorum-names',
   });

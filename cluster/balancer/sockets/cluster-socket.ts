@@ -34,8 +34,8 @@ async function addressesOf(host: string): Promise<LookupAddress[]> {
 }
 
 /**
- * Returns a route through each node in `names`, and a fallback route through the router's socket, which is named
- * `nodes`. The fallback reaches pods that still run while their kubelet is down.
+ * Returns a route through each node in `names`, and a fallback route through the router, whose socket is named `nodes`.
+ * The fallback reaches pods that still run while their kubelet is down.
  */
 const routesThrough = (layout: Layout, names: readonly string[], target: Target): NodeRoute[] =>
   [...names, 'nodes'].map((node) => ({

@@ -21,7 +21,7 @@ export function portReservation(first: Layout): (port: number) => boolean {
     allReplicas(latest()).some(({ apiPort, clientPort, peerPort }) => [apiPort, clientPort, peerPort].includes(port));
 }
 
-/** Connects to the target of a port. With UDP, the result is a stream of datagrams. */
+/** Connects to the address to which a host port forwards. With UDP, the socket carries framed datagrams. */
 export type DialService = (to: HostPort['to'], protocol?: 'UDP') => Promise<Socket>;
 
 /** Returns a function that connects to a Service's port through a running node, whose Service proxy chooses the pod. */
@@ -32,7 +32,7 @@ export function serviceDialer(first: Layout): DialService {
     const layout = latest();
     const real = nodesOf(layout).filter(({ kind }) => kind === 'real');
     if (real.length === 0) throw new DialError(502, 'no node runs real containers');
-    // only the node itself can reach its own address
+    // if the target is a node's address, go through that node, because no other can reach it
     const owner = real.find(({ addresses }) => addresses.includes(to.host ?? ''));
     const nodes = owner === undefined ? real : [owner];
     const running = nodes.filter(({ name }) => stateOf(layout, name).state === 'running');

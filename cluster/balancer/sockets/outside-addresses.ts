@@ -2,7 +2,7 @@ import { networkInterfaces } from 'node:os';
 
 /**
  * Resolves `network.openOn` to this machine's current addresses.
- * Its items are `all`, names of network interfaces, and addresses.
+ * Each item of `openOn` is `all`, the name of a network interface, or an address.
  */
 export const outsideAddresses = (openOn: readonly string[], interfaces = networkInterfaces()): string[] =>
   Object.entries(interfaces).flatMap(([name, own = []]) =>

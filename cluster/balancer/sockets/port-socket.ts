@@ -43,7 +43,7 @@ export interface PortSocketOptions {
   readonly openOn?: readonly string[];
 }
 
-/** Returns a key that includes the address, because a port may be open at several. */
+/** Returns a map key that includes the address, because the same port may be open on several addresses. */
 const portKeyOf = (port: HostPort): string => `${port.address ?? host} ${portId(port)}`;
 
 const listenTcp = (port: number, address: string, accept: (client: Socket) => void): Promise<Server> =>
@@ -68,7 +68,7 @@ class OpenPorts {
   }
 
   /**
-   * Opens the wanted ports and closes the owner's other ports. Open connections stay.
+   * Opens the wanted ports and closes the owner's other ports. Existing connections stay open.
    * Resolves with the ports that could not be opened.
    */
   async set({ ports: wanted, owner = '' }: PortRequest): Promise<PortAnswer> {

@@ -7,7 +7,7 @@ import { onDatagram, writeDatagram } from '../../../node/router/datagrams.ts';
 import type { Target } from '../../../base/net/connect-target.ts';
 
 const flowsMax = 1000;
-/** Linux's conntrack also expires a UDP flow that has seen replies after this time. */
+/** The idle time after which a flow ends. Linux's conntrack uses the same for UDP flows that have seen replies. */
 const idleMs = 120_000;
 /** The maximum number of datagrams to buffer while connecting to the node. */
 const waitingMax = 16;
@@ -73,7 +73,7 @@ class UdpPort {
     return flow;
   }
 
-  /** Regularly ends idle flows while there are any. */
+  /** Periodically ends idle flows. The timer stops when no flows are left. */
   #checkLater(): void {
     this.#cancelCheck();
     this.#cancelCheck = systemClock.after(idleMs, () => {

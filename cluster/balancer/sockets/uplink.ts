@@ -10,7 +10,7 @@ import { planUplink, routesOutward, uplinkMissing } from './uplink-program.ts';
 
 const checkMs = 2000;
 const failuresMax = 3;
-/** A program that has run for this long works on this machine, so its exit does not count toward `failuresMax`. */
+/** If pasta or slirp4netns has run this long, it is known to work, so its exit does not count toward `failuresMax`. */
 const provenMs = 60_000;
 
 /** A wrapper that kills the program when stdin closes, which happens no matter how the balancer exits. */
@@ -22,9 +22,9 @@ kill $reader 2>/dev/null
 exit $code`;
 
 /**
- * Gives pods UDP and ping to outside networks; `outward-socket.ts` carries only TCP. All nodes route through the outer
- * network namespace, which this class connects to this machine's network. It runs pasta or slirp4netns for that, and
- * restarts the program whenever the namespace is recreated.
+ * Lets pods send UDP and ICMP to outside networks; `outward-socket.ts` carries only TCP. All nodes route through the
+ * outer network namespace, which this class connects to this machine's network. It runs pasta or slirp4netns for that,
+ * and restarts the program whenever the namespace is recreated.
  */
 export class Uplink {
   readonly #layout: Layout;
@@ -84,7 +84,7 @@ export class Uplink {
     child.once('close', (code) => {
       if (this.#child !== child) return;
       this.#child = undefined;
-      // if the namespaces have ended, this is not a failure. Otherwise the next check restarts the program
+      // the exit is expected if the namespace is gone. Otherwise the next check restarts the program
       if (this.#pid !== pid || namespacesOf(this.#layout).initOf('outer').pid !== pid) return;
       this.#pid = undefined;
       if (systemClock.monotonicMs() - startedMs < provenMs) this.#failures++;

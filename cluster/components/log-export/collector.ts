@@ -92,8 +92,8 @@ export class Collector {
   }
 
   /**
-   * Resolves when the collector has accepted or refused the logs. While it does not answer, or asks to wait, this tries
-   * again. Rejects when `signal` aborts. `onDelay` gets the reason of each failure.
+   * Resolves when the collector has accepted or refused the logs. Retries as long as it does not answer, or asks us to
+   * wait. Rejects when `signal` aborts. `onDelay` gets the reason of each failure.
    */
   async deliver(
     groups: readonly LogGroup[],

@@ -21,7 +21,7 @@ const withoutEmpty = (values: Readonly<Record<string, string | number | undefine
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined && value !== '')) as Attributes;
 
 /**
- * Returns an event as a log, with the attributes that the Collector's own receiver of events (`k8s_events`) gives it.
+ * Converts an Event to a log record, with the same attributes as the OpenTelemetry Collector's `k8s_events` receiver.
  */
 export function eventLog(event: Event): LogGroup {
   const { metadata, involvedObject: object, source = {} } = event;
@@ -60,7 +60,7 @@ export function eventLog(event: Event): LogGroup {
 const revisionOf = ({ metadata }: { metadata?: { resourceVersion?: string } }): number =>
   Number(metadata?.resourceVersion ?? 0);
 
-/** Watches the cluster's events. The API server keeps events for an hour, so a shorter interruption loses none. */
+/** Watches the cluster's events. The API server keeps them for an hour, so none is lost in a shorter outage. */
 export class EventFeed {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -68,14 +68,14 @@ export class EventFeed {
   /** the revision up to which events were buffered */
   #revision: number;
 
-  /** Begins after `revision`: 0 for all existing events. */
+  /** The feed starts with the first event after `revision`. Pass 0 to get all existing events. */
   constructor(client: KubeClient, revision: number, clock: Clock) {
     this.#client = client;
     this.#revision = revision;
     this.#clock = clock;
   }
 
-  /** Returns the buffered events without removing them, and the revision up to which no event is missing. */
+  /** Returns the buffered events without removing them, and the revision to resume from once they are exported. */
   peek(): { readonly groups: readonly LogGroup[]; readonly revision: number } {
     return { groups: this.#waiting.map(({ group }) => group), revision: this.#revision };
   }

@@ -140,7 +140,7 @@ void t.test(
     await arrived();
     await stop();
 
-    // a backlog of several chunks, in which lines and their parts cross the chunks' ends
+    // a backlog that is read in several chunks, so that lines and partial lines cross chunk boundaries
     const random = seededRandom(1);
     for (let i = 0; i < 400; i++) {
       const text = `${i} `.padEnd(10 + random.below(8000), 'x');

@@ -31,7 +31,7 @@ export interface ExporterOptions {
   readonly facts: Pick<PodFacts, 'resourceOf'>;
   readonly events?: Pick<EventFeed, 'peek' | 'drop'> | undefined;
   readonly collector: Pick<Collector, 'deliver'>;
-  /** attributes of every record's resource */
+  /** the OpenTelemetry resource attributes that all records get */
   readonly attributes: Attributes;
   readonly progress: Progress;
   readonly save: (progress: Progress) => void;
@@ -66,7 +66,7 @@ export class LogExporter {
   #found: readonly FoundLog[] = [];
   /** the index of the log with which the next batch begins, so that each log gets its turn */
   #turn = 0;
-  /** the losses: records that the collector refused, and bytes and parts of files that were deleted unread */
+  /** the losses: `records` that the collector refused, and `bytes` and rotated files (`parts`) deleted unread */
   #lost = { records: 0, bytes: 0, parts: 0 };
   #warnedMs = -Infinity;
 
@@ -162,7 +162,7 @@ export class LogExporter {
     const nowMs = this.#options.clock.nowMs();
     const chunk = readNextChunk(log, this.#positions.get(log.id), nowMs);
     if (chunk === undefined) {
-      // all rotated files are read. If the newest file is empty, move the position to its start
+      // all rotated files have been read. If the newest file is empty, move the position to its start
       const newest = this.#seen.get(log.id);
       if (newest?.size === 0) batch.positions.set(log.id, { file: newest.file, offset: 0, atMs: nowMs });
       return;

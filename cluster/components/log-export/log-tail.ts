@@ -17,13 +17,13 @@ export interface Position {
 /** A log that is appended to and rotated. */
 export interface GrowingLog {
   readonly path: string;
-  /** returns the paths of the older parts, the oldest first */
+  /** returns the paths of the rotated files, the oldest first */
   readonly older: () => readonly string[];
 }
 
 export interface Chunk {
   readonly bytes: Buffer;
-  /** true if this is the end of a complete file, whose last line needs no line break */
+  /** true if the chunk ends a rotated file, so its last line is complete even without a line break */
   readonly isEnd: boolean;
   readonly from: Position;
   /** true if lines between the last position and this chunk were deleted unread */
@@ -55,7 +55,7 @@ interface Place {
 
 /**
  * Returns where reading continues. Since the last read, a rotation may have renamed the file, and a later one may have
- * compressed it. Components' logs are rotated by copying and truncating them.
+ * compressed it. The log of a component is not renamed, but copied and then truncated.
  */
 function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Place {
   const fits = (each: string): boolean => {
@@ -68,7 +68,7 @@ function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Pl
   return successor === undefined ? { path: parts[0] ?? '', offset: 0, hasGap: true } : { path: successor, offset };
 }
 
-/** Returns the next bytes after a position, or from the beginning of the oldest part. Undefined if there are none. */
+/** Returns the next bytes after a position, or from the start of the oldest file. Undefined if there are none. */
 export function readNextChunk(log: GrowingLog, position: Position | undefined, nowMs: number): Chunk | undefined {
   const newest = find(log.path);
   if (position !== undefined && newest?.ino === position.file && newest.size === position.offset) return undefined;

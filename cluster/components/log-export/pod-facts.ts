@@ -95,7 +95,7 @@ export class PodFacts {
     try {
       const found = await Promise.race([pending, sleep(answerMsMax, this.#clock)]);
       if (!found) throw new Error('no answer');
-      // a new pod can have the name of a deleted one
+      // compare the uid, because a new pod can have the name of a deleted one
       return this.#remember(uid, found.metadata?.uid === uid ? found.metadata : readDeletedPod(folder)?.metadata);
     } catch (error) {
       pending.catch(() => {});

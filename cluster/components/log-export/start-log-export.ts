@@ -13,7 +13,7 @@ const stopMs = 3000;
 
 /**
  * Sends the cluster's logs to a collector, if one is configured.
- * Runs in a thread, because it must not delay connections.
+ * The export runs in a worker thread, so that it does not delay the connections that this process serves.
  */
 export function startLogExport(layout: Layout, log: Log): Part[] {
   try {

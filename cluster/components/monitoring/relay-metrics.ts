@@ -7,8 +7,8 @@ import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { monitoredParts, monitoredPorts, monitoringSocket } from '../../state/layout/monitored-ports.ts';
 
 /**
- * Forwards the metrics ports on each replica's address in the nodes' network to that replica.
- * This process must run in that network.
+ * Lets pods scrape the replicas' metrics. Each replica has an address in the nodes' network; this listens on the
+ * metrics ports there and forwards connections to the replica. This process must run in that network.
  */
 export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
   const relays: Relay[] = [];
@@ -20,7 +20,7 @@ export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
       }
     }
   } catch (error) {
-    // namespaces that an older version created lack the replicas' addresses until all nodes have been restarted
+    // network namespaces created by an older version lack the replicas' addresses until all nodes have been restarted
     log.warn({ error: messageOf(error) }, 'pods cannot read the metrics of replicas');
   }
   return {

@@ -36,8 +36,8 @@ export function dataDirFor({ folder, isDefault }: ClusterFolder): string {
 }
 
 /**
- * Gives the copy of a project its own copy of the cluster. Nodes start from scratch, and users' kubeconfigs keep
- * pointing to the original.
+ * A copied project folder still links to the original's cluster, so this copies the cluster too. The copy's nodes start
+ * from scratch, and users' kubeconfigs keep pointing to the original cluster.
  */
 async function copyCluster(folder: string, original: string, say: ReportProgress): Promise<void> {
   const from = resolveDataDir(folder);
@@ -93,7 +93,7 @@ export async function withClusterFolder<T>(
       if (isLinked) {
         linkTo(dataDir, folder);
         noteOrigin(dataDir, { links: realpathSync(folder) });
-        // the user starts the cluster although its project is gone, so detach the cluster from the project
+        // the project folder was deleted or moved, but the cluster is still in use, so forget that folder
       } else if (hasLostProject(dataDir)) noteOrigin(dataDir, { links: undefined });
       return await work(dataDir);
     } finally {

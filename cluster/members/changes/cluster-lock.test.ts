@@ -33,7 +33,7 @@ void t.test('withClusterLock waits for the lock, and names the holder’s proces
   end();
   await second;
   t.strictSame(done, ['first', 'second']);
-  t.strictSame(readdirSync(dir), [], 'nothing stays behind');
+  t.strictSame(readdirSync(dir), [], 'no lock file is left');
 });
 
 void t.test('withClusterLock takes over a dead process’ lock', async (t) => {

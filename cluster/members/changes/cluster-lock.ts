@@ -13,7 +13,7 @@ import { finishWork } from './unfinished-work.ts';
 const timeoutMs = 20_000;
 const pauseMs = 100;
 
-/** Called once if a command must wait, with the process that holds the lock. */
+/** Called once if a command must wait for the lock. `pid` is the process that holds it. */
 type Waiting = (pid: number) => void;
 
 async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): Promise<DataDirLock> {
@@ -44,7 +44,7 @@ async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): P
 
 /**
  * Does `work` while no other command changes the cluster in `dataDir`. Otherwise two commands could both see that a
- * replica does not run, and start it twice. It takes over the lock of a dead process.
+ * replica does not run, and start it twice. A lock held by a dead process is taken over.
  */
 export async function withClusterLock<T>(
   dataDir: string,
@@ -72,7 +72,7 @@ export async function changeCluster<T>(
   change: (layout: Layout) => Promise<T>,
   say: ReportProgress,
 ): Promise<T> {
-  loadState(dataDir); // check first, because the lock would create a missing folder
+  loadState(dataDir); // throws if there is no cluster. Check first, because locking would create the folder
   return withClusterLock(dataDir, async () => {
     await finishWork(loadState(dataDir), say);
     return change(loadState(dataDir));

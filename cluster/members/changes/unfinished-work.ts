@@ -7,7 +7,7 @@ import type { ReportProgress } from '../set-aside.ts';
 
 /**
  * An in-progress change that affects all replicas, recorded in <data-dir>/unfinished.json. The command writes the file
- * before the first step and deletes it after the last. If it is interrupted, the next command finishes the change,
+ * before the first step and deletes it after the last. If the command is killed, the next one finishes the change,
  * because a half-done change would leave replicas of two different clusters. Steps are safe to repeat.
  */
 export type Work =
@@ -17,7 +17,7 @@ export type Work =
 const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'unfinished.json');
 
 async function perform(layout: Layout, work: Work, say: ReportProgress): Promise<void> {
-  // load these modules only now, because both load the whole store
+  // import these modules lazily, because both pull in all the code of the store
   if (work.kind === 'restore') (await import('./restored-stores.ts')).swapInRestoredStores(layout, say);
   else {
     const { continueAlone } = await import('./continue-alone.ts');

@@ -47,7 +47,7 @@ export interface ClusterStatus {
   readonly boundary?: ProcessStatus;
   readonly replicas: readonly ReplicaStatus[];
   readonly nodes: readonly NodeStatus[];
-  /** the process of all nodes, if they share one */
+  /** the process that runs all nodes, if they share one */
   readonly fleet?: ProcessStatus;
   /** the holder of each controller's Lease, or '' if there is none; null if the API does not answer */
   readonly leaders: Readonly<Record<string, string>> | null;
@@ -106,16 +106,16 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly problems: readonly string[];
   readonly apiReady: boolean;
   /**
-   * the last replacement of its damaged member. Null if there was none, or if it ended over a day ago and its old data
-   * is gone
+   * the last time that its store member was replaced because of damage. Null if that never happened, or if it ended
+   * over a day ago and the old data is gone
    */
   readonly healing: HealingStatus | null;
   /**
-   * why it cannot start with its data, or null without damage. `repair` is the command that fixes it, or null if it
-   * heals automatically
+   * the data damage that keeps the replica from starting, or null. `repair` is the command that fixes the damage, or
+   * null if the replica heals automatically
    */
   readonly damage: { readonly cause: string; readonly repair: string | null } | null;
-  /** a change of its member that is under way, or was interrupted; absent otherwise */
+  /** its membership change, if one is under way or was interrupted; absent otherwise */
   readonly change?: 'joins' | 'leaves';
   /** true if its member has no vote yet; absent if the member does not answer */
   readonly isLearner?: boolean;
@@ -252,7 +252,7 @@ export async function apiView(layout: Layout): Promise<ApiView | undefined> {
 }
 
 /**
- * Returns the leader change with the highest term, if possible from the leader itself, which knows why it campaigned.
+ * Returns the leader change with the highest term. Prefers the leader's own report, which says why it campaigned.
  */
 export function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange | null {
   const changes = replicas.flatMap((replica) => {

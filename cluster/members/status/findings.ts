@@ -72,7 +72,7 @@ async function checkSocket(runtime: string): Promise<Finding> {
   return warning('runtime', `containers are simulated, because ${endpoint} is unusable: ${problem.what}`, problem.next);
 }
 
-/** Finds data of an unknown version, and lost data. */
+/** Reports replicas whose data is lost, or is in a format that this version cannot read. */
 export function checkData(layout: Layout): Finding[] {
   if (!hasOwnStore(layout.config)) return [ok('data', 'the data is in the etcd of store.endpoints')];
   const findings: Finding[] = [];
@@ -89,7 +89,7 @@ export function checkData(layout: Layout): Finding[] {
     : [ok('data', 'every replica has its data, in a format that this version reads')];
 }
 
-/** Finds leftovers of crashes, and components that run but are unhealthy. */
+/** Reports components that are crashed, stopped, paused or unhealthy, and machines missing for a quorum. */
 export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const components = everyComponent(layout);
   const states = components.map((component) => stateOf(layout, component));
@@ -102,7 +102,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     const start = (component in damages && repairOf(layout, component)) || `kuorum start ${component}`;
     if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${component} ${reason}`, start));
     else if (reason !== undefined && running > 0 && componentsOf(layout).includes(component)) {
-      findings.push(warning('processes', `${component} does not run: ${reason}`, start));
+      findings.push(warning('processes', `${component} is not running: ${reason}`, start));
     }
   }
   if (running > 0) {

@@ -1,4 +1,4 @@
-/** The report of a machine about itself, and the call that asks the others for theirs. */
+/** Builds this machine's status report, and asks the other machines for their reports. */
 import { join } from 'node:path';
 import { systemClock } from '../../../base/clock.ts';
 import { longWaits } from '../../../base/time/long-wait.ts';
@@ -28,8 +28,8 @@ export interface MachineReport {
   /** absent if the machine runs an older version */
   readonly facts?: MachineFacts;
   /**
-   * how far its clock is ahead of the asking machine's. The round trip makes the measurement inexact, so this is a
-   * lower bound of the skew
+   * how far the reporting machine's clock is ahead of the asking machine's. Skew that the round-trip time could explain
+   * is not counted, so the real skew may be larger
    */
   readonly clockAheadMs?: number;
 }
@@ -38,7 +38,7 @@ export interface MachineFacts {
   readonly version: string;
   readonly nowMs: number;
   readonly table: MachineTable;
-  /** true if a worker reaches an API server that works */
+  /** true if this machine is a worker and can reach a ready API server */
   readonly isServed: boolean;
   readonly copies: readonly RefusedCopy[];
   readonly settings: Readonly<Record<string, string>>;
@@ -47,13 +47,13 @@ export interface MachineFacts {
   readonly hasWaitingKeys?: boolean;
 }
 
-/** The answers of the other machines, by their keys. */
+/** The answers of the other machines, indexed by `Machine.key`. */
 export type Reports = ReadonlyMap<string, RemoteResult<MachineReport>>;
 
 const dialMs = 3000;
 const askMs = 8000;
 
-/** True if one of this machine's API servers is ready, which needs a majority. A worker checks through its balancer. */
+/** True if a local API server is ready, which implies that the store has a quorum. A worker asks via its balancer. */
 export async function isServing(layout: Layout): Promise<boolean> {
   const ports = layout.replicas.length > 0 ? layout.replicas.map(({ apiPort }) => apiPort) : [layout.config.port];
   return (await Promise.all(ports.map((port) => apiReadiness(layout, port)))).includes(undefined);
@@ -82,7 +82,7 @@ export async function ownReport(layout: Layout): Promise<MachineReport> {
 
 const request = { service: 'status' };
 
-/** Dials the machine from this process, so that it works while this machine's components are stopped. */
+/** Asks a machine over a new connection, not over the link. This works even if the local components are stopped. */
 export async function askDirectly(
   { dataDir }: Layout,
   { key }: Pick<Machine, 'key'>,
@@ -102,7 +102,7 @@ export async function askDirectly(
 async function askByLinkOrDirectly(layout: Layout, machine: Machine): Promise<RemoteResult<MachineReport>> {
   if (haltOf(layout.dataDir) !== undefined)
     return { state: 'not asked', why: 'this machine is no longer in the cluster' };
-  // the link also reaches machines that cannot be dialed
+  // prefer the link, because it also reaches machines that accept no incoming connections
   if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
   try {
     return { state: 'answered', answer: await askLink<MachineReport>(layout, machine, request, askMs) };
@@ -120,7 +120,7 @@ async function ask(layout: Layout, machine: Machine): Promise<RemoteResult<Machi
   return { ...asked, answer: { ...asked.answer, clockAheadMs } };
 }
 
-/** Asks these machines at the same time, by default all others. */
+/** Asks the machines for their reports in parallel. The default is every machine except this one. */
 export async function askMachines(layout: Layout, machines = otherMachines(layout.config.machines)): Promise<Reports> {
   return new Map(
     await Promise.all(

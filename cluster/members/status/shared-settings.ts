@@ -35,12 +35,12 @@ export function sharedSettingsOf({ config, replicas }: Layout): Record<string, s
 }
 
 /**
- * The hashes of the keys that decrypt each resource, keyed by resource names such as `secrets.` and `*.apps`. The first
- * key of each list also encrypts.
+ * Maps a resource name, such as `secrets.` or `*.apps`, to the hashes of its encryption keys. All keys in a list can
+ * decrypt, and the first one is used to encrypt.
  */
 export type KeyHashes = Readonly<Record<string, readonly string[]>>;
 
-/** Stands for the provider `identity`. */
+/** Takes the place of a key hash for the provider `identity`, which does not encrypt. */
 export const unencrypted = 'unencrypted';
 
 interface EncryptionFile {
@@ -98,7 +98,7 @@ export const notedKeys = (layout: Layout): KeyHashes | undefined => readLinkFile
 export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> =>
   notedKeys(layout) ?? configuredKeys(layout.config);
 
-/** True if the API servers reload their keys, and have not loaded the file's current keys yet. */
+/** True if automatic reload is on, but the API servers have not loaded the file's current keys yet. */
 export async function hasWaitingKeys(layout: Layout): Promise<boolean> {
   if (layout.config.flags['kube-apiserver'][`${flag}-automatic-reload`] !== 'true') return false;
   const configured = await configuredKeys(layout.config);

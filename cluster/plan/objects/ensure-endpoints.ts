@@ -21,6 +21,6 @@ export async function ensureEndpoints(client: KubeClient, wanted: Endpoints): Pr
   const found = await all.get(wanted.metadata?.name ?? '', wanted.metadata?.namespace);
   if (addressesOf(found) === addressesOf(wanted)) return;
   await all.update({ ...found, subsets: wanted.subsets }).catch((error: unknown) => {
-    if (!isConflict(error)) throw error; // another `kuorum up` has just done it
+    if (!isConflict(error)) throw error; // another `kuorum up` has just updated them
   });
 }

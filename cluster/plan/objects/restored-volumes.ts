@@ -10,8 +10,8 @@ import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 
 /**
- * A backup has the objects of volumes, but not their files. If it was restored into another folder, this copies the
- * volumes from their original location. Nodes report any volumes that are missing there too.
+ * Copies volumes from their original location after a restore into another folder, because a backup contains the
+ * PersistentVolumes but not their files. If the original is gone too, the node reports the volume as missing.
  */
 export async function copyRestoredVolumes(
   client: KubeClient,

@@ -18,9 +18,9 @@ const eventLease = 1n;
 /** The library has no option that accepts a file without a hash. */
 const restoreAdvice = ' with the command `kuorum restore --skip-hash-check`';
 
-/** Writes the objects into a file for new clusters. It has the format of etcd's snapshots. */
+/** Writes the objects into a file from which new clusters can start. The file has etcd's snapshot format. */
 export function saveSnapshotFile(state: StoredState, file: string): Promise<void> {
-  // drop heartbeat keys, because the holders of these Leases do not exist in a new cluster
+  // drop Leases and heartbeat keys, because the processes that hold them do not exist in a new cluster
   const kept = [...state].filter(([key]) => !isHeartbeatKey(key) && !key.startsWith(leasesPrefix));
   const puts = kept.map(([key, { value, lease }]) => ({
     put: { key: Buffer.from(key), value, ...(lease !== '0' && { lease: eventLease }) },
@@ -28,7 +28,7 @@ export function saveSnapshotFile(state: StoredState, file: string): Promise<void
   return writeBackup(file, [{ leaseGrant: { ID: eventLease, TTL: eventSeconds } }, ...puts]);
 }
 
-/** Creates the stores of a new cluster from a snapshot file. Throws a UserError if the file is not one. */
+/** Creates the stores of a new cluster from a snapshot file. Throws a UserError if the file is not a snapshot. */
 export async function beginWithSnapshotFile(config: ClusterConfig, file: string): Promise<Layout> {
   checkBackupFile(file, restoreAdvice);
   const salt = randomBytes(16).toString('hex');

@@ -13,14 +13,14 @@ import { apiReadiness } from '../../members/status/api-readiness.ts';
 
 /**
  * Returns why the node is not ready, or undefined.
- * Its status may come from an earlier kubelet, so the kubelet must answer, too.
+ * The Ready condition may be left over from an earlier kubelet process, so this also checks that the kubelet answers.
  */
 export async function nodeReadiness(client: KubeClient, name: string): Promise<string | undefined> {
   try {
     const { status } = await client.resource<Node>(nodes).get(name);
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
     if (ready?.status !== 'True') return `Ready is ${ready?.status ?? 'not set'}`;
-    // kubelets of old clusters have no port
+    // in clusters of older Kuorum versions, kubelets have no port
     if (status?.daemonEndpoints?.kubeletEndpoint?.Port) {
       await client.request('GET', `/api/v1/nodes/${name}/proxy/configz`);
     }
@@ -52,7 +52,7 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
   return async (name) => {
     const replica = layout.replicas.find((each) => each.name === name);
     if (replica !== undefined) {
-      // record each start at once, because this process may die after the replicas have accepted writes
+      // record at once that the replica has a Raft log: it may accept writes, and this process may die at any time
       if (!noted.has(name) && hasLog(replica)) {
         noteStarted(layout);
         noted.add(name);
@@ -63,7 +63,7 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
     }
     if (name === routerName) return undefined;
     if (name === linkName) return linkReadiness(layout);
-    // do not check the balancer and the nodes before an API server is ready, because that would slow its start
+    // do not check the balancer and the nodes before an API server is ready, because that slows the server's start
     if (!isServed) return 'no API server is ready';
     if (name === 'front') return apiReadiness(layout, layout.config.port);
     return name === fleetName ? fleetReadiness(layout, client) : nodeReadiness(client, name);

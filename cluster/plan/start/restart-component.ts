@@ -24,8 +24,8 @@ const pauseMs = 200;
 const graceMs = 10_000;
 
 /**
- * True if the replica's API server is ready, and its member votes and follows a leader. Readiness alone is not enough,
- * because the API server may be using another replica's member.
+ * True if the replica's API server is ready, and its store member is a voter that knows a leader. Readiness alone is
+ * not enough, because the API server may be using another replica's member.
  */
 async function isHealthy(layout: Layout, replica: ReplicaPlace): Promise<boolean> {
   if ((await apiReadiness(layout, replica.apiPort, askTimeoutMs)) !== undefined) return false;
@@ -43,8 +43,8 @@ export async function healthyOf(layout: Layout, replicas: readonly ReplicaPlace[
 }
 
 /**
- * Returns the replicas that vote according to the store. Returns none without a majority. Also returns none on a single
- * machine, where membership.json has this information.
+ * Returns the replicas that the store lists as voters; none if the store has no quorum. Also returns none in a
+ * single-machine cluster, where membership.json records the voters.
  */
 export async function votingInStore(layout: Layout): Promise<string[]> {
   if (layout.config.machines === undefined || layout.replicas.length === 0) return [];
@@ -66,8 +66,8 @@ async function untilDispensable(layout: Layout, name: string): Promise<void> {
 }
 
 /**
- * Refuses if a running node cannot see this program's files. A node has its own /tmp and /run, with only the folders
- * that it needed at its start.
+ * Throws if a running node cannot see this program's files. A node has a private /tmp and /run, which contain only the
+ * folders that the node needed when it started.
  */
 export function checkNodesSeeProgram(layout: Layout): void {
   for (const { name } of layout.nodes) {
@@ -77,14 +77,14 @@ export function checkNodesSeeProgram(layout: Layout): void {
     if (!hidden) continue;
     throw new UserError(
       `Nothing was changed: ${name} cannot see ${hidden}. Install Kuorum and Node.js outside of /tmp and /run, or ` +
-        `end the node's containers with \`kuorum stop ${name}\` and start it after the upgrade`,
+        `run \`kuorum stop ${name}\`, which ends its containers, and start the node after the upgrade`,
     );
   }
 }
 
 /**
- * Stops a running component and starts it from this command's installation. A node's containers keep running. Without
- * `lease`, it restarts the component even if that causes an outage.
+ * Restarts a running component with the Kuorum installation that runs this command. A node's containers keep running.
+ * Without `lease`, it restarts the component even if that causes an outage.
  */
 export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
   const isReplica = layout.replicas.some((replica) => replica.name === name);
@@ -103,7 +103,7 @@ export async function restartComponent(layout: Layout, name: string, lease: Chan
     const next = `The other components keep running. Run \`kuorum start ${name}\` with the old or the new version`;
     throw new UserError(`${messageOf(error)}\n${next}`, 1, { cause: error });
   });
-  // the next machine may restart only when this one's replicas are back
+  // after a restart of the link, wait for this machine's replicas, so that the next machine can restart safely
   if (name !== linkName || lease === undefined) return;
   const running = layout.replicas.filter((replica) => mayAnswer(layout, replica.name));
   await Promise.all(running.map((replica) => endStart(layout, runningStart(layout, replica.name))));

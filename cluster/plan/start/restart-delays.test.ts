@@ -1,7 +1,10 @@
 import t from 'tap';
 import { RestartDelays } from './restart-delays.ts';
 
-/** Returns the seconds that the component stays down after each of its runs, which last `runsS`. */
+/**
+ * Returns how long the component stays down after each crash. `runsS` lists how long it runs before each crash. All
+ * times are in seconds.
+ */
 function downtimes(runsS: readonly number[]): number[] {
   const delays = new RestartDelays();
   let nowS = 0;

@@ -18,7 +18,7 @@ import { lastLogLines, logBytesOf, logFileOf, stateOf } from '../../processes/pr
 import { startComponent } from '../../processes/real-nodes.ts';
 import { plainName } from '../../state/layout/component-names.ts';
 
-/** Long enough for a busy machine. A process that exits is reported at once. */
+/** Long enough for a busy machine. If the process exits, the wait fails at once instead of timing out. */
 const readyTimeoutMs = 180_000;
 const pollMs = 100;
 
@@ -27,11 +27,11 @@ export interface Start {
   readonly atMs: number;
   /** the log's length before the start */
   readonly logBytes: number;
-  /** resolves when its process runs. A node may need new namespaces first */
+  /** resolves once the component's process is running. For a node, Linux namespaces may have to be created first */
   readonly begun: Promise<void>;
 }
 
-/** Lets the caller wait for a component that runs already. */
+/** Returns a `Start` for a component that is already running, so that the caller can wait for its readiness. */
 export function runningStart(layout: Layout, component: string): Start {
   const logBytes = logBytesOf(layout, component);
   return { component, atMs: systemClock.monotonicMs(), logBytes, begun: Promise.resolve() };
@@ -56,7 +56,7 @@ function whyEnded(layout: Layout, { component, logBytes }: Start): UserError {
   );
 }
 
-/** Waits until `ready` confirms that the component works. If its process ends, throws with its last message. */
+/** Waits until `ready` confirms that the component works. If the process exits, throws with its last log output. */
 export const untilReady = (layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> =>
   longWaits.during(`${plainName(start.component)} to become ready`, pollUntilReady(layout, start, ready));
 

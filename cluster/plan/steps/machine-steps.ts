@@ -1,4 +1,4 @@
-/** The steps that concern other machines and their table. */
+/** The steps that involve other machines or the table of machines. */
 import type { Node } from '../../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
@@ -27,9 +27,9 @@ async function pollUntil(isDone: () => boolean): Promise<boolean> {
 }
 
 /**
- * Waits briefly for a majority of the machines, and skips the remaining steps if none forms. A start must not wait
- * long, because someone may have to start the other machines by hand. The components become ready later, when a
- * majority answers.
+ * Waits briefly for a majority of the machines, and skips the remaining steps if none forms. Starting this machine must
+ * not block for long, because someone may still have to start the others by hand. The components become ready later,
+ * when a majority answers.
  */
 export const waitForMajority: StepKind = {
   text: () => 'connect to a majority of the machines',
@@ -45,8 +45,8 @@ export const waitForMajority: StepKind = {
 };
 
 /**
- * Asks another machine's link to plan and perform a removal, because a leaving machine loses access to the store
- * midway. `steps` is the remover's plan.
+ * Asks the link process of `remover` to plan and perform the removal of `gone`. A machine cannot remove itself, because
+ * it would lose access to the store midway. `steps` is the remover's plan.
  */
 export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: readonly string[] }> = {
   text: ({ remover, gone, steps }) =>
@@ -67,7 +67,7 @@ export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: rea
 
 export const changeMachines: StepKind<{ machines: readonly Machine[]; change: Partial<Machine> }> = {
   changesMembers: true,
-  text: ({ machines }) => `record the voters of ${list(machines.map(({ name }) => name))}`,
+  text: ({ machines }) => `record which replicas vote on ${list(machines.map(({ name }) => name))}`,
   async perform({ machines, change }, { layout, options }) {
     const keys = machines.map(({ key }) => key);
     const table = await options.changeTable!((now) => withChanged(now, keys, change));

@@ -23,7 +23,7 @@ import { restartComponent } from '../start/restart-component.ts';
 import { runningStart, startNow, untilReady } from '../start/start-one.ts';
 import { type StepKind, list } from './step-kind.ts';
 
-/** Finishes an interrupted restore or recovery. That changes the members, so the other steps are planned afterwards. */
+/** Finishes an interrupted restore or recovery. It changes the store's membership, so other steps are planned later. */
 export const finish: StepKind<{ work: Work['kind'] }> = {
   text: ({ work }) => `finish the interrupted \`kuorum ${work}\`, then plan the other steps`,
   perform: (_, { layout, say }) => finishWork(loadState(layout.dataDir), say),
@@ -61,7 +61,7 @@ export const save: StepKind<{ changed: readonly string[] | undefined; origin: Or
     keepSchedulerFile(layout);
     if (origin !== undefined) noteOrigin(layout.dataDir, origin);
     removeLeftoverCgroups();
-    return endUnusedNamespaces(layout); // the next node to start recreates them with the new settings
+    return endUnusedNamespaces(layout); // the next node to start recreates the namespaces with the new settings
   },
 };
 
@@ -94,7 +94,7 @@ export const start: StepKind<{ component: string; mayStartRouter?: boolean }> = 
 export const restart: StepKind<{ component: string; leads: boolean; allowsOutage: boolean }> = {
   text({ component, leads }) {
     if (component.startsWith('node-')) return `restart the kubelet of ${component}`;
-    return `restart ${component}${leads ? ', which leads now' : ''}`;
+    return `restart ${component}${leads ? ', the current leader' : ''}`;
   },
   async perform({ component, allowsOutage }, { layout, lease }, report) {
     await restartComponent(layout, component, allowsOutage ? undefined : lease);
@@ -133,7 +133,7 @@ export const objects: StepKind = {
 };
 
 export const nodes: StepKind = {
-  text: () => 'match the Node objects with nodes.count and nodes.groups',
+  text: () => 'make the Node objects match nodes.count and nodes.groups',
   perform: (_, { layout, client }) => untilAnswered(() => ensureWantedNodes(client(), layout.config)),
 };
 

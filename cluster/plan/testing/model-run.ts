@@ -64,7 +64,7 @@ const copyOf = (host: Host): Host => ({ ...host, replicas: host.replicas.map((re
 
 export class ModelRun {
   readonly trace: string[] = [];
-  /** the commands that ran to their end, by their first word */
+  /** the first word of each command that completed successfully */
   readonly completed: string[] = [];
   readonly #random: Random;
   readonly #world: World;
@@ -102,7 +102,7 @@ export class ModelRun {
     return list[this.#random.below(list.length)];
   }
 
-  /** Simulates a client's write, and expires the lease if its holder has ended or is cut off. */
+  /** Simulates a client's write. Also expires the lease on /kuorum/change if its holder has ended or is cut off. */
   #write(): void {
     for (const store of this.#world.stores()) {
       const holder = this.#running.find(({ command }) => command === store.log.lease)?.command;
@@ -111,7 +111,7 @@ export class ModelRun {
     }
   }
 
-  /** Rule 1: unless a fault is to blame, `action` leaves every majority serving. */
+  /** Runs `action` and checks rule 1: a majority that was serving still serves, unless a fault has occurred. */
   #guarded(action: () => void): void {
     const world = this.#world;
     const { faults } = world;
@@ -132,7 +132,7 @@ export class ModelRun {
     this.#interrupt(({ command }) => command.host === host);
   }
 
-  /** True if the loss of one copy of the data cannot lose a write. */
+  /** True if the cluster would still have every write after the host lost its copy of the data. */
   #hasSpareCopy(host: Host): boolean {
     const store = this.#world.storeOf(host);
     if (store === undefined || this.#running.length > 0 || store.log.members.length > store.reached.length)
@@ -163,8 +163,8 @@ export class ModelRun {
   }
 
   /**
-   * Takes a snapshot of a machine's disk, or rolls the disk back to the last snapshot. A real leader detects a rollback
-   * only if it was elected before the rollback, so the model decides at random whether it is detected.
+   * Takes a snapshot of a machine's disk, or rolls the disk back to the last snapshot. In a real cluster, only a leader
+   * elected before the rollback detects it, so the model decides at random whether it is detected.
    */
   #rollBack(any: Host): void {
     const snapshot = this.#snapshot;
@@ -285,7 +285,7 @@ export class ModelRun {
     });
   }
 
-  /** Checks rule 5. Returns the sentence of `kuorum status` about tolerated failures. */
+  /** Checks rule 5: `kuorum status` tells the truth about which failures the cluster survives. Returns that text. */
   #checkStatus(host: Host): string {
     if (host.table === undefined || isRemovedOrHalted(host)) return '';
     const reports = askMachines(this.#world, host);
@@ -313,7 +313,7 @@ export class ModelRun {
     }
   }
 
-  /** Rule 4: the faults end, and the user runs only the commands that `kuorum status` or a refusal suggests. */
+  /** Checks rule 4: once the faults end, the user can heal the cluster by following `kuorum status` and errors. */
   #calm(): void {
     const world = this.#world;
     this.trace.push('the faults end');
@@ -331,7 +331,7 @@ export class ModelRun {
         this.#finishCommands();
       }
     }
-    throw new Violation(4, this.#trouble() ?? 'the cluster needed too many rounds');
+    throw new Violation(4, this.#trouble() ?? 'the cluster needed too many rounds to become healthy');
   }
 
   #followAdvice(host: Host): void {

@@ -4,7 +4,7 @@ import { shiftWallClock } from '../../../base/time/wall-clock-shift.ts';
 /** For tests: the path of a file with the milliseconds by which to shift this process' wall clock. */
 const shiftFile = process.env['KUORUM_CLOCK_SHIFT_FILE'] ?? '';
 
-/** Shifts the clock by the file's current value. Each thread has its own clock. */
+/** Shifts the calling thread's clock by the file's current value. Other threads are not affected. */
 export function applyClockShift(): void {
   if (shiftFile === '') return;
   try {
@@ -15,7 +15,7 @@ export function applyClockShift(): void {
 }
 
 /**
- * Calls `action` at each SIGUSR2, after which the file must be read again. The returned function removes the listener.
+ * Calls `action` at each SIGUSR2, which signals that the file has changed. The returned function removes the listener.
  * Worker threads do not receive signals.
  */
 export function onClockFault(action: () => void): () => void {

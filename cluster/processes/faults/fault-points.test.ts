@@ -5,7 +5,7 @@ import { FaultPoints, faultPointNames } from './fault-points.ts';
 import { serveFaultPoints } from './fault-server.ts';
 import { parseFaultTerms } from './fault-terms.ts';
 
-void t.test('terms are parsed as gofail parses them', (t) => {
+void t.test('fault point expressions ("terms") are parsed as gofail parses them', (t) => {
   const always = { chance: 1, count: Infinity, sleepMs: 0, errorCode: '' };
   const cases: Record<string, object[]> = {
     off: [{ ...always, action: 'off' }],
@@ -28,7 +28,7 @@ void t.test('terms are parsed as gofail parses them', (t) => {
   t.end();
 });
 
-void t.test('a fault point acts until its counts are used up', async (t) => {
+void t.test('a fault point runs each action as often as its count says, then stops', async (t) => {
   let deaths = 0;
   const points = new FaultPoints({ log: silentLog, die: () => deaths++ });
   t.equal(points.reach('walBeforeSync'), undefined, 'nothing is armed');

@@ -44,7 +44,7 @@ export class FaultPoints {
     return (faultPointNames as readonly string[]).includes(name);
   }
 
-  /** Returns '' if the point has no action. */
+  /** Returns the text that the point was armed with; '' if it is not armed. */
   termOf(point: FaultPoint): string {
     return this.#armed.get(point)?.text ?? '';
   }

@@ -6,8 +6,8 @@
  *     return("ENOSPC")               the disk returns this error; error("EIO") does the same
  *     off
  *
- * An optional prefix `5%` sets the chance, and `3*` the number of times. `->` joins steps. The next one begins when
- * the count of the previous one is used up, as in `2*off->1*panic`.
+ * The optional prefix `5%` sets the probability of the action, and `3*` how many times it runs. `->` chains actions:
+ * each begins when the previous one has used up its count. So `2*off->1*panic` panics on the third hit.
  */
 export interface FaultTerm {
   readonly action: 'off' | 'panic' | 'sleep' | 'return';
@@ -16,7 +16,7 @@ export interface FaultTerm {
   readonly errorCode: string;
   /** a number from 0 to 1 */
   readonly chance: number;
-  /** Infinity for always */
+  /** how many times the action runs; Infinity for no limit */
   readonly count: number;
 }
 

@@ -1,7 +1,7 @@
 import type { Backend, WriteOp } from '../../../store/backend/backend.ts';
 import type { FaultPoint } from './fault-points.ts';
 
-/** Only the clean-up after a compaction deletes the records of revisions, whose keys begin with `r`. */
+/** Detects a compaction's clean-up: nothing else deletes revision records, whose keys begin with `r`. */
 const dropsRevision = ({ key, value }: WriteOp): boolean => value === undefined && key[0] === 'r'.charCodeAt(0);
 
 /** Returns a backend whose batches and defragmentations trigger fault points. */

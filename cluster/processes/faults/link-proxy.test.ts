@@ -7,7 +7,7 @@ import { LinkProxy } from './link-proxy.ts';
 
 type Teardown = { teardown(fn: () => unknown): unknown };
 
-/** An echo server, a link to it, and a client through the link. */
+/** Starts an echo server and a LinkProxy in front of it. `dial` connects a client through the proxy. */
 async function setUp(t: Teardown): Promise<{ link: LinkProxy; dial: () => Promise<Client> }> {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
@@ -54,7 +54,7 @@ void t.test('a link in pass mode forwards bytes both ways', async (t) => {
   t.equal(client.received, 'hello');
 });
 
-void t.test('a link in drop mode closes nothing, and delivers the held data once it is in pass mode', async (t) => {
+void t.test('a link in drop mode keeps connections open, and holds data until it switches to pass mode', async (t) => {
   const { link, dial } = await setUp(t);
   const before = await dial();
   before.socket.write('a');
@@ -86,7 +86,7 @@ void t.test('a link in delay mode keeps bytes in order, even across a switch to 
   t.equal(client.received, '012');
 });
 
-void t.test('a resetting link closes existing and new connections', async (t) => {
+void t.test('a link in reset mode closes existing and new connections', async (t) => {
   const { link, dial } = await setUp(t);
   const before = await dial();
   before.socket.write('x');
@@ -102,7 +102,7 @@ void t.test('a resetting link closes existing and new connections', async (t) =>
   t.equal(after.received, 'y');
 });
 
-void t.test('the end of a connection reaches the other side', async (t) => {
+void t.test('a link forwards the end of a connection (FIN) to the other side', async (t) => {
   const client = await (await setUp(t)).dial();
   client.socket.end('z');
   await until(() => client.closed);

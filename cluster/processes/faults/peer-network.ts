@@ -5,13 +5,13 @@ import type { LinkMode } from './link-proxy.ts';
 interface Link {
   readonly from: string;
   readonly to: string;
-  /** the URL that the link replaces */
+  /** the peer URL of `to`; `from` connects to the link's proxy instead */
   readonly url: string;
   readonly proxy: LinkProxy;
 }
 
 /**
- * The network between the replicas: a link for each ordered pair.
+ * The network between the replicas. Each pair of replicas has two links (proxies), one for each direction.
  *
  *     replica-1 ──link 1→2──▶ replica-2        replica-1 connects to the link instead of replica-2's peer URL
  *     replica-1 ◀──link 2→1── replica-2
@@ -34,7 +34,10 @@ export class PeerNetwork {
     return new PeerNetwork(links);
   }
 
-  /** Returns KUORUM_PEER_DIAL for `from`: its peers' URLs and the addresses of their links. */
+  /**
+   * Returns the value of KUORUM_PEER_DIAL for the replica `from`. It maps each peer's URL to the address of the link to
+   * that peer.
+   */
   dialOverrides(from: string): string {
     return this.#links
       .filter((link) => link.from === from)

@@ -3,7 +3,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { notifyReady } from './notify-systemd.ts';
 
-/** A part of a component's process. */
+/** Something that runs in a component's process and must be stopped with it, such as a server. */
 export interface Part {
   readonly name: string;
   stop(): Promise<void>;
@@ -14,7 +14,10 @@ export interface Part {
 }
 
 const stopGraceMs = 8000;
-/** The grace period after a part has failed. It is short, because the other parts would only make clients wait. */
+/**
+ * The grace period after a part has failed. It is short, because the remaining parts cannot serve clients alone, and
+ * would only keep them waiting.
+ */
 const failureGraceMs = 500;
 
 async function stopAll(parts: readonly Part[], log: Log): Promise<void> {
@@ -28,8 +31,8 @@ async function stopAll(parts: readonly Part[], log: Log): Promise<void> {
 }
 
 /**
- * Tells systemd when all parts are ready. Runs until SIGTERM, SIGINT or a part's failure, and then stops the parts, the
- * newest first. `moreMs` extends the grace period for stopping.
+ * Tells systemd when all parts are ready. Runs until SIGTERM, SIGINT or a part's failure, and then stops the parts in
+ * reverse order. `moreMs` extends the grace period for stopping.
  */
 export async function runUntilSignal(parts: readonly Part[], log: Log, moreMs = 0): Promise<void> {
   const signalled = new Promise<string>((resolve) => {

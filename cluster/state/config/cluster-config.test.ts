@@ -5,11 +5,11 @@ import t from 'tap';
 import { loadDescription, parseClusterConfig } from './cluster-config.ts';
 
 const refusals: Readonly<Record<string, [string, RegExp]>> = {
-  'an unknown key, with its line and the known keys': [
+  'an unknown key (its line and the valid keys are shown)': [
     'replicas: 3\nreplica: 5\n',
     /^c\.yaml:2: unknown key "replica"; valid keys: name, /,
   ],
-  'an unknown key in a group': [
+  'an unknown nested key': [
     'nodes:\n  number: 2\n',
     /^c\.yaml:2: unknown key "nodes\.number"; valid keys: count, groups, runtime, offline, /,
   ],
@@ -44,7 +44,7 @@ const refusals: Readonly<Record<string, [string, RegExp]>> = {
     'network: {podCidr: [10.1.0.0/16, "fd00::/56", "fd01::/56"]}',
     /network\.podCidr has 3 ranges, not one or two/,
   ],
-  'IPv4 in the form of IPv6': ['network: {podCidr: "::ffff:10.1.0.0/112"}', /network\.podCidr must be an IPv4 range/],
+  'an IPv4-mapped IPv6 range': ['network: {podCidr: "::ffff:10.1.0.0/112"}', /network\.podCidr must be an IPv4 range/],
   'an invalid shared port': ['network: {sharedPorts: [5432, 70000]}', /sharedPorts must be a list of TCP ports/],
   'the nameserver’s port among the shared ones': ['network: {sharedPorts: 53}', /sharedPorts cannot have 53/],
   'a scalar instead of a map': ['nodes: 3', /^c\.yaml:1: nodes must be a map with keys such as count$/],

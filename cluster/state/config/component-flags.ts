@@ -2,10 +2,10 @@ import { homePath } from './home-path.ts';
 import { isStringOrStrings, isWrittenMap } from './rule.ts';
 import type { TreeRule } from './rule.ts';
 
-/** Flags without `--`. A list repeats the flag. */
+/** Flag values by name, without the leading `--`. For a list, the flag is passed once per item. */
 export type FlagMap = Readonly<Record<string, string | readonly string[]>>;
 
-/** The rule for the flags of one component. */
+/** Parses and validates one component's flags in cluster.yaml. */
 export const flagMap: TreeRule<FlagMap> = {
   fallback: {},
   readTree(written) {

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { configSchema } from './config-schema.ts';
 import type { ClusterConfig } from './config-schema.ts';
 
-/** Values by the full names of their keys, such as `nodes.count`. */
+/** Configuration values, keyed by dotted paths such as `nodes.count`. */
 export type KeyValues = Readonly<Record<string, unknown>>;
 
 const namesIn = (level: object, at: string): string[] =>

@@ -7,7 +7,7 @@ import type { Machines } from './machine-table.ts';
 import { nodeGroups } from './node-groups.ts';
 import type { Rule } from './rule.ts';
 
-/** The keys of cluster.yaml, each with a rule. A rule reads a value's text and describes errors in it. */
+/** The keys of cluster.yaml, each with a rule. A rule parses the key's value, or says why it is invalid. */
 
 const show = (value: string | readonly string[]): string =>
   typeof value === 'string' && /^[-+.\d]+$/.test(value) ? value : JSON.stringify(value);
@@ -117,7 +117,7 @@ export function words(fallback: readonly string[], allowed: readonly string[]): 
 
 const socketPath = /^(?:unix:\/\/)?(\/.+)$/i;
 
-/** The words for runtimes. `simulated` is stored as `embedded`, which is its name in older versions. */
+/** The accepted runtime names. `simulated` is stored as `embedded`, which is its name in older versions. */
 const runtimeWords: ReadonlyMap<string, string> = new Map([
   ['auto', 'auto'],
   ['oci', 'oci'],
@@ -140,7 +140,7 @@ const runtime: Rule<string> = {
   },
 };
 
-/** `local`, `external` or a provider's file. */
+/** `local`, `external` or the path of a cloud provider's module. */
 const cloud: Rule<string> = {
   fallback: 'local',
   read(value) {
@@ -179,12 +179,12 @@ function ranges(v4: string, v6: string): Rule<string> {
   };
 }
 
-/** TCP ports of this machine. Port 53 at this machine's in-cluster address is reserved for the cluster's nameserver. */
+/** This machine's TCP ports that pods may reach. Port 53 is reserved, because the cluster's nameserver uses it. */
 const sharedPorts: Rule<readonly number[]> = {
   fallback: [],
   read(value) {
     const ports = (typeof value === 'string' ? value.split(',') : value).map((item) => wholeNumber(item) ?? 0);
-    if (ports.includes(53)) return { problem: "cannot have 53, at which pods reach the cluster's nameserver" };
+    if (ports.includes(53)) return { problem: "cannot have 53, because the cluster's nameserver uses that port" };
     return ports.every((port) => port >= 1 && port <= 65_535)
       ? { value: [...new Set(ports)] }
       : { problem: `must be a list of TCP ports from 1 to 65535, such as [5432], not ${show(value)}` };
@@ -242,7 +242,7 @@ export const configSchema = {
     kubeletConfig: optionalFile,
   },
   network: {
-    // with '', network-ranges.ts chooses the range
+    // if a range is empty, network-ranges.ts chooses it
     serviceCidr: ranges('10.96.0.0/16', 'fd00:10:96::/112'),
     podCidr: ranges('10.244.0.0/16', 'fd00:10:244::/56'),
     nodeCidr: ranges('10.95.0.0/24', 'fd00:10:95::/112'),
@@ -271,11 +271,11 @@ export const configSchema = {
     extraNames: textList(/^[a-zA-Z0-9.:*-]+$/, 'host names or addresses'),
   },
   otlp: {
-    // '': use the environment's endpoint, or export nothing
+    // if empty, the OTEL_EXPORTER_OTLP_* variables give the endpoint; without them, nothing is exported
     endpoint: text('', /^(https?:\/\/[^\s/]\S*)?$/i, 'a URL such as http://127.0.0.1:4318'),
     headers: textList(/^[^=\s]+=/, 'headers such as "api-key=secret"'),
     logs: words(exportedLogs, exportedLogs),
-    // '': the built-in policy
+    // if empty, the built-in policy applies
     auditPolicy: optionalFile,
   },
 } as const;

@@ -5,10 +5,10 @@ import type { ClusterConfig } from './config-schema.ts';
 
 type WithStore = Pick<ClusterConfig, 'store'>;
 
-/** False if the cluster runs on an external etcd. Its replicas then have no members, and no data. */
+/** False if the cluster runs on an external etcd. Its replicas then run no store members and hold no data. */
 export const hasOwnStore = ({ store }: WithStore): boolean => store.endpoints.length === 0;
 
-/** Refuses `what`, such as "a backup", on an external etcd. `instead` is the advice. */
+/** Throws if the cluster uses an external etcd. The error names the operation `what`, and suggests `instead`. */
 export function requireOwnStore(config: WithStore, what: string, instead = "Use etcd's own tools"): void {
   if (hasOwnStore(config)) return;
   const where = config.store.endpoints.join(', ');

@@ -2,8 +2,8 @@ import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 
 /**
- * Returns an absolute path. `~` and `~/x` refer to the user's home folder. Shells expand `~` only at the start of a
- * word, so not in `--flag=~/x`.
+ * Returns an absolute path, and expands a leading `~` to the user's home folder. This is needed because shells do not
+ * expand the `~` in `--flag=~/x`.
  */
 export function homePath(path: string, base = '.'): string {
   const match = /^~(?:[/\\](.*))?$/.exec(path);

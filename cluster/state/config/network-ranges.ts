@@ -2,23 +2,23 @@ import { familyItems, IpBlock } from '../../../base/net/ip-block.ts';
 import type { IpFamily } from '../../../base/net/ip-block.ts';
 import type { ClusterConfig } from './config-schema.ts';
 
-/** The prefix length of a node's range for pods. */
+/** The prefix length of each node's pod CIDR. */
 export const nodeBits: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64 };
 /**
- * The maximum number of nodes with their own process. A larger cluster simulates all nodes in one process, without
- * their own addresses.
+ * Up to this many nodes, each node has its own process and IP address. A larger cluster simulates all its nodes in one
+ * process.
  */
 export const nodeProcessesMax = 50;
 
-/** One range, or one for each family with a comma between them. '' if the user chose none. */
+/** Each field is one CIDR, or one per IP family separated by a comma. It is '' if the user did not set it. */
 export type NetworkRanges = Pick<ClusterConfig['network'], 'podCidr' | 'serviceCidr' | 'nodeCidr'>;
 
 interface UsualRanges {
   readonly podCidr: string;
   readonly serviceCidr: string;
-  /** a range for 16,000 nodes and more, which does not overlap with the usual ranges of Services and nodes */
+  /** a pod range with room for at least 16,000 nodes; it does not overlap the default Service and node ranges */
   readonly widePodCidr: string;
-  /** ranges to try in this order */
+  /** candidates for the node range, in order of preference */
   readonly nodeCidrs: readonly [string, ...string[]];
 }
 
@@ -53,7 +53,7 @@ export function freeNodeCidr({ serviceCidr, podCidr }: Pick<NetworkRanges, 'serv
   return choices.map((cidrs) => cidrs.find(isFree) ?? cidrs[0]).join(',');
 }
 
-/** Adds the missing ranges, with the same families as those that the user chose. */
+/** Fills in defaults for the missing ranges, in the IP families of the ranges that the user set. */
 export function completeNetwork<N extends NetworkRanges>(network: N): N {
   const { podCidr, serviceCidr, nodeCidr } = network;
   const chosen = familiesOf(podCidr || serviceCidr || nodeCidr);
@@ -69,8 +69,8 @@ export function completeNetwork<N extends NetworkRanges>(network: N): N {
 }
 
 /**
- * Returns the network with these ranges for pods or Services. The remaining ranges stay if their IP families match the
- * new ones, and otherwise get defaults. An automatically chosen node range is chosen again.
+ * Returns the network with a new pod or Service range. Each other range is kept if it has the same IP families as the
+ * new one, and otherwise reset to its default. A node range that the user did not set is computed again.
  */
 export function withRanges<N extends NetworkRanges>(
   network: N,
@@ -91,7 +91,7 @@ export function withRanges<N extends NetworkRanges>(
 
 const nodesInUsualRange = 255;
 
-/** Enlarges the default range of pods for many nodes, each of which needs 256 addresses or more. */
+/** Switches from the default pod range to the wide one if the default has too few subnets for `count` nodes. */
 export function widenPodCidrFor<N extends NetworkRanges>(count: number, network: N): N {
   const families = familiesOf(network.podCidr);
   const isUsual = network.podCidr === usual(families, 'podCidr');

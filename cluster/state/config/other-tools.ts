@@ -10,15 +10,15 @@ function sizeText(planes: number, workers: number): string {
 }
 
 const elsewhere =
-  'Put labels and taints in nodes.groups, component flags in flags, and mounted folders in nodes.writablePaths. ' +
-  'NodePorts, hostPorts and Ingresses open on this machine without port mappings.';
+  'Put labels and taints in nodes.groups, component flags in `flags`, and mounted folders in nodes.writablePaths. ' +
+  'NodePorts, hostPorts and Ingresses are reachable on this machine without port mappings.';
 
-/** Returns advice if the file is for kind, k3d or Kubernetes itself. */
+/** Returns advice if the file is a kind or k3d config, or a Kubernetes manifest. */
 export function adviceForOtherTool(file: WrittenMap): string | undefined {
   const { apiVersion, kind } = file;
   if (typeof apiVersion !== 'string' || typeof kind !== 'string') return undefined;
   const same = (tool: string, size: string): string =>
-    `this is a file of ${tool}, which Kuorum does not read. This cluster.yaml gives the same size:${size}${elsewhere}`;
+    `this is a ${tool} config file, which Kuorum does not read. For a cluster of the same size, use this cluster.yaml:${size}${elsewhere}`;
   if (/^kind\.(x-k8s|sigs\.k8s)\.io\//.test(apiVersion)) {
     const nodes = listOf(file['nodes']);
     const workers = nodes.filter((node) => isWrittenMap(node) && node['role'] === 'worker').length;
@@ -27,7 +27,7 @@ export function adviceForOtherTool(file: WrittenMap): string | undefined {
   if (apiVersion.startsWith('k3d.io/'))
     return same('k3d', sizeText(Number(file['servers']) || 1, Number(file['agents'])));
   return (
-    `this is a ${kind} of ${apiVersion}, not a configuration of Kuorum. Name another file with -f; ` +
-    'an empty one gives the defaults. To create the object, use `kubectl apply -f`'
+    `this is a ${kind} of ${apiVersion}, not a configuration of Kuorum. Pass another file with -f; ` +
+    'with an empty file, the defaults apply. To create the object, use `kubectl apply -f`'
   );
 }

@@ -1,4 +1,4 @@
-/** A value of cluster.yaml as it is written: `007` and `"007"` are the same string. */
+/** A raw value of cluster.yaml. Every scalar is read as a string, so `007` and `"007"` are the same. */
 export type Written = string | readonly Written[] | WrittenMap;
 export interface WrittenMap {
   readonly [key: string]: Written;

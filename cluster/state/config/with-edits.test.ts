@@ -15,9 +15,9 @@ function described(source: string) {
 }
 
 const edits: [title: string, before: string, now: string, changed: object][] = [
-  ['a flag’s value stays while its key in the file is unchanged', 'nodes: {count: 1}', 'nodes: {count: 1}', {}],
+  ['a flag’s value is kept if its key in the file is unchanged', 'nodes: {count: 1}', 'nodes: {count: 1}', {}],
   ['a changed key overrides a flag’s value', 'nodes: {count: 1}', 'nodes: {count: 3}', { 'nodes.count': 3 }],
-  ['a new key overrides a flag, even with the default value', '', 'nodes: {count: 2}', { 'nodes.count': 2 }],
+  ['a new key overrides a flag, even if set to the default', '', 'nodes: {count: 2}', { 'nodes.count': 2 }],
   ['a deleted key gets its default', 'timeouts: {lease: 9s}', '', { 'timeouts.lease': 5000 }],
   ['adding an unrelated key keeps a flag’s value', '', 'store: {snapshotCount: 50}', { 'store.snapshotCount': 50 }],
   [
@@ -37,7 +37,7 @@ for (const [title, before, now, changed] of edits) {
   });
 }
 
-void t.test('a cluster of an older version keeps values that flags may have set, and reports them', (t) => {
+void t.test('a cluster last started by an older version keeps and reports values that flags may have set', (t) => {
   const existing = withChoices(described('').config, { replicas: 5 }, 'flags', true);
   const now = described('replicas: 3\ntimeouts: {lease: 9s}');
   const edited = withEdits(existing, undefined, now);
@@ -47,7 +47,7 @@ void t.test('a cluster of an older version keeps values that flags may have set,
   t.end();
 });
 
-void t.test('paths are relative to the file or to the home folder', (t) => {
+void t.test('relative paths are resolved against the config file’s folder, and ~ is the home folder', (t) => {
   const flags = '{--audit-policy-file: a.yaml, audit-log-path: "-", runtime-config: api/all=true}';
   const { config } = described(`nodes: {writablePaths: [./src, ~/src, /srv]}\nflags: {kube-apiserver: ${flags}}`);
   t.strictSame(config.nodes.writablePaths, [join(folder, 'src'), join(homedir(), 'src'), '/srv']);
@@ -60,7 +60,7 @@ void t.test('paths are relative to the file or to the home folder', (t) => {
   t.end();
 });
 
-void t.test('a node gets the labels and taints of all its groups', (t) => {
+void t.test('a node gets the labels and taints of every node group that it belongs to', (t) => {
   const { groups } = parseClusterConfig(
     `nodes:
   groups:
@@ -90,11 +90,11 @@ const refused: [string, RegExp][] = [
   ['nodes: {groups: [{nodes: 1, taints: [a=b]}]}', /must have the form key=value:EFFECT/],
   ['nodes: {groups: &a [*a]}', /nested too deeply/],
   ['flags: {kubelet: [--v=4]}', /flags.kubelet must be a map of flags/],
-  [kind, /a file of kind.*replicas: 1\nnodes:\n {2}count: 2/s],
-  ['apiVersion: k3d.io/v1alpha5\nkind: Simple\nservers: 3', /a file of k3d.*replicas: 3\nnodes:\n {2}count: 1/s],
+  [kind, /a kind config.*replicas: 1\nnodes:\n {2}count: 2/s],
+  ['apiVersion: k3d.io/v1alpha5\nkind: Simple\nservers: 3', /a k3d config.*replicas: 3\nnodes:\n {2}count: 1/s],
   ['apiVersion: postgresql.cnpg.io/v1\nkind: Cluster', /a Cluster of postgresql.cnpg.io\/v1, not a configuration/],
 ];
-void t.test('mistakes in groups and flags, and files of other tools, get a helpful error', (t) => {
+void t.test('invalid node groups, invalid flags and config files of other tools each get a helpful error', (t) => {
   for (const [source, message] of refused) t.throws(() => parseClusterConfig(source, 'c'), { message }, source);
   t.end();
 });

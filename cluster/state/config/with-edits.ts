@@ -21,7 +21,7 @@ const choiceOf: Readonly<Record<string, keyof Choices>> = {
 
 /**
  * Applies the edits in cluster.yaml to the cluster's configuration. `before` has the file's values at the last start.
- * It is undefined if an older version ran that start. In that case, keys that a flag can override keep their values.
+ * It is undefined if an older Kuorum started the cluster last. Keys that a flag can override then keep their values.
  */
 export function withEdits(existing: ClusterConfig, before: KeyValues | undefined, now: Description): ClusterConfig {
   const known = before ?? Object.fromEntries(Object.entries(now.given).filter(([key]) => key in choiceOf));
@@ -30,7 +30,7 @@ export function withEdits(existing: ClusterConfig, before: KeyValues | undefined
 
 /**
  * Lists the keys for which an earlier command's flag still overrides the file, as in `--nodes 3 (the file has 2)`.
- * Skips flags that `choices` passes again.
+ * Skips flags that the current command also sets (`choices`).
  */
 export function keptFromFlags(config: ClusterConfig, given: KeyValues, choices: Choices): string[] {
   const text = (value: unknown): string => String(value).replace(/^embedded$/, 'simulated');

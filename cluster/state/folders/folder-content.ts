@@ -6,7 +6,7 @@ import { decodeSegmentHeader, segmentHeaderBytes } from '../../../raft/runtime/w
 /**
  * Guesses a folder's content from file names and first bytes.
  *
- *     cluster   cluster.json, replica-1 …            of `kuorum up`
+ *     cluster   cluster.json, replica-1 …            a data directory of `kuorum up`
  *     member    store and raft                       a replica, or a member of `kuorum etcd`
  *     part      a member's raft, wal, store, db-1
  *     etcd      member/snap/db, member/wal           a real etcd's data directory, or a folder in it
@@ -25,13 +25,13 @@ export function namesIn(folder: string): string[] {
   try {
     return readdirSync(folder).sort();
   } catch {
-    return []; // the folder is absent, a file, or unreadable. The next step reports that
+    return []; // the folder is absent, a file, or unreadable. The code that opens it later reports the error
   }
 }
 
 const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
-/** True for a log of Kuorum. etcd's segments have similar names, but ours begin with our own magic bytes. */
+/** True if the folder holds Kuorum's WAL, or no WAL. etcd's segments have similar names, but lack our magic bytes. */
 export function isOurLog(folder: string): boolean {
   const segment = namesIn(folder).find((name) => name.endsWith('.wal'));
   if (segment === undefined) return true;
@@ -46,7 +46,7 @@ export function isOurLog(folder: string): boolean {
   return decodeSegmentHeader(head) !== undefined || head.toString('latin1', 0, 4) === 'KUOR';
 }
 
-/** True for a member's Raft folder, even with a damaged log, which the member itself reports. */
+/** True for a member's Raft folder, even if its log is damaged. The member itself reports the damage. */
 const isRaft = (folder: string): boolean => {
   const names = namesIn(folder);
   return names.every((name) => besideData.test(name)) || names.includes('wal') || names.includes('snap');
@@ -82,7 +82,7 @@ export function contentOf(folder: string): FolderContent | undefined {
   return names.every((name) => besideData.test(name)) ? undefined : 'other';
 }
 
-/** Returns the data directory of a real etcd if the folder is one or a part of it. */
+/** If the folder is a real etcd's data directory, or lies inside one, returns that data directory. */
 export function etcdFolderOf(folder: string): string | undefined {
   if (isEtcdMember(join(folder, 'member'))) return folder;
   if (isEtcdMember(folder)) return dirname(folder);
@@ -90,17 +90,17 @@ export function etcdFolderOf(folder: string): string | undefined {
   return isPart ? dirname(dirname(folder)) : undefined;
 }
 
-/** The depth of a member's parts: raft/wal, store/db-1. */
+/** How many levels a member's subfolders go down, as in raft/wal and store/db-1. */
 const partDepth = 2;
 
-/** Returns the nearest folder above with this kind of data. */
+/** Returns the parent or else the grandparent folder, if its content is `kind`. */
 export function findAncestorWith(folder: string, kind: FolderContent): string | undefined {
   let above = dirname(folder);
   for (let i = 0; i < partDepth; i++, above = dirname(above)) if (contentOf(above) === kind) return above;
   return undefined;
 }
 
-/** Returns the folders directly below with this kind of data. */
+/** Returns the direct subfolders whose content is `kind`. */
 export const findSubfoldersWith = (folder: string, kind: FolderContent): string[] =>
   namesIn(folder)
     .map((name) => join(folder, name))

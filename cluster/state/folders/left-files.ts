@@ -8,8 +8,8 @@ const ofNode = /^(kubelet|log|run|tmp|cni-config|cni-plugins)$/;
 const ofVolumes = /^pvc-/;
 
 /**
- * Returns the cluster folders that an ordinary user's `rm -r` left behind, because container users own files in them.
- * Returns none if the folder holds anything else.
+ * Returns the subfolders of `dataDir` that a non-root `rm -r` could not delete, because containers own files in them.
+ * Returns none if `dataDir` holds anything else.
  */
 export function leftoverFolders(dataDir: string): string[] {
   const names = namesIn(dataDir);

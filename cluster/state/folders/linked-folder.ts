@@ -3,7 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 
 export const hasCluster = (folder: string): boolean => existsSync(join(folder, 'cluster.json'));
 
-/** Returns the folder that the link `cluster.json` points into. Undefined if there is no such link. */
+/** If `cluster.json` in `folder` is a symlink, returns the folder that contains its target. Otherwise undefined. */
 export function linkTarget(folder: string): string | undefined {
   try {
     return dirname(resolve(folder, readlinkSync(join(folder, 'cluster.json'))));

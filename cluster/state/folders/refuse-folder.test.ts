@@ -9,8 +9,8 @@ const root = mkdtempSync(join(tmpdir(), 'kuorum-folders-'));
 t.teardown(() => rmSync(root, { recursive: true, force: true }));
 
 /**
- * Creates a folder with these files. Those under `raft/` begin like a Kuorum WAL, unless `name` is `damaged`. All
- * others begin like an etcd WAL, with a record's length.
+ * Creates a folder with these files. Files under `raft/` contain the magic bytes of a Kuorum WAL, unless `name` is
+ * `damaged`. All other files contain a record length, like the start of an etcd WAL.
  */
 function folder(name: string, ...files: readonly string[]): string {
   for (const file of ['', ...files]) {
@@ -62,7 +62,7 @@ void t.test('memberFolderFault refuses folders with other data and suggests the 
   t.end();
 });
 
-void t.test('the data of an etcd member is recognized in each of its folders, with the command to migrate it', (t) => {
+void t.test('each folder of an etcd member is refused, and the error names the command to migrate the data', (t) => {
   const database = shellQuote(join(etcd, 'member', 'snap', 'db'));
   const into = shellQuote(`${etcd}.kuorum`);
   const place = `--initial-cluster m1=${url} --initial-advertise-peer-urls ${url}`;

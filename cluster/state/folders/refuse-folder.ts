@@ -9,7 +9,7 @@ const namesShown = 3;
 
 const databaseOf = (folder: string): string => join(etcdFolderOf(folder) ?? folder, 'member', 'snap', 'db');
 
-/** Returns the command that converts a real etcd's data directory for a member with these flags. */
+/** Returns the command that converts a real etcd's data directory into one for a Kuorum member with these options. */
 function importCommand(folder: string, options: BootstrapOptions): string {
   const {
     name,
@@ -32,8 +32,8 @@ function importCommand(folder: string, options: BootstrapOptions): string {
 }
 
 /**
- * Returns the advice to convert one member's database for all members, because each etcd member wrote its database at a
- * different moment.
+ * Returns the advice to create the data of all members from the database of one etcd member. The databases of different
+ * etcd members may differ, because each was written at a different moment.
  */
 const otherMembersAdvice = ({ initialCluster }: BootstrapOptions): string =>
   Object.keys(initialCluster).length === 1
@@ -45,7 +45,10 @@ const namesOf = (folder: string): string => {
   return `${names.slice(0, namesShown).join(', ')}${names.length > namesShown ? ' …' : ''}`;
 };
 
-/** Returns why a member of the store must not use this folder. Undefined if it is a member's folder or free. */
+/**
+ * Returns why a member of the store must not use this folder. Returns undefined if the folder is unused or already
+ * belongs to a Kuorum member.
+ */
 export function memberFolderFault(folder: string, options: BootstrapOptions): string | undefined {
   const dir = resolve(folder);
   const content = contentOf(dir);
@@ -67,18 +70,18 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
 }
 
 /**
- * Returns a warning if the folder holds both a Kuorum member and a real etcd's data, which the member ignores. Kuorum
- * 0.1.0 could create such folders.
+ * Returns a warning if the folder holds the data of both a Kuorum member and a real etcd. The member ignores etcd's
+ * data. Kuorum 0.1.0 could create such folders.
  */
 export function unusedData(folder: string, options: BootstrapOptions): string | undefined {
   const dir = resolve(folder);
   if (contentOf(dir) !== 'member' || etcdFolderOf(dir) !== dir) return undefined;
-  return `${dir} also contains the data of an etcd member, which Kuorum does not use. To use it, create a copy with \`${importCommand(dir, options)}\``;
+  return `${dir} also contains the data of an etcd member, which Kuorum does not use. To use that data, create a copy with \`${importCommand(dir, options)}\``;
 }
 
 /**
- * Returns why a cluster must not be created here. Undefined if the folder already holds a cluster, or holds no other
- * data.
+ * Returns why a cluster must not be created here. Returns undefined if the folder already holds a cluster, or holds no
+ * data of etcd or Kuorum.
  */
 export function clusterFolderFault(folder: string): string | undefined {
   const dir = resolve(folder);
@@ -104,7 +107,10 @@ export function clusterFolderFault(folder: string): string | undefined {
   return undefined;
 }
 
-/** Refuses a backup that is not a file. For a folder with data, the error explains how to make a backup of it. */
+/**
+ * Throws if the path of a backup is missing or is a folder. For a data directory, the error explains how to get a
+ * backup file from it.
+ */
 export function checkBackupFile(file: string, flag = ' with --skip-hash-check'): void {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (stats === undefined) throw new UserError(`${file}: no such file`);
@@ -118,11 +124,11 @@ export function checkBackupFile(file: string, flag = ' with --skip-hash-check'):
   }
   const isOurs = content !== undefined && content !== 'other';
   throw new UserError(
-    `${file} is a folder, not a snapshot${isOurs ? '. It contains data: start it, and save a snapshot with `kuorum snapshot save`' : ''}`,
+    `${file} is a folder, not a snapshot${isOurs ? '. It contains data of Kuorum: start that cluster or member, and save a snapshot with `kuorum snapshot save`' : ''}`,
   );
 }
 
-/** Suggests the folder that the user probably meant, for commands that only read data; undefined if there is none. */
+/** Returns a hint about which folder the user probably meant, or undefined. Commands that only read data show it. */
 export function suggestFolder(folder: string): string | undefined {
   const dir = resolve(folder);
   if (etcdFolderOf(dir) !== undefined) {

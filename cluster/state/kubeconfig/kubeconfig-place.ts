@@ -14,7 +14,7 @@ export function kubeconfigPaths(environment: NodeJS.ProcessEnv = process.env): s
 }
 
 /**
- * Returns the file to write, like kubectl and kind: the first one that exists, or else the last.
+ * Chooses the file to write as kubectl and kind do: the first path that exists, or the last path if none exists.
  */
 export const placeToWrite = (paths: readonly string[]): string =>
   paths.find((path) => existsSync(path)) ?? paths.at(-1) ?? '';
@@ -53,7 +53,7 @@ export function changeKubeconfig(path: string, change: (source: string) => strin
   const lock = `${path}.lock`;
   acquireLock(lock);
   try {
-    // the path may be a user's link to another file
+    // the path may be a symlink; write to its target, so that the link is kept
     const target = existsSync(path) ? realpathSync(path) : path;
     const before = readKubeconfig(target);
     const after = change(before);

@@ -21,7 +21,7 @@ void t.test('readKubeletConfiguration returns only the settings in the file', (t
   t.end();
 });
 
-void t.test('a node’s copy of the file has staticPodPath resolved from the original file’s folder', (t) => {
+void t.test('a relative staticPodPath is resolved against the original file, not the node’s copy', (t) => {
   const folder = t.testdir({ 'k.yaml': `${head}staticPodPath: manifests\n`, manifests: {} });
   const path = join(folder, 'k.yaml');
   const staticPodPath = join(folder, 'manifests');
@@ -35,10 +35,7 @@ const refused: Readonly<Record<string, [text: string, told: RegExp]>> = {
     /the cluster itself sets port, clusterDNS/,
   ],
   'an invalid threshold': [`${head}evictionHard: { memory.available: much }\n`, /"much" is neither a size/],
-  'a folder of static pods that is absent': [
-    `${head}staticPodPath: none\n`,
-    /staticPodPath names .*none, which does not/,
-  ],
+  'a staticPodPath that does not exist': [`${head}staticPodPath: none\n`, /staticPodPath names .*none, which does not/],
   'an unknown field': [`${head}maxPod: 1\n`, /unknown field "maxPod"/],
 };
 for (const [name, [text, told]] of Object.entries(refused)) {
@@ -61,7 +58,7 @@ void t.test('readKubeletConfiguration accepts a nameserver for the pods of conta
   t.end();
 });
 
-void t.test('flags.kubelet overrides the file, with the types of its fields', (t) => {
+void t.test('flags.kubelet overrides the file, and each value is parsed as the type of its field', (t) => {
   const path = join(t.testdir({ 'k.yaml': `${head}maxPods: 5\npodsPerCore: 7\n` }), 'k.yaml');
   const flags = `{ max-pods: 50, eviction-hard: 'memory.available<1Gi,nodefs.available<5%', system-reserved: [cpu=1],
     allowed-unsafe-sysctls: 'net.*', cgroups-per-qos: False, file-check-frequency: 2s, container-log-max-size: 1Ki }`;

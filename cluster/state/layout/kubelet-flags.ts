@@ -4,7 +4,7 @@ import type { FlagMap } from '../config/component-flags.ts';
 
 type FieldName = keyof typeof fields;
 
-/** The kubelet's flags that a cluster can take, and their fields of KubeletConfiguration. */
+/** Maps each kubelet flag that a cluster's configuration may set to its KubeletConfiguration field. */
 const fieldOfFlag: Readonly<Record<string, FieldName>> = {
   'allowed-unsafe-sysctls': 'allowedUnsafeSysctls',
   'cgroups-per-qos': 'cgroupsPerQOS',
@@ -31,7 +31,7 @@ const fieldOfFlag: Readonly<Record<string, FieldName>> = {
 };
 
 /**
- * Converts a flag's value to its field's type. A value that does not convert stays a string, which the field rejects.
+ * Converts a flag's value to its field's type. An invalid value stays a string, which later fails validation.
  */
 function typed(name: FieldName, text: string): unknown {
   const { fallback, show } = fields[name];
@@ -44,7 +44,7 @@ function typed(name: FieldName, text: string): unknown {
   return typeof like === 'object' ? Object.fromEntries(items.map((item) => item.split(/[=<]/))) : text;
 }
 
-/** Returns the flags as fields of a KubeletConfiguration. Throws for a flag that has none. */
+/** Returns the flags as fields of a KubeletConfiguration. Throws for an unsupported flag. */
 export const fieldsOfFlags = (flags: FlagMap): Record<string, unknown> =>
   Object.fromEntries(
     Object.entries(flags).map(([flag, value]) => {

@@ -18,7 +18,7 @@ export interface ReplicaPlace {
   readonly peerUrl: string;
   /**
    * the addresses at which pods and nodes reach this replica's metrics; one for each IP family.
-   * None if the nodes' range is full
+   * Empty if the nodes' CIDR is too small to hold them
    */
   readonly addresses: readonly string[];
 }
@@ -27,9 +27,12 @@ export interface NodePlace {
   /** `node-1` */
   readonly name: string;
   readonly dir: string;
-  /** a range for each family, with a comma between them */
+  /** one CIDR for each IP family, separated by a comma */
   readonly podCidr: string;
-  /** one address for each family if the node runs real containers. A node with simulated ones has 127.0.0.1 or ::1 */
+  /**
+   * one address for each IP family, used if the node runs real containers. A node with simulated containers uses
+   * 127.0.0.1 or ::1 instead
+   */
   readonly addresses: readonly string[];
 }
 
@@ -37,10 +40,10 @@ export interface NodePlace {
 export interface Layout {
   readonly config: ClusterConfig;
   readonly dataDir: string;
-  /** the running configuration, as written by `kuorum up` */
+  /** the file in which `kuorum up` saves the configuration that the cluster runs with */
   readonly stateFile: string;
   readonly kubeconfig: string;
-  /** a list of the users' kubeconfigs that contain this cluster */
+  /** the file that lists the kubeconfig files into which this cluster's context has been merged */
   readonly mergedFile: string;
   readonly pkiDir: string;
   readonly logDir: string;
@@ -54,9 +57,9 @@ export interface Layout {
   readonly dnsServiceAddresses: readonly string[];
   readonly replicas: readonly ReplicaPlace[];
   readonly nodes: readonly NodePlace[];
-  /** many simulated nodes that share one process. `nodes` is empty then */
+  /** the nodes of a large simulated cluster, which all run in one process. If there are any, `nodes` is empty */
   readonly fleet: readonly Pick<NodePlace, 'name' | 'podCidr'>[];
-  /** the program file of each component that runs another version. Not saved to disk */
+  /** the program file of each component that runs a different version of Kuorum. Not saved to disk */
   readonly programs?: Readonly<Record<string, string | undefined>>;
   /** additional environment variables for each component. Not saved to disk */
   readonly environment?: Readonly<Record<string, Readonly<Record<string, string | undefined>>>>;
@@ -75,13 +78,13 @@ function replicaPlace(config: ClusterConfig, number: number): ReplicaPlace {
     apiUrl: `https://${host}:${apiPort}`,
     clientUrl: `https://${host}:${apiPort + 1}`,
     peerUrl: `https://${host}:${apiPort + 2}`,
-    // the replicas' addresses follow those of the API and the nodes
+    // in the nodes' CIDR, the replicas' addresses come after those of the API and the nodes
     addresses: addressesAt(config.network.nodeCidr, 1 + nodeProcessesMax + number),
   };
 }
 
 /**
- * Returns the n-th node's part of the pods' range: 10.244.0.0/16, 2 → 10.244.2.0/24.
+ * Returns the n-th node's subnet of the pod CIDR: 10.244.0.0/16, 2 → 10.244.2.0/24.
  * If a range is too small to divide, the nodes share it.
  */
 export const podCidrOf = (ranges: string, number: number): string =>
@@ -109,17 +112,20 @@ export const fleetName = 'nodes';
 
 /**
  * The component that connects real pods with the API, DNS and outside networks.
- * It keeps its older name for compatibility.
+ * It used to be called the boundary, and keeps that name here for compatibility.
  */
 export const routerName = 'boundary';
-/** The domain of Services' and pods' names. */
+/** The DNS domain of Services and pods. */
 export const clusterDomain = 'cluster.local';
 
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, i) => i + 1);
 
 const replicasMax = 7;
 
-/** Returns the number of replicas, including those that must still leave the store. `before` is the previous number. */
+/**
+ * Returns the number of replicas, including those that a scale-down has yet to remove from the store. `before` is the
+ * previous number of replicas.
+ */
 export const placesOf = (config: ClusterConfig, before = 0): number =>
   hasOwnStore(config) ? Math.max(config.replicas, before) : config.replicas;
 
@@ -150,11 +156,14 @@ export function layoutOf(config: ClusterConfig, places = config.replicas): Layou
   };
 }
 
-/** Returns the names, ports and folders of all replicas that the cluster can grow to. */
+/** Returns the names, ports and folders of all possible replicas, up to the maximum number. */
 export const everyPlace = ({ config }: Layout): ReplicaPlace[] =>
   numbers(replicasMax).map((n) => replicaPlace(config, n));
 
-/** Returns the replicas of this machine, followed by those of other machines, whose ports the link opens here. */
+/**
+ * Returns the replicas of this machine, followed by those of other machines. The link process makes the remote replicas
+ * reachable through local ports.
+ */
 export const allReplicas = ({ config, replicas }: Layout): ReplicaPlace[] => [
   ...replicas,
   ...otherMachines(config.machines).flatMap((machine) => machine.replicas.map((n) => replicaPlace(config, n))),
@@ -176,8 +185,8 @@ export const componentsOf = (layout: Layout): string[] => [
 ];
 
 /**
- * True if the cluster created this entry of its data directory. That includes the folders of former nodes, and old
- * replica data that was moved aside. All other files belong to the user.
+ * True if the cluster created the file or folder with this name in its data directory. That includes the folders of
+ * former nodes, and old replica data that was moved aside. All other files belong to the user.
  */
 export const isOfCluster = (name: string): boolean =>
   /^((cluster|membership|healed|unfinished|merged|origin)\.json|kubeconfig|scheduler-config\.yaml)(\.\d+\.tmp)?$/.test(

@@ -23,7 +23,7 @@ export function addressesOf(name: string, families: readonly string[], interface
 }
 
 /**
- * Returns this machine's main addresses, as kubelets report them: one for each family of the pods.
+ * Returns this machine's main addresses, as kubelets report them: one for each IP family in `podCidr`.
  * Returns none if the machine has no network.
  */
 export function machineAddresses(podCidr: string): string[] {

@@ -5,7 +5,7 @@ import { parseClusterConfig } from '../config/cluster-config.ts';
 import { prefersOci } from './node-network.ts';
 import { autoRuntimeOf, loadState, saveState } from './state.ts';
 
-void t.test('runtime auto prefers OCI in a new cluster, and containerd in one from an older version', (t) => {
+void t.test('`runtime: auto` prefers OCI in a new cluster, and containerd in one that an older Kuorum made', (t) => {
   const dataDir = t.testdir();
   const config = { ...parseClusterConfig('', 'c'), dataDir };
   t.ok(prefersOci(saveState(config)));

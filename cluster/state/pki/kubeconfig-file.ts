@@ -9,15 +9,15 @@ import { readPair } from './cluster-pki.ts';
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /**
- * Returns the key in the form that k3s also writes.
- * Java clients mistake `BEGIN PRIVATE KEY` for an RSA key, so an EC key must name its type.
+ * Converts an EC key to SEC1 (`BEGIN EC PRIVATE KEY`), as k3s writes it.
+ * Java clients would mistake `BEGIN PRIVATE KEY` for an RSA key.
  */
 function clientKey(pem: string): string {
   const key = createPrivateKey(pem);
   return key.asymmetricKeyType === 'ec' ? key.export({ type: 'sec1', format: 'pem' }).toString() : pem;
 }
 
-/** Returns a self-contained kubeconfig for the user `name` of the PKI folder. */
+/** Returns a self-contained kubeconfig with the certificate and key called `name` in the PKI folder. */
 export function kubeconfigFor(layout: Layout, name: string): string {
   const { cert, key } = readPair(layout.pkiDir, name);
   const cluster = layout.config.name;
@@ -45,7 +45,7 @@ export function kubeconfigFor(layout: Layout, name: string): string {
   );
 }
 
-/** Writes the cluster's kubeconfig. An existing valid file stays, because users change its namespace and contexts. */
+/** Writes the cluster's kubeconfig, unless a valid one exists, whose namespace or contexts users may have edited. */
 export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const { kubeconfig, balancerUrl, pkiDir } = layout;
   const authority = base64(readFileSync(join(pkiDir, 'ca.crt'), 'utf8'));

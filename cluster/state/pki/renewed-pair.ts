@@ -13,7 +13,7 @@ export function pairPaths({ pkiDir }: Layout, name: string, ca?: CaName): TlsPat
 }
 
 /**
- * Reads a certificate of the cluster and its key. `current` always returns the newest. `ca` names the CA to trust.
+ * Reads a certificate and its key. `current()` returns the latest renewed pair. `ca` names the CA to trust.
  */
 export const renewedPair = (layout: Layout, name: string, log: Log, ca?: CaName): ReturnType<typeof tlsFromFiles> =>
   tlsFromFiles(pairPaths(layout, name, ca), log);

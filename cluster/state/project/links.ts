@@ -1,5 +1,5 @@
 /**
- * A project's `.kuorum` holds only links, so that git, image builds and file watchers pick up no keys or container
+ * A project's `.kuorum` holds only symlinks, so that git, image builds and file watchers pick up no keys or container
  * files:
  *
  *     .gitignore
@@ -16,7 +16,7 @@ import { hasLostProject, originOf } from './origin.ts';
 
 const ignoreAll = '# The files of a Kuorum cluster\n*\n';
 
-/** Hides the folder from git. A folder that also has the user's files is hidden only with `isOwn`. */
+/** Writes a .gitignore for the whole folder. Skips a folder that also contains user files, unless `isOwn` is true. */
 export function ignoreInGit(folder: string, isOwn: boolean): void {
   const file = join(folder, '.gitignore');
   if (existsSync(file)) return;
@@ -30,7 +30,7 @@ const linksIn = (folder: string): string[] =>
   namesIn(folder).filter((name) => isOfCluster(name) && isLink(join(folder, name)));
 
 /**
- * Gives the folder a link for each file of the cluster, and removes stale links.
+ * Creates a symlink in `folder` for each cluster file in `dataDir`, and removes stale links.
  * The link to `cluster.json` may be created before that file exists.
  */
 export function linkTo(dataDir: string, folder: string): void {

@@ -7,15 +7,15 @@ import type { KeyValues } from '../config/config-keys.ts';
 import { resolveDataDir } from '../folders/linked-folder.ts';
 
 /**
- * <data-dir>/origin.json: where a cluster comes from. Clusters that the library or an older version created have no
- * such file.
+ * <data-dir>/origin.json: the project and configuration file of a cluster. Clusters created through the library or by
+ * an older Kuorum version have no such file.
  */
 export interface Origin {
-  /** the project's `.kuorum`, if the data is in the user's state folder */
+  /** the path of the project's `.kuorum` folder; set if it only links to data in the user's state folder */
   readonly links?: string | undefined;
   /** the configuration file of the last `up`, relative to `links` or else to the data folder */
   readonly file?: string | undefined;
-  /** the keys that the file set at that `up` */
+  /** the settings that `file` contained at the last `up` */
   readonly given?: KeyValues;
 }
 
@@ -42,7 +42,7 @@ export function hasLostProject(dataDir: string): boolean {
   return links !== undefined && !isSameFile(resolveDataDir(links), dataDir);
 }
 
-/** Returns the original of a copied `.kuorum`. Both folders link to the same data. */
+/** If `folder` is a copy of another `.kuorum` and so links to the same data, returns the path of the original. */
 export function originalOf(folder: string): string | undefined {
   const dataDir = resolveDataDir(folder);
   if (dataDir === folder) return undefined;

@@ -44,7 +44,7 @@ function nameFor(folder: string): string {
   return `${word.slice(0, 16) || 'cluster'}-${createHash('sha256').update(folder).digest('hex').slice(0, 6)}`;
 }
 
-/** Returns the data folder for a new cluster of this project. Commands that run at the same time get the same one. */
+/** Returns an unused data folder for a new cluster of the project in `folder`. Concurrent commands get the same one. */
 export function freeDataDir(folder: string): string {
   const first = join(clustersFolder(), nameFor(folder));
   let dataDir = first;
@@ -64,7 +64,7 @@ export function forgetGoneClusters(): void {
   for (const entry of entries()) if (isLink(entry) && !hasCluster(entry)) rmSync(entry, { force: true });
 }
 
-/** Adds a cluster whose data is elsewhere to the user's list. */
+/** Adds a symlink in `clustersFolder()` to a cluster whose data is outside that folder. */
 export function rememberCluster(dataDir: string): void {
   if (!hasStateHome() || knownClusters().some((known) => isSameFile(known, dataDir))) return;
   try {
@@ -72,7 +72,7 @@ export function rememberCluster(dataDir: string): void {
     makeFolderSync(clustersFolder(), 0o700);
     symlinkSync(dataDir, freeDataDir(dataDir));
   } catch {
-    // the cluster works without its entry, and the next `up` tries again
+    // the cluster works without the symlink, and the next `up` tries again
   }
 }
 

@@ -1,6 +1,6 @@
 /**
  * Addresses of a local cluster in 127.0.0.0/8.
- * Two running clusters never share one, since each address encodes the API port:
+ * Two running clusters never share an address, since each address encodes the API port:
  *
  *     port 6443 = 25 · 256 + 43  →  127.25.43.0/24: nodes from 127.25.43.1 on, load balancers from 127.25.43.51 on
  */
@@ -13,15 +13,15 @@ const lastNode = 50;
 const firstBalancer = 51;
 const lastBalancer = 254;
 
-/** `127.25.43.` */
+/** Returns the prefix of the cluster's addresses, such as `127.25.43.` for port 6443. */
 const netOf = (apiPort: number): string => `127.${Math.floor(apiPort / 256)}.${apiPort % 256}.`;
 
 /** All addresses of a cluster on this machine: `127.25.43.0/24` */
 export const machineRange = (apiPort: number): string => `${netOf(apiPort)}0/24`;
 
 /**
- * The address of a node on this machine.
- * Nodes that simulate their pods have a loopback InternalIP, and get no address: nothing would answer there.
+ * Returns the loopback address at which this machine reaches a node. A node that simulates its pods (its InternalIP is
+ * a loopback address) gets none, because nothing would listen there.
  */
 export function nodeAddress({ metadata, status }: Node, apiPort: number): string | undefined {
   const number = Number(/^node-(\d+)$/.exec(metadata?.name ?? '')?.[1] ?? 0);
@@ -42,8 +42,8 @@ const portsOf = ({ spec }: Service): string[] =>
 
 /**
  * Returns a Service's current address, or else one that no other Service uses. When all addresses are in use, Services
- * that have no port in common share an address. `chosen` maps Service keys to assigned addresses that their status may
- * not show yet.
+ * that have no port in common share an address. `chosen` holds the addresses that we have already assigned, by Service
+ * key, because a Service's status may not show its address yet.
  */
 export function balancerAddress(
   service: Service,
@@ -65,6 +65,8 @@ export function balancerAddress(
     !users.get(address)?.some((other) => portsOf(other).some((port) => wanted.includes(port)));
   const found = addresses.find((address) => !users.has(address)) ?? addresses.find(hasFreePorts);
   if (found === undefined)
-    throw new Error('all addresses of this cluster already have a load balancer on one of these ports');
+    throw new Error(
+      'all addresses of this cluster are taken: on each, another load balancer uses a port of this Service',
+    );
   return found;
 }

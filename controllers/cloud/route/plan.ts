@@ -9,7 +9,10 @@ export interface RoutePlan {
   readonly delete: readonly Route[];
 }
 
-/** `isOurs`: whether a range belongs to the cluster. Routes of other ranges stay as they are. */
+/**
+ * Returns the routes to create and to delete. `isOurs` tells whether a CIDR belongs to the cluster. Routes for other
+ * CIDRs are never deleted.
+ */
 export function planRoutes(
   nodes: readonly Node[],
   routes: readonly Route[],
@@ -23,8 +26,8 @@ export function planRoutes(
 }
 
 /**
- * Returns the NetworkUnavailable condition, which allows pods on a node once it has its routes. Undefined if the node's
- * condition is already correct.
+ * Returns a node's new NetworkUnavailable condition. It becomes False once the node has its routes, so that pods can be
+ * scheduled there. Returns undefined if the node's condition is already correct.
  */
 export function networkCondition({ status }: Node, hasRoute: boolean, now: string): NodeCondition | undefined {
   const before = status?.conditions?.find(({ type }) => type === 'NetworkUnavailable');

@@ -12,7 +12,7 @@ import { changed, watch } from '../../manager/watch.ts';
 import type { LoadBalancers } from '../provider.ts';
 import { balancerFinalizer, balancerInput, hasFinalizer, nodeSetText, nodesFor, wantsBalancer } from './plan.ts';
 
-/** The delay before the first retry after a failure; it grows with each further one. */
+/** The initial and the maximum delay of the retry backoff. */
 const retryMs = { first: 5_000, last: 300_000 };
 
 /** Creates a load balancer for each Service that wants one, and deletes it when the Service no longer does. */
@@ -37,7 +37,7 @@ class ServiceBalancers {
   readonly #nodes: Lister<Node>;
   readonly #client: ResourceClient<Service>;
   readonly #events: EventRecorder;
-  /** the last settings of each load balancer, by the key of its Service */
+  /** the settings last applied to each load balancer, by the key of its Service */
   readonly #known = new Map<string, { readonly input: string; readonly nodes: string }>();
 
   constructor({ client, informers, recorder }: ControllerContext, balancers: LoadBalancers) {
@@ -107,7 +107,7 @@ class ServiceBalancers {
     this.#recordEvent(service, 'Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 
-  /** `change` gets all finalizers but ours. Resolves with false if the Service is gone. */
+  /** `change` maps the finalizers other than ours to the new list. Resolves with false if the Service is gone. */
   async #changeFinalizers(service: Service, change: (others: string[]) => string[]): Promise<boolean> {
     const { name = '', namespace, uid } = service.metadata ?? {};
     for (let latest: Service | undefined = service; latest !== undefined && latest.metadata?.uid === uid;) {
@@ -130,7 +130,7 @@ class ServiceBalancers {
     if (isDeepStrictEqual(status?.loadBalancer?.ingress ?? [], wanted.ingress ?? [])) return false;
     const { name = '', namespace, uid } = metadata ?? {};
     const loadBalancer = { ingress: wanted.ingress ?? null };
-    // include the uid, so that the patch fails if a new Service has the same name
+    // include the uid, so that the patch fails if the Service has been recreated under the same name
     const change = { metadata: { uid }, status: { loadBalancer } };
     await ifFound(this.#client.patch(name, 'merge', change, namespace, 'status'));
     return true;

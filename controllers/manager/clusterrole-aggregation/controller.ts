@@ -4,10 +4,10 @@ import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 import { aggregatedRules } from './plan.ts';
 
-/** Copies the rules of selected roles into aggregating roles. */
+/** Fills each ClusterRole that has an `aggregationRule` with the rules of the roles that it selects. */
 export function clusterRoleAggregationController(context: ControllerContext): Controller {
   const { lister } = context.informers.informer(clusterRoles);
-  // Any role can select any other, so check them all; there are few.
+  // A change to any role may affect any aggregating role, so reconcile all aggregating roles; there are few.
   const aggregating = (): string[] =>
     lister.list().flatMap(({ metadata, aggregationRule }) => (aggregationRule ? (metadata?.name ?? '') : []));
   return reconciler(context, {

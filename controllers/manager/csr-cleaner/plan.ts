@@ -1,7 +1,7 @@
 import type { CertificateSigningRequest } from '../../../api/types/certificates-v1.ts';
 
 const hourMs = 3_600_000;
-/** how long a decided request is kept; long enough for the requester to see the decision */
+/** how long an issued, denied or failed request is kept; long enough for the requester to see the result */
 const decidedMs = hourMs;
 /** how long a request is kept while it waits for approval or for its certificate */
 const waitingMs = 24 * hourMs;

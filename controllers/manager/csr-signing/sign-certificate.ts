@@ -1,4 +1,4 @@
-import 'reflect-metadata'; // @peculiar/x509 needs this import before its own
+import 'reflect-metadata'; // must be imported before @peculiar/x509
 import * as x509 from '@peculiar/x509';
 import { createPrivateKey, webcrypto } from 'node:crypto';
 import { serialNumber } from '../../../base/crypto/serial-number.ts';
@@ -18,7 +18,7 @@ export interface SigningOrder {
   readonly nowMs: number;
 }
 
-/** certificates start this much earlier, because clocks differ */
+/** certificates are backdated by this much, to allow for clock skew */
 const backdateMs = 5 * 60_000;
 /**
  * A certificate with a lifetime below this is valid for its whole lifetime from now. A longer-lived one expires five
@@ -108,7 +108,7 @@ export async function signCertificate(authority: SigningAuthority, order: Signin
   if (!(await request.verify())) throw new Error('unable to verify certificate request signature');
   const issuer = new x509.X509Certificate(authority.cert);
   const { key, algorithm } = await importKey(authority.key);
-  // CAs derive their key identifier in different ways, and OpenSSL refuses a certificate that names another one
+  // copy the CA's key identifier instead of computing it: CAs compute it in different ways, and OpenSSL needs a match
   const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   const names = request.getExtension(san);
   const certificate = await x509.X509CertificateGenerator.create({

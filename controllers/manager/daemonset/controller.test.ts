@@ -31,7 +31,7 @@ void t.test('a DaemonSet has a pod on every node, including new ones, and rolls 
   await eventually('up', rolledOut('web:1', 2));
   const spec = '{"containers":[{"image":"web:1","name":"c","ports":[{"containerPort":8080,"name":"http"}]}]}';
   const data = `{"spec":{"template":{"$patch":"replace","metadata":{"labels":{"app":"web"}},"spec":${spec}}}}`;
-  test.equal(JSON.stringify(list(controllerRevisions)[0]?.data), data, 'the bytes are those that Go would write');
+  test.equal(JSON.stringify(list(controllerRevisions)[0]?.data), data, 'the JSON is byte for byte that of Kubernetes');
   create(nodes, { metadata: { name: 'n3' } });
   await eventually('on the new node too', rolledOut('web:1', 3));
   test.strictSame(new Set(list(pods).map(nodeOf)), new Set(['n1', 'n2', 'n3']));
@@ -39,7 +39,7 @@ void t.test('a DaemonSet has a pod on every node, including new ones, and rolls 
   await eventually('rolled', rolledOut('web:2', 3));
 });
 
-void t.test('adding {} to the template makes a new revision, unless an older release observed it', async (test) => {
+void t.test('adding {} to the template makes a new revision, unless an older Kuorum synced it', async (test) => {
   const controllers = ['daemonset-controller'];
   const { store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
   const selector = { matchLabels: { app: 'web' } };

@@ -63,8 +63,8 @@ export function nodeOf({ spec }: Pod): string | undefined {
 }
 
 /**
- * Returns a check of whether a node may get a new pod, and whether it may keep an existing one. A NoSchedule taint only
- * prevents new pods.
+ * Returns a function that tells whether a node may get a new daemon pod, and whether it may keep an existing one. A
+ * NoSchedule taint only prevents new pods.
  */
 export function suitability(set: DaemonSet): (node: Node) => { mayRun: boolean; mayStay: boolean } {
   const template = set.spec?.template.spec;

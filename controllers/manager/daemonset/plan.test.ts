@@ -122,7 +122,7 @@ void t.test('daemonSetStatus counts nodes', (test) => {
   test.end();
 });
 
-void t.test('daemonPod selects one node, and tolerates the taints of failing nodes', (test) => {
+void t.test('daemonPod makes a pod that is pinned to one node and tolerates node condition taints', (test) => {
   const made = daemonPod(view('').set, 'b', 'new');
   test.equal(nodeOf(made), 'b');
   test.equal(made.spec?.nodeName, undefined, 'the scheduler binds it');

@@ -11,7 +11,7 @@ const nodeNames = ['a', 'b', 'c', 'd', 'e'];
 const effects = [undefined, undefined, undefined, 'NoSchedule', 'NoExecute'];
 const serves = (pod: Pod): boolean => isPodActive(pod) && isPodReady(pod);
 
-/** A DaemonSet whose user, nodes and pods behave randomly. */
+/** Simulates a DaemonSet with random spec changes, node taints and pod failures. */
 class Simulation {
   readonly log: string[] = [];
   readonly #random: Random;
@@ -153,7 +153,7 @@ function faultOf(seed: number): string | undefined {
   return simulation.isRolledOut ? undefined : explain('the rollout does not finish');
 }
 
-void t.test('a DaemonSet keeps its guarantees in random histories, and finally rolls out', (t) => {
+void t.test('a DaemonSet keeps its availability guarantees under random changes, and finishes its rollout', (t) => {
   const seeds = Array.from({ length: 300 }, (_, i) => i + 1);
   t.equal(
     seeds.map(faultOf).find((fault) => fault !== undefined),

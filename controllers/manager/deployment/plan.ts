@@ -21,7 +21,7 @@ const isActive = (set: ReplicaSet): boolean => replicasOf(set) > 0;
  */
 const isBehind = ({ metadata, status }: ReplicaSet): boolean =>
   (status?.observedGeneration ?? 0) < (metadata?.generation ?? 0);
-/** The number of pods that are surely available, and stay so at the set's current size. */
+/** The number of pods known to be available, capped at `spec.replicas` because any extra pods will be deleted. */
 const availableOf = (set: ReplicaSet): number =>
   isBehind(set) ? 0 : Math.min(set.status?.availableReplicas ?? 0, replicasOf(set));
 /** The number of pods that are surely unavailable. */
@@ -50,8 +50,8 @@ export function planNewSet(deployment: Deployment, newSet: ReplicaSet, old: read
 }
 
 /**
- * Shrinks the old ReplicaSets in a rolling update: first by unavailable pods, then by available ones within
- * `maxUnavailable`. New pods count as missing until they are available, so a broken version stops the rollout.
+ * Shrinks the old ReplicaSets in a rolling update. Removes unavailable pods first, then as many available ones as
+ * `maxUnavailable` allows. New pods count as missing until they are available, so a broken version stops the rollout.
  */
 export function planOldSets(
   deployment: Deployment,
@@ -95,7 +95,7 @@ function shrink(
  */
 export function isScalingEvent(deployment: Deployment, all: readonly ReplicaSet[]): boolean {
   const active = all.filter(isActive);
-  // With Recreate, several sets are active only if the strategy was a rolling update before. Do not scale them:
+  // With Recreate, several active sets can only be left over from an earlier rolling update. Do not scale them:
   // Recreate removes the old pods anyway.
   if (!isRollingUpdate(deployment) && active.length > 1) return false;
   return active.some((set) => {
@@ -154,7 +154,7 @@ function planProportional(deployment: Deployment, active: ReplicaSet[]): Resize[
     added += share;
     return { set, replicas: replicasOf(set) + share };
   });
-  // The first set gets the rounding remainder.
+  // The largest set, which is first, gets the rounding remainder.
   return resizes.map(({ set, replicas }, i) => ({
     set,
     replicas: i === 0 ? Math.max(0, replicas + toAdd - added) : replicas,
@@ -194,7 +194,7 @@ function proportionOf(deployment: Deployment, set: ReplicaSet, toAdd: number, ad
   return toAdd > 0 ? Math.min(fraction, left) : Math.max(fraction, left);
 }
 
-/** Returns old ReplicaSets beyond `revisionHistoryLimit`, oldest revisions first, but none that has or wants pods. */
+/** Returns the ReplicaSets to delete: the oldest beyond `revisionHistoryLimit`, except those that have or want pods. */
 export function planCleanup(deployment: Deployment, old: readonly ReplicaSet[]): ReplicaSet[] {
   const limit = deployment.spec?.revisionHistoryLimit ?? 10;
   const alive = old.filter((set) => set.metadata?.deletionTimestamp === undefined);

@@ -12,7 +12,7 @@ interface Model {
   set: ReplicaSet;
   serving: number;
   broken: number;
-  /** no pod of this version ever serves */
+  /** true if no pod of this version ever becomes available */
   readonly isBad: boolean;
 }
 
@@ -142,7 +142,7 @@ class Simulation {
     }
   }
 
-  /** Pods start to serve or break, and the ReplicaSet controller applies the set's size, deleting broken pods first. */
+  /** Simulates a ReplicaSet's step: pods become available or fail, and it scales, deleting broken pods first. */
   follow(model: Model, mayBreak: boolean): void {
     const { set, isBad } = model;
     const starting = isBad ? 0 : mayBreak ? this.#random.below(model.broken + 1) : model.broken;

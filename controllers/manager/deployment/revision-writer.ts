@@ -126,7 +126,7 @@ export class RevisionWriter {
     }
   }
 
-  /** Handles a taken name: our own set may not be in the cache yet, or another template has the same hash. */
+  /** Handles AlreadyExists: either our own ReplicaSet is not cached yet, or another template has the same hash. */
   async #resolveCollision(deployment: Deployment, wanted: ReplicaSet, error: unknown): Promise<ReplicaSet> {
     const { name = '', namespace } = wanted.metadata ?? {};
     const existing = await this.#sets.get(name, namespace);
@@ -164,7 +164,7 @@ export class RevisionWriter {
   async #writeRevision(deployment: Deployment, revision: bigint): Promise<Deployment> {
     if (revision === 0n || revisionOf(deployment) === revision) return deployment;
     const annotations = { ...deployment.metadata?.annotations, [revisionAnnotation]: String(revision) };
-    // write the annotations with the status, like kube-controller-manager, so that the generation does not change
+    // use the status subresource, like kube-controller-manager, so that the new annotation does not bump the generation
     return this.#deployments.updateStatus({ ...deployment, metadata: { ...deployment.metadata, annotations } });
   }
 

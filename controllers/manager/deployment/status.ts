@@ -53,8 +53,8 @@ const without = (conditions: readonly DeploymentCondition[], type: string): Depl
   conditions.filter((condition) => condition.type !== type);
 
 /**
- * Adds up the sets' terminating pods. Undefined if a set has a status from before the field `terminatingReplicas`
- * existed.
+ * Adds up the terminating pods of the ReplicaSets. Undefined if a status was written by an older controller, which did
+ * not set `terminatingReplicas`.
  */
 function terminatingReplicas(sets: readonly ReplicaSet[]): number | undefined {
   const isUncounted = ({ status }: ReplicaSet): boolean =>
@@ -62,7 +62,7 @@ function terminatingReplicas(sets: readonly ReplicaSet[]): number | undefined {
   return sets.some(isUncounted) ? undefined : sum(sets, ({ status }) => status?.terminatingReplicas ?? 0);
 }
 
-/** Computes the counts and the Available condition. */
+/** Computes the replica counts and the Available condition. */
 export function calculateStatus(
   deployment: Deployment,
   newSet: ReplicaSet | undefined,
@@ -135,7 +135,7 @@ const isTimedOut = (deployment: Deployment, now: Now): boolean =>
   conditionOf(deployment.status, 'Progressing')?.reason === reasons.timedOut ||
   (untilTimeoutMs(deployment, now) ?? 1) < 0;
 
-/** Computes the counts and all conditions during a rollout, for `kubectl rollout status`. */
+/** Computes the replica counts and all conditions during a rollout, for `kubectl rollout status`. */
 export function rolloutStatus(
   deployment: Deployment,
   newSet: ReplicaSet | undefined,

@@ -37,7 +37,7 @@ export class OwnerScales {
 
   /**
    * Returns the scales by the uid of the pods' direct owner.
-   * Throws if a scale is unknown, because then no eviction is safe.
+   * Throws if an owner's scale is unknown, because no eviction is safe without it.
    */
   async of(pods: readonly Pod[]): Promise<ReadonlyMap<string, OwnerScale>> {
     const scales = new Map<string, OwnerScale>();

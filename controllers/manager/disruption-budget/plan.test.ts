@@ -5,7 +5,7 @@ import { failedStatus, planBudget } from './plan.ts';
 import type { BudgetView } from './plan.ts';
 
 const now = '2026-01-02T00:00:00Z';
-/** `a` ready, `bx` not ready, `cd` terminating, `du` without a controller */
+/** A pod is ready unless its name ends in `x`. The suffix `d` means terminating, and `u` means without a controller. */
 const podOf = (text: string): Pod => ({
   metadata: {
     name: text,

@@ -40,7 +40,7 @@ export function endpointsController(context: ControllerContext): Controller {
       try {
         await resource.create(object, namespace);
       } catch (error) {
-        // the namespace is being deleted, and so is the service
+        // ignore the error if the namespace is being deleted, because the Service will be deleted too
         if (!isNamespaceTerminating(error)) throw error;
       }
     },
@@ -48,7 +48,7 @@ export function endpointsController(context: ControllerContext): Controller {
     async gone(key) {
       const { namespace, name } = splitKey(key);
       const left = known.get(name, namespace);
-      // Delete only our own. Other programs use Endpoints without a service, for example as locks.
+      // Delete only Endpoints that we manage. Other programs use Endpoints without a Service, for example as locks.
       if (left?.metadata?.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller')
         await deleteByUid(resource, left);
     },

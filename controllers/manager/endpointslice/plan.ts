@@ -44,7 +44,7 @@ export interface SlicePlan {
 
 /**
  * Adds hints that spread the ready endpoints of one address type over all zones.
- * Returns the reason if that is impossible.
+ * If that is impossible, returns why.
  */
 function addSpreadHints(
   groups: ReadonlyMap<string, Group>,
@@ -67,7 +67,7 @@ function addSpreadHints(
   return undefined;
 }
 
-/** Identifies an endpoint by its address and object. */
+/** Identifies an endpoint by its addresses and the uid of its `targetRef`. */
 const identityOf = (endpoint: Endpoint): string =>
   `${[...endpoint.addresses].sort().join(',')}|${endpoint.targetRef?.uid ?? ''}`;
 export const groupKey = (addressType: string, ports: readonly EndpointPort[]): string =>
@@ -142,7 +142,7 @@ export function planSlices(
   const isEmpty = groups.size === 0;
   for (const [key, group] of groups) planGroup(service, group, byGroup.get(key) ?? [], plan);
   const leftover = [...byGroup].filter(([key]) => !groups.has(key)).flatMap(([, slices]) => slices);
-  // A service without endpoints has one empty slice, so that readers know that it was processed.
+  // A service without endpoints has one empty slice, so that clients know that the controller has seen it.
   for (const addressType of isEmpty ? (service.spec?.ipFamilies ?? ['IPv4']) : []) {
     const place = leftover.findIndex((slice) => slice.addressType === addressType);
     const kept = place === -1 ? undefined : leftover.splice(place, 1)[0];

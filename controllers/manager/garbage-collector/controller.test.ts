@@ -21,7 +21,7 @@ void t.test(
     await eventually('watches', () =>
       server.requests.some((line) => line.includes(`${list}?`) && /watch=true/.test(line)),
     );
-    // The owner's event does not arrive, so the collector sees its dependents first.
+    // Block the watch event for the owner, so that the collector sees the dependents first.
     server.intercept = refuseList;
     server.dropWatches();
     const uid = create(configMaps, { metadata: { name: 'owner' } }).metadata?.uid;
@@ -47,7 +47,7 @@ void t.test('a wrong reference from a cluster-scoped object does not block other
   test.ok(store.find(clusterRoles, '', 'role'));
 });
 
-void t.test('an unlistable kind blocks foreground deletion, and delays other deletions by 30 s', async (test) => {
+void t.test('a failing list blocks foreground deletion, and delays other deletions by 30 s', async (test) => {
   let aheadMs = 0;
   const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs };
   const { server, store, create } = await startCluster(test, { ...options, clock });
@@ -57,13 +57,13 @@ void t.test('an unlistable kind blocks foreground deletion, and delays other del
   create(secrets, owned('lost'));
   await eventually('a list is requested', () => server.requests.some((line) => line.includes(`${list}?`)));
   await sleep(300);
-  test.ok(store.find(secrets, 'default', 'lost'), 'waits');
+  test.ok(store.find(secrets, 'default', 'lost'), 'the Secret "lost" is not deleted yet');
   aheadMs = 30_000;
   await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
   await sleep(300);
-  test.ok(store.find(secrets, 'default', 'foreground'), 'the owner stays, as an unlisted resource may have dependents');
+  test.ok(store.find(secrets, 'default', 'foreground'), 'the owner stays, as the failing list may hide dependents');
   server.intercept = () => undefined;
-  await eventually('gone too', () => !store.find(secrets, 'default', 'foreground'));
+  await eventually('the owner is deleted', () => !store.find(secrets, 'default', 'foreground'));
 });
 
 void t.test('an unknown owner kind triggers discovery at once', async (test) => {
@@ -71,7 +71,7 @@ void t.test('an unknown owner kind triggers discovery at once', async (test) => 
   const { server, store, create } = await startCluster(test, { ...options, settings });
   const batch = '/apis/batch/v1';
   server.intercept = (_, path) => (path === batch ? new FakeStatus(503, 'ServiceUnavailable', 'not now') : undefined);
-  await eventually('asked for', () => server.requests.includes(`GET ${batch}`));
+  await eventually('discovery of batch/v1 is requested', () => server.requests.includes(`GET ${batch}`));
   const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'owner', uid: 'no-such-uid' }];
   create(secrets, { metadata: { name: 'lost', ownerReferences } });
   server.intercept = () => undefined;

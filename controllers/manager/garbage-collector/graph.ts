@@ -15,7 +15,7 @@ export interface Identity {
 export interface GraphNode {
   readonly uid: string;
   identity: Identity;
-  /** undefined while the node is virtual: an object names it as its owner, but we have not seen it */
+  /** undefined while the node is virtual: an owner reference points to it, but we have not seen the object */
   ref: ResourceRef | undefined;
   owners: readonly OwnerReference[];
   /** uids of nodes that name this one as owner */
@@ -83,7 +83,7 @@ export class OwnerGraph {
     );
   }
 
-  /** An object was added or changed. */
+  /** Records an added or changed object, and returns the objects to check. */
   upsert(ref: ResourceRef, apiVersion: string, kind: string, metadata: ObjectMeta): Effects {
     const effects = noEffects();
     const { uid = '', namespace = '', name = '', ownerReferences = [], deletionTimestamp, finalizers = [] } = metadata;

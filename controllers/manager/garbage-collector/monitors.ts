@@ -7,7 +7,7 @@ import { apiVersionOf } from '../../../client/resources.ts';
 import type { Informer, InformerHandlers, KubeClient, KubeObject, ResourceRef } from '../../../client/types.ts';
 import type { ControllerContext } from '../controller-context.ts';
 
-/** Events are many, short-lived and without owners. kube-controller-manager ignores them too. */
+/** Events are not watched, as in kube-controller-manager: they are numerous, short-lived and have no owners. */
 const ignored = new Set(['events.v1.', 'events.v1.events.k8s.io']);
 const neededVerbs = ['delete', 'list', 'watch'];
 
@@ -20,7 +20,7 @@ interface Monitor {
 
 const groupOf = (apiVersion: string): string => (apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '');
 
-/** Watches the metadata of all deletable resources, and follows changes of the resource types. */
+/** Watches the metadata of all deletable resources, and adapts when resource types are added or removed. */
 export class Monitors {
   readonly #context: ControllerContext;
   readonly #client: KubeClient;
@@ -38,7 +38,7 @@ export class Monitors {
 
   /** The resource of an owner reference; undefined if the server does not have it at the moment. */
   refOf(apiVersion: string, kind: string): ResourceRef | undefined {
-    // All versions of a kind have the same objects.
+    // Fall back to any version of the kind, because all versions serve the same objects.
     return this.#refs.get(`${apiVersion}|${kind}`) ?? this.#refs.get(`${groupOf(apiVersion)}/*|${kind}`);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Limits the replica count that the metrics propose, by stabilization windows, scaling policies, and the minimum and
- * maximum replicas.
+ * Applies stabilization windows, scaling policies, and the minimum and maximum replicas to the replica count that the
+ * metrics propose.
  */
 import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from '../../../api/types/autoscaling-v2.ts';
 import type { History, ScaleChange } from './history.ts';
@@ -10,7 +10,7 @@ export interface Limits {
   readonly most: number;
   /** undefined if the autoscaler sets none, as most do */
   readonly behavior: HorizontalPodAutoscalerBehavior | undefined;
-  /** the window for scaling down, if the behaviour sets none */
+  /** the stabilization window for scaling down, used if `behavior` sets none */
   readonly downWindowMs: number;
 }
 
@@ -82,7 +82,7 @@ function stabilized(
   return Math.min(Math.max(current, up), down);
 }
 
-/** Returns the net change during the last `periodSeconds`. */
+/** Returns the net change of the replica count during the last `periodSeconds`. */
 const changeDuring = (changes: readonly ScaleChange[], periodSeconds: number, nowMs: number): number =>
   changes.filter(({ atMs }) => atMs > nowMs - periodSeconds * 1000).reduce((sum, { by }) => sum + by, 0);
 
@@ -119,7 +119,7 @@ function withRates({ current, desired }: Move, limits: Limits, history: History,
 }
 
 /**
- * Without a behaviour, scaling up is limited to twice the replicas or 4, whichever is more.
+ * Without `spec.behavior`, one step scales up to at most twice the current replicas, or to 4 if that is more.
  * Scaling down has no rate limit.
  */
 function withoutRates({ current, desired }: Move, { least, most }: Limits): [number, Reason] {
@@ -130,7 +130,7 @@ function withoutRates({ current, desired }: Move, { least, most }: Limits): [num
   return [desired, withinRange];
 }
 
-/** `history` must not contain `desired` yet. */
+/** Applies all limits to `move.desired`, which must not be recorded in `history` yet. */
 export function limited(move: Move, limits: Limits, history: History, nowMs: number): Limited {
   const { behavior, downWindowMs } = limits;
   const { scaleUp, scaleDown } = behavior ?? {};

@@ -168,7 +168,7 @@ export class MetricsClient {
     return items.map(({ value }) => milliOf(value));
   }
 
-  /** Throws with Kubernetes' messages. `which` names the API in them. */
+  /** Fetches a list of metrics. Errors have Kubernetes' wording, with `which` as the name of the metrics API. */
   async #items<T>(path: string, resource: string, which: string, needsSome = true): Promise<readonly T[]> {
     let items: readonly T[];
     try {

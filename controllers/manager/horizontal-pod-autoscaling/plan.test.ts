@@ -15,7 +15,7 @@ const replicasOf = (situation: Situation): number => {
 const reasonsOf = ({ status }: Plan): Record<string, string | undefined> =>
   Object.fromEntries((status.conditions ?? []).map(({ type, reason }) => [type, reason]));
 
-/** The target is half of a request of 100m, so each pod should use 50m. */
+/** Each pod requests 100m of CPU and the target utilization is 50 %, so the target usage is 50m per pod. */
 const cases: Record<string, readonly [expected: number, situation: Situation]> = {
   'usage at twice the target doubles the replicas': [4, { pods: times(2, { use: 100 }) }],
   'within the tolerance nothing changes': [2, { pods: times(2, { use: 54 }) }],
@@ -75,7 +75,7 @@ void t.test('planAutoscaler compares the usage of pods with their requests', (t)
   t.end();
 });
 
-void t.test('metrics are ignored if the replica count is outside the limits, or zero', (t) => {
+void t.test('metrics are ignored if the replica count is zero, below minReplicas or above maxReplicas', (t) => {
   const planFor = (wanted: number): Plan => planAutoscaler(viewOf({ wanted, spec: { minReplicas: 2 } }));
   t.strictSame(planFor(12).rescale, { replicas: 10, reason: 'Current number of replicas above Spec.MaxReplicas' });
   t.strictSame(planFor(1).rescale, { replicas: 2, reason: 'Current number of replicas below Spec.MinReplicas' });
@@ -195,7 +195,7 @@ void t.test('planAutoscaler computes a replica count from each type of metric', 
   t.end();
 });
 
-void t.test('if one metric fails, the others may scale up but not down', (t) => {
+void t.test('if one metric is unavailable, the others can cause a scale-up, but no scale-down', (t) => {
   const metrics = [cpuShare(50), { type: 'External', external: { metric: { name: 'lag' }, target: value } }];
   const fetched = (error: string): FetchedMetric[] => [{ error }, { values: [1000n] }];
   const down = planAutoscaler(

@@ -9,9 +9,9 @@ import type { JobView } from './view.ts';
 /**
  * Counts each ended pod exactly once, even if the controller dies between two steps:
  *
- *     1. the uids of ended pods go into status.uncountedTerminatedPods     one write
- *     2. the tracking finalizer is taken off these pods                    they may be deleted now
- *     3. pods without it are added to the counters, and their uids dropped   the next write
+ *     1. a status write adds the uids of ended pods to status.uncountedTerminatedPods
+ *     2. the tracking finalizer is removed from these pods, so they can be deleted
+ *     3. the next status write adds the pods without the finalizer to the counters, and drops their uids
  *
  * Succeeded pods of an Indexed Job need no uids: their indexes are in completedIndexes.
  */

@@ -64,6 +64,6 @@ void t.test('pods of a deleted Job lose their finalizer', async (test) => {
   const { list, store, tracked } = await start(test, { parallelism: 2, completions: 2 });
   await eventually('two pods', () => tracked() === 2);
   store.delete(jobs, 'default', 'j', undefined);
-  await eventually('released', () => tracked() === 0);
+  await eventually('the finalizers are removed', () => tracked() === 0);
   test.equal(list(pods).length, 2);
 });

@@ -13,7 +13,7 @@ import {
 } from './view.ts';
 
 const indexVariable = 'JOB_COMPLETION_INDEX';
-/** 63 characters minus the five that the server appends */
+/** the name limit of 63 characters, minus the five random ones that the server appends to `generateName` */
 const generateNameMax = 58;
 
 /** Creates a Job's pod. In an Indexed Job, annotation, label, host name and environment contain the index. */
@@ -47,7 +47,7 @@ function withIndexVariable(container: Container): Container {
   return { ...container, env: [...env, { name: indexVariable, valueFrom: { fieldRef } }] };
 }
 
-/** The failures of the index so far: those recorded on the replaced pod, plus that pod's own failure. */
+/** Returns annotations that count this index's failures: those recorded on the replaced pod, plus that pod's own. */
 function failureCounts(job: Job, replaces: Pod | undefined): Record<string, string> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   let { counted, ignored } = replaces ? failuresBefore(replaces) : { counted: 0, ignored: 0 };

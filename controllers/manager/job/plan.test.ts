@@ -165,7 +165,7 @@ void t.test('verdictOf returns when and why a Job ends', (test) => {
     ['as many failures as backoffLimit', view(job({ backoffLimit: 1 }), [failed('a')]), undefined],
     ['over backoffLimit', view(job({ backoffLimit: 1 }, { failed: 1 }), [failed('a')]), 'Failed BackoffLimitExceeded'],
     [
-      'counted pods are not counted again',
+      'pods that the status already counts are not counted again',
       view(job({ backoffLimit: 0 }), [failed('a', { isCounted: true })]),
       undefined,
     ],
@@ -202,7 +202,7 @@ void t.test('verdictOf returns when and why a Job ends', (test) => {
       view(job({ ...indexed, successPolicy }), [done('c', { index: 2 })]),
       'Complete SuccessPolicy',
     ],
-    ['a success outside the policy', view(job({ ...indexed, successPolicy }), [done('b', { index: 1 })]), undefined],
+    ['index not in successPolicy', view(job({ ...indexed, successPolicy }), [done('b', { index: 1 })]), undefined],
   ];
   for (const [name, of, expected] of cases) {
     const verdict = verdictOf(of);
@@ -237,7 +237,7 @@ void t.test('an ended pod is counted once, even if the controller dies at any st
     release.map(({ metadata }) => metadata?.name),
     ['a', 'b'],
   );
-  // the controller died after the first write: both pods are still tracked, and already listed in the status
+  // the controller died after the first status write: both pods are listed there, but still have their finalizer
   const again = view({ ...of, status }, [done('a'), failed('b'), pod('c')]);
   test.strictSame([again.succeeded, again.failed], [1, 1]);
   test.strictSame(accountFor(again, undefined, countsOf(again), status, now).status, status);
@@ -249,7 +249,7 @@ void t.test('an ended pod is counted once, even if the controller dies at any st
   test.end();
 });
 
-void t.test('finishedStatus waits for pods that are not counted, or are still terminating', (test) => {
+void t.test('finishedStatus waits while any pod is uncounted or still terminating', (test) => {
   const verdict = { outcome: 'Complete', reason: 'CompletionsReached', message: 'm' } as const;
   test.equal(finishedStatus({ terminating: 1 }, verdict, now), undefined);
   test.equal(finishedStatus({ uncountedTerminatedPods: { failed: ['a'] } }, verdict, now), undefined);
@@ -260,7 +260,7 @@ void t.test('finishedStatus waits for pods that are not counted, or are still te
   test.end();
 });
 
-void t.test('suspensionOf stops and restarts the clock of the deadline', (test) => {
+void t.test('suspensionOf clears startTime on suspend and resets it on resume', (test) => {
   const suspended = suspensionOf(view(job({ suspend: true })), now);
   test.equal(suspended?.event, 'Suspended');
   test.equal(suspended?.status.startTime, undefined);

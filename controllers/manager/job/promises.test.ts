@@ -16,7 +16,7 @@ const completed: Verdict = { outcome: 'Complete', reason: 'CompletionsReached', 
 const uidOf = ({ metadata }: Pod): string => metadata?.uid ?? '';
 const timeOf = (ms: number): string => new Date(ms).toISOString();
 
-/** The controller dies before its next write. */
+/** Thrown to simulate a crash of the controller just before a write. */
 class ControllerCrash extends Error {}
 
 /** A Job whose pods finish at random and are deleted by others, and whose controller may die between any two writes. */
@@ -31,7 +31,7 @@ class Simulation {
   #backoff: Backoff = noBackoff;
   /** the number of pods running right after the last creation */
   #sideBySide = 0;
-  /** the pods that really succeeded: their indexes in an Indexed Job, and otherwise their uids */
+  /** the successes that the Job should count: pod indexes for an Indexed Job, otherwise pod uids */
   readonly #succeeded = new Set<string | number>();
 
   constructor(random: Random) {
@@ -153,7 +153,7 @@ class Simulation {
         continue;
       }
       const hasSucceeded = fate > 1 && isPodActive(pod);
-      // a pod without its finalizer was surplus, so its outcome does not count
+      // the controller removes the finalizer before it deletes a surplus pod, so that pod's outcome does not count
       if (hasSucceeded && isTracked(pod)) this.#succeeded.add(indexOf(this.#job, pod) ?? uidOf(pod));
       this.#change(pod, {}, { phase: hasSucceeded ? 'Succeeded' : 'Failed' });
       this.log.push(`${uidOf(pod)} ${hasSucceeded ? 'succeeds' : 'fails'}`);

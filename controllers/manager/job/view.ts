@@ -19,7 +19,7 @@ export const ignoredCountAnnotation = 'batch.kubernetes.io/job-index-ignored-fai
 export interface JobFacts {
   readonly job: Job;
   readonly pods: readonly Pod[];
-  /** pods whose finalizer we removed, which the cache may not show yet */
+  /** the UIDs of pods whose finalizer we removed; the cache may still show the finalizer */
   readonly released: ReadonlySet<string>;
   readonly backoff: Backoff;
   readonly nowMs: number;
@@ -30,13 +30,13 @@ export interface JobFacts {
 export interface JobView extends JobFacts {
   readonly active: readonly Pod[];
   readonly terminating: readonly Pod[];
-  /** the number of successes, including uncounted ones */
+  /** the number of successes, including those that the Job's status has not counted yet */
   readonly succeeded: number;
   readonly failed: number;
-  /** for an Indexed Job: the indexes in the status; `succeededIndexes` also has new ones */
+  /** for an Indexed Job: `status.completedIndexes`; `succeededIndexes` adds the indexes that have succeeded since */
   readonly countedIndexes: IndexSet;
   readonly succeededIndexes: IndexSet;
-  /** only with a backoffLimitPerIndex */
+  /** undefined unless the Job has a backoffLimitPerIndex */
   readonly failedIndexes: IndexSet | undefined;
   /**
    * failed pods that need a replacement, by index. They are kept until the replacement exists, because their

@@ -7,8 +7,8 @@ const isDate = (text: string | undefined): text is string =>
   text !== undefined && /^\d{4}-\d\d-\d\d$/.test(text) && !Number.isNaN(Date.parse(text));
 
 /**
- * True once the API servers have recorded the use of tokens for the whole period. `since` is the date of their first
- * record.
+ * True once the API servers have tracked token usage for at least `periodMs`. `since` is the date on which tracking
+ * began.
  */
 export const isTrackedLongEnough = (since: string | undefined, periodMs: number, nowMs: number): boolean =>
   isDate(since) && nowMs >= Date.parse(since) + dayMs + periodMs;

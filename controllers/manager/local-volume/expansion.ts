@@ -15,7 +15,7 @@ export function wantedGrowth({ spec, status }: PersistentVolumeClaim): string | 
   return isGrowing ? size : undefined;
 }
 
-/** Sets the new size in the volume and in its claim. A folder has no size limit, so nothing else is necessary. */
+/** Sets the new size in the volume and in its claim. The volume is a plain folder, so there is nothing to resize. */
 export async function growLocalVolume(
   client: KubeClient,
   claim: PersistentVolumeClaim,

@@ -39,13 +39,13 @@ function refusal({ spec }: PersistentVolumeClaim): string | undefined {
 
 const isShared = ({ metadata }: Node): boolean => metadata?.labels?.[sharedVolumesLabel] !== undefined;
 
-/** The label of the nodes that can use the volume. */
+/** Returns the node label for the volume's node affinity. It selects the nodes that can reach the volume's folder. */
 function affinityLabelOf(node: Node): { key: string; values: string[] } {
   if (isShared(node)) return { key: sharedVolumesLabel, values: [node.metadata?.labels?.[sharedVolumesLabel] ?? ''] };
   return { key: hostnameLabel, values: [node.metadata?.labels?.[hostnameLabel] ?? node.metadata?.name ?? ''] };
 }
 
-/** Plans a folder on the chosen node for a claim. */
+/** Decides how to provision a claim. Its volume is a folder on the node that the scheduler has selected. */
 export function planProvision(
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
@@ -64,11 +64,11 @@ export function planProvision(
   if (!node || folder === undefined) return { do: 'reschedule', message: `node "${chosen}" has no folder for volumes` };
   if (!isShared(node) && claim.spec?.accessModes?.some((mode) => !modesOfOneNode.has(mode))) {
     const only = 'only ReadWriteOnce and ReadWriteOncePod are supported';
-    return { do: 'refuse', message: `${only}: volumes are folders of one node` };
+    return { do: 'refuse', message: `${only}: each volume is a folder on a single node` };
   }
   const isBlock = claim.spec?.volumeMode === 'Block';
   if (isBlock && node.metadata?.annotations?.[blockVolumesAnnotation] !== 'true') {
-    const why = `node "${chosen}" cannot make loop devices, which needs root`;
+    const why = `node "${chosen}" cannot create loop devices (creating them needs root)`;
     return { do: 'refuse', message: `block volumes are not supported: ${why}` };
   }
   const volumeName = volumeNameOf(uid);
@@ -102,7 +102,10 @@ export function planProvision(
 
 export type Removal = 'ask-node' | 'wait' | 'delete' | 'none';
 
-/** The node that deletes the volume's folder: the chosen one, or another that shares the folder. */
+/**
+ * Returns the node that must delete the volume's folder: the node that the scheduler selected for the volume or, if
+ * that node is gone, another node that shares the folder.
+ */
 export const removerOf = (volume: PersistentVolume, nodes: readonly Node[]): Node | undefined =>
   nodes.find(({ metadata }) => metadata?.name === volume.metadata?.annotations?.[selectedNode]) ??
   nodes.find((node) => isShared(node) && isVolumeReachable(volume, node));

@@ -72,7 +72,7 @@ class NamespaceEmptier {
         }
       }
     };
-    // running pods keep their configuration, accounts and policies until they end: https://kep.k8s.io/5080
+    // delete pods first, so that none runs without its ConfigMaps or network policies: https://kep.k8s.io/5080
     await emptyAll(resources.filter(isPods));
     if (remaining.size === 0) {
       const others = resources.filter((resource) => !isPods(resource));

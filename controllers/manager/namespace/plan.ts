@@ -5,7 +5,7 @@ import type { ObjectMeta } from '../../../api/types/meta-v1.ts';
 export interface Findings {
   readonly discoveryFailures: readonly string[];
   readonly deleteFailures: readonly string[];
-  /** remaining objects by resource, for example `pods.` */
+  /** the remaining objects, keyed by `resource.group`, such as `pods.` or `jobs.batch` */
   readonly remaining: ReadonlyMap<string, readonly (ObjectMeta | undefined)[]>;
 }
 

@@ -26,7 +26,7 @@ export function rangeController(context: ControllerContext, choose: ChooseRanges
         events.event(nodes, node, 'Normal', 'CIDRNotAvailable', `Node ${name} status is now: CIDRNotAvailable`);
         throw new Error(`no range is free for the pods of ${name}`);
       }
-      // the uid makes the patch fail if another node has the name now
+      // the uid makes the patch fail if the node has been recreated under the same name
       const change = { metadata: { uid: node.metadata?.uid }, spec: { podCIDR: ranges[0], podCIDRs: ranges } };
       await client.patch(name, 'merge', change);
       context.log.info({ node: name, ranges }, 'gave the node a range for its pods');
@@ -40,7 +40,7 @@ function rangeAllocator(context: ControllerContext, ranges: NodeRanges): Control
   const set = (owner: string, cidrs: readonly string[]): void => pools.forEach((pool) => pool.set(owner, cidrs));
   set('/services', ranges.serviceCidrs);
   const note = (node: Node): void => {
-    // do not free the ranges of a node that has none in the cache: we may have just assigned them
+    // if the cached node shows no ranges, free nothing: the cache may lag behind our own assignment
     if (rangesOf(node).length > 0) set(node.metadata?.name ?? '', rangesOf(node));
   };
   context.informers.informer(nodes).addHandlers({
@@ -54,7 +54,7 @@ function rangeAllocator(context: ControllerContext, ranges: NodeRanges): Control
   });
 }
 
-/** Does nothing without `--allocate-node-cidrs`. Then kubelets or other programs set the ranges. */
+/** Without `--allocate-node-cidrs`, this controller is idle, and kubelets or other programs set the pod CIDRs. */
 export function nodeIpamController(context: ControllerContext): Controller {
   const { nodeRanges } = context.settings;
   return nodeRanges === undefined ? idleController : rangeAllocator(context, nodeRanges);

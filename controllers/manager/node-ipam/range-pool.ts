@@ -1,5 +1,5 @@
 /**
- * Gives each node a part of the cluster's range for its pods:
+ * Divides the cluster CIDR into parts, and gives each node one part as its pod CIDR:
  *
  *     10.244.0.0/16 in parts of /24  →  10.244.0.0/24, 10.244.1.0/24, …
  *
@@ -10,7 +10,7 @@ import { IpBlock } from '../../../base/net/ip-block.ts';
 /** at most 65,536 parts, as in Kubernetes */
 const partBitsMax = 16;
 
-/** Throws for a range that cannot be divided into parts with a prefix of `bits`. */
+/** Parses `cidr`. Throws if it cannot be divided into parts with the prefix length `bits`. */
 export function checkDivision(cidr: string, bits: number): IpBlock {
   const range = IpBlock.parse(cidr);
   if (range === undefined) throw new Error(`"${cidr}" is not an IP range`);
@@ -23,7 +23,7 @@ export class RangePool {
   readonly #range: IpBlock;
   /** the length of a part's prefix */
   readonly #bits: number;
-  /** the number of owners of each part, because manually chosen ranges can overlap */
+  /** the number of owners of each part. It can exceed 1, because manually set pod CIDRs can overlap */
   readonly #owners: Uint16Array;
   readonly #parts = new Map<string, readonly number[]>();
   #next = 0;
@@ -68,7 +68,7 @@ export class RangePool {
     const block = IpBlock.parse(cidr);
     if (block === undefined || !block.overlaps(this.#range)) return [];
     const partSize = this.#range.size / BigInt(this.#owners.length);
-    // if two blocks overlap, one contains the other
+    // overlapping CIDRs are nested, so a block that starts outside the pool covers it all, from offset 0
     const first = Number((this.#range.offsetOf(block.at(0)) ?? 0n) / partSize);
     const count = block.bits <= this.#range.bits ? this.#owners.length : Math.max(1, Number(block.size / partSize));
     return Array.from({ length: count }, (_, i) => first + i);

@@ -5,7 +5,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { startControllerManager } from '../controller-manager.ts';
 import { log, startCluster } from '../testing/cluster.ts';
 
-void t.test('a new leader keeps the taints of dead nodes, including their timeAdded', async (test) => {
+void t.test('after a failover, the controller keeps the taints of dead nodes and their timeAdded', async (test) => {
   const { server, store, client, create } = await startCluster(test, { controllers: [], leaderElect: false });
   const status = (ready: string) => ({ conditions: [{ type: 'Ready', status: ready }] });
   const taints = ['NoSchedule', 'NoExecute'].map((effect) => ({

@@ -16,7 +16,7 @@ export function unreadyPodsController(context: ControllerContext): Reconciler {
   const recorder = context.recorder('node-controller');
   const podsOn = podsByNode(informers);
   /**
-   * Nodes that reported themselves as not ready and whose pods are not marked yet. We mark these pods only once,
+   * Nodes that reported themselves as not ready and whose pods we have not marked unready yet. We do that only once,
    * because their kubelet is alive and may report the pods as ready again.
    */
   const reported = new Set<string>();

@@ -18,7 +18,7 @@ export interface ZoneBudget {
 export interface EvictionInput {
   readonly nodes: readonly Node[];
   readonly budgets: ReadonlyMap<string, ZoneBudget>;
-  /** nodes whose eviction was allowed before; their taint may not be visible yet */
+  /** nodes whose eviction an earlier plan allowed; their taint may not be in the cache yet */
   readonly allowed: ReadonlySet<string>;
   readonly nowMs: number;
   /** nodes per second */

@@ -37,7 +37,7 @@ function confirmed(
   claimOf: (volume: PersistentVolume) => Promise<PersistentVolumeClaim | undefined>;
   volumeOf: (claim: PersistentVolumeClaim) => Promise<PersistentVolume | undefined>;
 } {
-  /** Confirms a missing claim with the server, because a released volume may lose its data. */
+  /** Asks the server if the cache lacks the claim, because releasing a volume by mistake may delete its data. */
   const claimOf = async (volume: PersistentVolume): Promise<PersistentVolumeClaim | undefined> => {
     const { name = '', namespace = '', uid } = volume.spec?.claimRef ?? {};
     const cached = claims.get(name, namespace);
@@ -45,7 +45,7 @@ function confirmed(
     if (!uid || cached?.metadata?.uid === uid || isSettled) return cached;
     return ifFound(client.resource(persistentVolumeClaims).get(name, namespace));
   };
-  /** Confirms a missing volume with the server, because it may just be new. */
+  /** Asks the server if the cache lacks the volume, because the volume may have just been created. */
   const volumeOf = async ({ metadata, spec }: PersistentVolumeClaim): Promise<PersistentVolume | undefined> => {
     const name = spec?.volumeName ?? '';
     const cached = volumes.get(name);

@@ -95,7 +95,7 @@ void t.test('planClaim chooses the volume', (t) => {
       [volume('kept', { claimRef: ref(undefined, 'other') })],
       undefined,
     ],
-    ['no volume of an earlier claim with the same name', claim(), [volume('old', { claimRef: ref('u0') })], undefined],
+    ['no volume bound to an earlier claim of that name', claim(), [volume('old', { claimRef: ref('u0') })], undefined],
     ['the volume in volumeName', claim({ volumeName: 'b' }), [volume('a'), volume('b')], 'b'],
     [
       'no unreserved volume if the class is WaitForFirstConsumer',

@@ -5,7 +5,7 @@ import { isPodFinished } from '../pod-state.ts';
 export interface PodGcInput {
   readonly pods: readonly Pod[];
   nodeNamed(name: string): Node | undefined;
-  /** by node name, when the node was first found missing, on the monotonic clock */
+  /** node name → the monotonic time at which the node was first found missing */
   readonly missingSinceMs: ReadonlyMap<string, number>;
   readonly nowMs: number;
   readonly quarantineMs: number;
@@ -16,11 +16,11 @@ export interface PodGcInput {
 export interface PodGcPlan {
   /** names of missing nodes that pods refer to */
   readonly missingNodes: Set<string>;
-  /** pods on nodes that have been missing long enough. The caller confirms each node with the server */
+  /** pods on nodes that have been missing long enough. The caller asks the API server if each node is really gone */
   readonly orphaned: Pod[];
-  /** deleted pods that no kubelet will finish: they have no node, or their node is out of service */
+  /** terminating pods that no kubelet will remove: they have no node, or their node is out of service */
   readonly abandoned: Pod[];
-  /** finished pods beyond the limit: evicted ones, then the oldest */
+  /** finished pods beyond the limit: evicted pods are chosen first, then the oldest */
   readonly excess: Pod[];
 }
 

@@ -4,7 +4,7 @@ import { isPodFinished } from '../pod-state.ts';
 import { protectionController } from '../protection.ts';
 import { changed, watch } from '../watch.ts';
 
-/** `scheduling.k8s.io/podgroup-protection` keeps a pod group while it has pods that have not ended. */
+/** The finalizer `scheduling.k8s.io/podgroup-protection` keeps a pod group until all its pods have ended. */
 export function podGroupProtectionController(context: ControllerContext): Controller {
   const members = context.informers.informer(pods).lister;
   return protectionController(context, {

@@ -18,7 +18,7 @@ export interface OpenApiDocument {
 const refOf = ({ $ref, allOf }: DocumentNode): string | undefined => $ref ?? allOf?.[0]?.$ref;
 
 /**
- * Replaces references with the schemas that they name. Where a type contains itself, as a JSON schema does, the inner
+ * Replaces references with the schemas that they name. In a recursive type, such as JSONSchemaProps, the nested
  * occurrence becomes an object without fields.
  */
 function resolve(node: DocumentNode, document: OpenApiDocument, within: readonly string[]): SchemaNode {
@@ -41,7 +41,7 @@ function resolve(node: DocumentNode, document: OpenApiDocument, within: readonly
   };
 }
 
-/** Returns the whole schema of a kind; undefined if the document does not have it. */
+/** Returns the schema of a kind with all references resolved, or undefined if the document lacks the kind. */
 export function schemaOfKind(
   document: OpenApiDocument,
   kind: { readonly group: string; readonly version: string; readonly kind: string },

@@ -16,7 +16,7 @@ export interface MatchedKind {
 /** `apps/v1, Kind=Deployment`, `/v1, Kind=Pod` */
 const titleOf = ({ group, version, kind }: MatchedKind): string => `${group}/${version}, Kind=${kind}`;
 
-/** Gives variables the type of a schema. Without a schema, they can have any type. */
+/** Declares the CEL variables with the type that `schema` describes. Without a schema, they stay dynamically typed. */
 function withTyped(env: Environment, variables: readonly string[], name: string, schema?: SchemaNode): Environment {
   const shape = schema && shapeOf(schema, name, true);
   if (shape === undefined) return env;
@@ -25,7 +25,7 @@ function withTyped(env: Environment, variables: readonly string[], name: string,
     .withStructs(structsOf(shape));
 }
 
-/** Returns a function that checks expressions of the policy, as if all objects were of one kind. */
+/** Returns a function that type-checks a policy expression, assuming that `object` is of the `matched` kind. */
 function checkerFor(
   policy: ValidatingAdmissionPolicy,
   matched: MatchedKind,

@@ -2,7 +2,7 @@ import { addLists, quantityList, type QuantityList } from '../../../api/meta/qua
 import type { DeviceRequestAllocationResult, ResourceClaim, ResourceSlice } from '../../../api/types/resource-v1.ts';
 import { grouped } from '../../../base/grouped.ts';
 
-/** A driver's pool, as its newest slices describe it. */
+/** A DRA driver's pool of devices, as its newest ResourceSlices describe it. */
 export interface DevicePool {
   readonly driver: string;
   readonly name: string;

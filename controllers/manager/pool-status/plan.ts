@@ -89,8 +89,8 @@ export const failedStatus = (message: string, now: string): ResourcePoolStatusRe
   ended('Failed', message, now);
 
 /**
- * Answers a request. Returns undefined if a pool is incomplete, so that the request must wait. `now` is the time in RFC
- * 3339.
+ * Computes the status of a ResourcePoolStatusRequest. Returns undefined if a pool is incomplete; the request must then
+ * wait. `now` is the time in RFC 3339.
  */
 export function poolsStatus(
   spec: ResourcePoolStatusRequestSpec,
@@ -106,7 +106,10 @@ export function poolsStatus(
   return { ...ended('Complete', message, now), poolCount: all.length, ...(pools.length > 0 && { pools }) };
 }
 
-/** Returns when to delete a request: an hour after its answer, or a day after its creation if it has no answer. */
+/**
+ * Returns when to delete a request: an hour after it completed or failed, or a day after its creation if it has no
+ * status.
+ */
 export function endMsOf({ metadata, status }: ResourcePoolStatusRequest): number {
   const createdMs = Date.parse(metadata?.creationTimestamp ?? '');
   if (status === undefined) return createdMs + pendingMs;

@@ -28,11 +28,11 @@ interface Outcome {
 const failureOf = (reason: SyncFailure['reason'], error: unknown): Outcome =>
   error === undefined ? {} : { failure: { reason, message: messageOf(error) }, error };
 
-/** Maintains the number of pods of ReplicaSets. */
+/** Keeps the pods of each ReplicaSet at the desired number. */
 export const replicaSetController = (context: ControllerContext): Controller =>
   replicaController(context, replicaSetKind);
 
-/** Maintains the number of pods of ReplicationControllers. */
+/** Keeps the pods of each ReplicationController at the desired number. */
 export const replicationControllerController = (context: ControllerContext): Controller =>
   replicaController(context, replicationControllerKind);
 
@@ -89,7 +89,7 @@ class Replicas {
     return waitMs === undefined ? undefined : { requeueAfterMs: waitMs };
   }
 
-  /** Counts terminating pods, including those whose deletion by us is not in the cache yet. */
+  /** Counts terminating pods, including those that we have deleted but the cache still shows as active. */
   #countTerminating(set: ReplicaOwner, deleted: readonly Pod[]): number {
     const doomed = new Set(deleted);
     const isLeaving = (pod: Pod): boolean =>
@@ -128,7 +128,7 @@ class Replicas {
 
   /**
    * Retries a status write once with the set's newest version, like Kubernetes. Conflicts are common because
-   * Deployments resize their sets, and a resize does not invalidate our pod counts.
+   * Deployments scale their sets. Our pod counts stay valid after such a change.
    */
   async #writeStatusOfFresh(set: ReplicaOwner, status: ReplicaSetStatus): Promise<void> {
     const { name = '', namespace, uid } = set.metadata ?? {};

@@ -15,8 +15,8 @@ export type ReplicaPlan =
   | { readonly action: 'delete'; readonly pods: Pod[] };
 
 /**
- * Plans how to get from the active pods to the wanted number. `related` returns the pods that `podsToDelete` counts per
- * node, to delete from the fullest nodes first.
+ * Plans the creations or deletions that bring the active pods to `spec.replicas`. `related` returns the pods of this
+ * set and its sibling sets. Nodes with the most of those pods lose pods first.
  */
 export function planReplicas(
   set: ReplicaOwner,

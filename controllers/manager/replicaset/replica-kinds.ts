@@ -5,9 +5,7 @@ import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import { replicaSets, replicationControllers } from '../../../client/resources.ts';
 import type { ResourceRef } from '../../../client/types.ts';
 
-/**
- * The kinds that maintain a number of pods. They share their logic, as in Kubernetes, and differ in their selectors.
- */
+/** The kinds that maintain a number of pods. They differ in their selectors, but share code, as in Kubernetes. */
 export type ReplicaOwner = ReplicaSet | ReplicationController;
 
 export interface ReplicaKind {
@@ -35,7 +33,7 @@ export const replicationControllerKind: ReplicaKind = {
   countsTerminating: false,
   matcherOf: (owner) => {
     const { selector } = (owner as ReplicationController).spec ?? {};
-    // an empty selector selects no pods, because otherwise it would take all pods of the namespace
+    // an empty selector selects no pods, because otherwise its owner would adopt all pods of the namespace
     return selector === undefined || Object.keys(selector).length === 0
       ? matcherOfSelector(undefined)
       : matcherOfSet(selector);

@@ -11,14 +11,14 @@ import { isPodFinished } from '../pod-state.ts';
 
 /** names the entry of the pod's `spec.resourceClaims` for which a claim was created */
 export const entryAnnotation = 'resource.kubernetes.io/pod-claim-name';
-/** leaves room for a random suffix */
+/** the maximum length of a claim's `generateName`, which leaves room for the random suffix */
 const baseLengthMax = 57;
 
 /** True if no container of the pod runs or will run. */
 export const isPodOver = (pod: Pod): boolean =>
   isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && !pod.spec?.nodeName);
 
-/** Truncates both names proportionally, so that a part of each remains. */
+/** Returns a claim's `generateName`. If it is too long, the pod name and the entry name are shortened in proportion. */
 function baseNameOf(pod: string, entry: string): string {
   const full = `${pod}-${entry}-`;
   if (full.length <= baseLengthMax) return full;
@@ -26,7 +26,7 @@ function baseNameOf(pod: string, entry: string): string {
   return `${part(pod)}-${part(entry)}`;
 }
 
-/** Creates the claim for a pod's entry. The pod owns it, so both are deleted together. */
+/** Builds the claim for an entry of `spec.resourceClaims`. The pod owns the claim, so both are deleted together. */
 export function claimFromTemplate(pod: Pod, entry: PodResourceClaim, template: ResourceClaimTemplate): ResourceClaim {
   const { name = '', namespace, uid = '' } = pod.metadata ?? {};
   const { metadata, spec } = clone(template.spec ?? {});
@@ -46,7 +46,7 @@ export const isPod = ({ apiGroup, resource }: ResourceClaimConsumerReference): b
   !apiGroup && resource === 'pods';
 
 export interface ClaimPlan {
-  /** the new status, if it changes; when no consumer remains, it has no allocation, which frees the devices */
+  /** the new status, if it changes. When no consumer remains, the allocation is dropped, which frees the devices */
   readonly status?: ResourceClaim['status'];
   /** true if nothing is allocated any more, so the finalizer can be removed */
   readonly release: boolean;
@@ -71,8 +71,8 @@ export function planClaim(
 }
 
 /**
- * True if the claim was created for a pod that no longer needs it. `pod` is the pod that now has the name of the
- * claim's owner.
+ * True if the claim was created for a pod that no longer needs it. `pod` was looked up by the owner's name, so it may
+ * be a newer pod with the same name.
  */
 export function isLeftOver(claim: ResourceClaim, pod: Pod | undefined): boolean {
   const owner = controllerOf(claim);

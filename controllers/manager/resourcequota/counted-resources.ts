@@ -3,9 +3,9 @@ import { ResourceInformer } from '../../../client/informer.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../../client/types.ts';
 import type { ControllerContext } from '../controller-context.ts';
 
-/** an unknown resource triggers API discovery, but at most once in this time */
+/** the minimum interval between API discoveries, which are triggered by unknown resources */
 const refreshMsMin = 10_000;
-/** the longest wait for a first list: it may never arrive, and the wait blocks one of the few workers */
+/** the timeout for an informer's initial list, which may never arrive; waiting blocks one of the few workers */
 const firstListMsMax = 2_000;
 
 interface Watched {
@@ -34,8 +34,8 @@ export class CountedResources {
   }
 
   /**
-   * Returns all objects in a namespace after the first list; undefined if the server does not have the resource at the
-   * moment. Rejects if the list does not arrive in time.
+   * Waits for the informer's initial list, then returns the resource's objects in the namespace. Returns undefined if
+   * the server does not currently serve the resource. Rejects if the initial list does not arrive in time.
    */
   async list(group: string, resource: string, namespace: string): Promise<readonly KubeObject[] | undefined> {
     const watched = await this.#watched(group, resource);

@@ -7,7 +7,7 @@ void t.test('plannedStatus returns a quota’s new status only if it has changed
   const counted = quantityList({ pods: '2', 'requests.cpu': '300m' });
   t.strictSame(plannedStatus({ spec }, counted), { hard: spec.hard, used: { pods: '2', 'requests.cpu': '300m' } });
   const status = { hard: { pods: '5', 'requests.cpu': '1000m' }, used: { pods: '2', 'requests.cpu': '0.3' } };
-  t.equal(plannedStatus({ spec, status }, counted), undefined, 'the same quantities in another notation');
+  t.equal(plannedStatus({ spec, status }, counted), undefined, 'a different notation is not a change');
   const more = { hard: spec.hard, used: { pods: '1', 'requests.cpu': '1', secrets: '4' } };
   t.strictSame(plannedStatus({ spec, status: more }, quantityList({ pods: '2' }))?.used, {
     pods: '2',

@@ -15,11 +15,11 @@ import type { Enqueue, Source } from '../watch.ts';
 import { CountedResources } from './counted-resources.ts';
 import { countedResource } from './plan.ts';
 
-/** We count again after this time, because our caches may lag behind admission. */
+/** The delay before a quota's usage is recounted, because our caches may lack objects that admission has charged. */
 export const secondCheckMs = 2_000;
 
 /**
- * Counts the objects that quotas limit. Wakes a namespace's quotas when such an object is deleted or uses less quota.
+ * Computes the usage of quotas. Enqueues a namespace's quotas when a counted object is deleted or uses less quota.
  */
 export class QuotaUsage implements Source {
   readonly #context: ControllerContext;
@@ -66,7 +66,7 @@ export class QuotaUsage implements Source {
     for (const quota of this.#quotas.list(namespace)) {
       if (!evaluator?.matching(Object.keys(quota.status?.hard ?? {})).length) continue;
       this.#enqueue(keyOf(quota));
-      // admission's update of the quota may arrive after the deletion, so check again later
+      // admission's update of the quota status may reach our cache after the object's deletion, so recount later
       this.#enqueue(keyOf(quota), secondCheckMs);
     }
   }
@@ -99,7 +99,7 @@ export class QuotaUsage implements Source {
     try {
       return await this.#counted.list(group, resource, namespace);
     } catch (error) {
-      this.#context.log.debug({ group, resource, error: messageOf(error) }, 'could not list the objects of a quota');
+      this.#context.log.debug({ group, resource, error: messageOf(error) }, 'could not list objects for quota usage');
       this.#enqueue(keyOf(quota), secondCheckMs);
       return undefined;
     }

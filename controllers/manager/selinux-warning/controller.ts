@@ -49,7 +49,7 @@ class VolumeUses {
   readonly #claims: Lister<PersistentVolumeClaim>;
   readonly #volumes: Lister<PersistentVolume>;
   readonly #drivers: Lister<CSIDriver>;
-  /** by volume, how each pod uses it */
+  /** how each pod uses each volume, keyed by volume and then by pod */
   readonly #uses = new Map<string, Map<string, VolumeUse>>();
 
   constructor({ informers, recorder }: ControllerContext) {

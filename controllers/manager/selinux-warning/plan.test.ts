@@ -27,7 +27,11 @@ void t.test('conflictsOf returns an event for each of two pods that cannot share
       .map(({ pod, reason }) => `${pod} ${reason.replace('SELinux', '')}`)
       .join(', ');
   t.equal(reasons(':::s0:c1', ':::s0:c1'), '');
-  t.equal(reasons(':::s0:c1', 'u:r:t:s0:c1'), '', 'empty fields may default to the same values');
+  t.equal(
+    reasons(':::s0:c1', 'u:r:t:s0:c1'),
+    '',
+    'no conflict, because empty label fields may default to the values of the other label',
+  );
   t.equal(reasons(':::s0:c1', ':::s0:c2'), 'n/a LabelConflict, n/b LabelConflict');
   t.match(reasons(':::s0:c1', ':::s0:c1', 'Recursive'), /^n\/a ChangePolicyConflict, n\/b ChangePolicyConflict/);
   t.equal(reasons('', ''), '');

@@ -5,7 +5,7 @@ import type { Container, PersistentVolume, Pod, SELinuxOptions } from '../../../
 export interface VolumeUse {
   /** `namespace/name` of the pod */
   readonly pod: string;
-  /** `user:role:type:level`, with which the volume is mounted; '' if each file gets the label of the pod instead */
+  /** the SELinux label of the mount, `user:role:type:level`; '' if each file gets the pod's label instead */
   readonly label: string;
   readonly policy: 'MountOption' | 'Recursive';
 }
@@ -45,7 +45,7 @@ export function labelsOf({ spec }: Pod, volume: string): string[] {
   return [...new Set(options.map(textOf))];
 }
 
-/** If a pod has no label or the `Recursive` policy, each file of the volume is relabelled. */
+/** Returns how a pod uses a volume. Each file is relabelled if `label` is empty or the pod's policy is `Recursive`. */
 export function useOf({ metadata, spec }: Pod, label: string): VolumeUse {
   const isRecursive = label === '' || spec?.securityContext?.seLinuxChangePolicy === 'Recursive';
   const pod = `${metadata?.namespace}/${metadata?.name}`;
@@ -54,7 +54,7 @@ export function useOf({ metadata, spec }: Pod, label: string): VolumeUse {
 
 /**
  * True if two SELinux labels conflict.
- * An empty user, role or type matches anything, because nodes fill in their own defaults. The level must be equal.
+ * An empty user, role or type matches anything, because nodes fill in their own defaults. The levels must be equal.
  */
 function labelsDiffer(a: string, b: string): boolean {
   const [partsA, partsB] = [a, b].map((label) => {

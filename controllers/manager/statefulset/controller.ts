@@ -95,7 +95,7 @@ class Members {
   }
 
   /**
-   * Deletes or creates the pods of these steps. Returns the ms until the next sync if an old claim must be gone first.
+   * Deletes or creates pods as `steps` say. Returns a retry delay in ms if a new pod must wait for an old claim.
    */
   async #carryOut(
     set: StatefulSet,
@@ -121,7 +121,7 @@ class Members {
     return waitMs;
   }
 
-  /** Creates the pod's claims. Returns false while a claim with the same name is being deleted. */
+  /** Creates the pod's claims. Returns false if one of them is being deleted or still belongs to an earlier pod. */
   async #makeClaims(set: StatefulSet, ordinal: number, podName: string): Promise<boolean> {
     for (const claim of memberClaims(set, ordinal)) {
       const existing = this.#claims.get(nameOf(claim), set.metadata?.namespace);
@@ -143,8 +143,8 @@ class Members {
   }
 
   /**
-   * Restores a pod's identity labels, by which Services select it, and its deleted claims, without which it cannot
-   * start.
+   * Restores a pod's identity labels, because Services select by them. Also recreates its deleted claims, because the
+   * pod cannot start without them.
    */
   async #keepMember(set: StatefulSet, pod: Pod): Promise<void> {
     const ordinal = ordinalOf(set, pod) ?? 0;

@@ -61,9 +61,9 @@ export const hasOtherController = (set: StatefulSet, pod: Pod, claim: Persistent
   (claim.metadata?.ownerReferences ?? []).some((reference) => reference.controller && !ofSetOrPod(set, pod)(reference));
 
 /**
- * Computes a claim's owners, by which the garbage collector applies the retention policy: the claim is deleted with the
- * set (whenDeleted), or with a pod that a scale-down removes (whenScaled). Returns undefined if the owners are correct,
- * or if the claim belongs to an earlier set or pod of the same name.
+ * Computes the owner references that make the garbage collector enforce a claim's retention policy: the claim is
+ * deleted with the set (whenDeleted), or with a pod that a scale-down removes (whenScaled). Returns undefined if the
+ * owners are correct, or if the claim belongs to an earlier set or pod of the same name.
  */
 export function claimOwners(
   set: StatefulSet,

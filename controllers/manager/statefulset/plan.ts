@@ -90,7 +90,7 @@ function planUpdate({ set, update }: SetView, wanted: readonly Pod[], isUp: (pod
     .filter((pod) => (ordinalOf(set, pod) ?? 0) >= startOf(set) + partitionOf(set))
     .reverse();
   const budget = Math.max(0, limit - wanted.filter((pod) => !isUp(pod)).length);
-  // A parallel set replaces unavailable pods at once, regardless of the budget.
+  // A parallel set replaces unavailable pods at once, regardless of maxUnavailable.
   const unhealthy = isParallel(set) ? outdated.filter((pod) => !isUp(pod)) : [];
   const healthy = outdated.filter((pod) => !unhealthy.includes(pod)).slice(0, budget);
   return [...unhealthy, ...healthy].map((pod) => ({ action: 'delete', pod }));

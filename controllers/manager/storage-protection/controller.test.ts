@@ -45,7 +45,7 @@ void t.test('a deleted volume stays while it is bound', async (test) => {
   await eventually('the free one is gone', () => names(persistentVolumes).length === 1);
   test.strictSame(names(persistentVolumes), ['bound']);
   patch(persistentVolumes, 'bound', { status: { phase: 'Released' } });
-  await eventually('released', () => names(persistentVolumes).length === 0);
+  await eventually('the released volume is gone', () => names(persistentVolumes).length === 0);
 });
 
 void t.test('a deleted VolumeAttributesClass stays while a claim refers to it', async (test) => {
@@ -72,6 +72,6 @@ void t.test('a bound claim reports whether pods use it', async (test) => {
   create(pods, { metadata: { name: 'p' }, spec: { volumes } });
   await eventually('used', () => unused() === 'False');
   patch(pods, 'p', { status: { phase: 'Succeeded' } });
-  await eventually('unused since the pod has ended', () => unused() === 'True');
+  await eventually('the claim is unused after the pod ends', () => unused() === 'True');
   await remove(pods, 'p');
 });

@@ -95,7 +95,7 @@ class Migrator {
         if (signal.aborted) return;
         const { name = '', namespace, uid, resourceVersion } = metadata ?? {};
         try {
-          // this changes nothing, but the server rewrites objects whose stored form is outdated
+          // a no-op patch makes the server rewrite the object if its stored form is outdated
           await objects.patch(name, 'merge', { metadata: { uid, resourceVersion } }, namespace);
         } catch (error) {
           // another client has just written or deleted it
@@ -111,8 +111,8 @@ class Migrator {
   }
 
   /**
-   * Removes the old versions from the definition's `storedVersions`. `definition` was read before the migration. If the
-   * definition has changed since then, this method does nothing, because objects may be stored in another version.
+   * Removes the old versions from the CRD's `storedVersions`. `definition` is the CRD as read before the migration.
+   * Does nothing if the CRD has changed since then, because objects may now be stored in another version.
    */
   async #forgetOldVersions(definition: CustomResourceDefinition): Promise<void> {
     const stored = definition.spec.versions.filter(({ storage }) => storage).map(({ name }) => name);

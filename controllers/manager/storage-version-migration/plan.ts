@@ -9,7 +9,7 @@ const isOver = (migration: StorageVersionMigration): boolean =>
 
 /**
  * Returns `resource.group`, such as `deployments.apps` or `pods.`.
- * For a custom resource, this is also the name of its definition.
+ * For a custom resource, this is also the name of its CRD.
  */
 export const resourceKey = ({ spec }: StorageVersionMigration): string =>
   `${spec?.resource.resource ?? ''}.${spec?.resource.group ?? ''}`;
@@ -38,7 +38,7 @@ const condition = (
   lastTransitionTime: now,
 });
 
-/** The status while the migration rewrites objects. `resourceVersion` is that of its first list. */
+/** The status while the migration rewrites objects. `resourceVersion` comes from its first list request. */
 export const runningStatus = (resourceVersion: string, now: string): StorageVersionMigration['status'] => ({
   resourceVersion,
   conditions: [condition('Running', 'True', 'MigrationRunning', 'The migration is running', now)],

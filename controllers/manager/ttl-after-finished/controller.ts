@@ -28,7 +28,7 @@ export function ttlAfterFinishedController(context: ControllerContext): Controll
       const waitMs = untilExpiryMs(job, context.clock.nowMs(), correct) ?? 0;
       if (waitMs > 0) return { requeueAfterMs: waitMs };
       const { namespace, name } = splitKey(key);
-      // Read it live, because its TTL may have been extended.
+      // Read the Job from the API server instead of the cache, because its TTL may have been extended.
       const fresh = await ifFound(client.get(name, namespace));
       const leftMs = fresh && untilExpiryMs(fresh, context.clock.nowMs(), correct);
       if (leftMs === undefined) return undefined;

@@ -15,7 +15,7 @@ export function ttlController(context: ControllerContext): Controller {
   const steps = new TtlSteps();
   let ttl = '0';
   const isOutdated = ({ metadata }: Node): boolean => metadata?.annotations?.[annotation] !== ttl;
-  /** Computes the TTL for the current number of nodes. If it has changed, returns the nodes that need the new one. */
+  /** Computes the TTL for the current number of nodes. If the TTL has changed, returns the nodes to update. */
   const outdatedNodes = (): string[] => {
     const next = String(steps.ttlSeconds(lister.size));
     if (next === ttl) return [];

@@ -1,5 +1,5 @@
 /**
- * How long kubelets may use a Secret or ConfigMap that they have read, by the size of the cluster.
+ * How long kubelets may cache a Secret or ConfigMap, depending on the number of nodes.
  * The ranges overlap so that adding and removing one node does not make the TTL flap.
  */
 const steps = [

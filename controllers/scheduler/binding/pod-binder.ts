@@ -25,13 +25,13 @@ export interface PodBinderOptions {
   readonly requests: BackgroundWork;
   readonly clock: Clock;
   readonly log: Log;
-  /** called when the pod's resources were released */
+  /** called after the scheduler's cache has released the node resources that it had reserved for the pod */
   readonly onRoom: (pod: PodInfo) => void;
   /** called when a pod is requeued */
   readonly onRetry: () => void;
 }
 
-/** Binds pods to their assumed nodes, as soon as their volumes and devices are ready. */
+/** Binds pods to the nodes that the scheduler has chosen for them, as soon as their volumes and devices are ready. */
 export class PodBinder {
   readonly #options: PodBinderOptions;
   /**
@@ -48,7 +48,7 @@ export class PodBinder {
 
   bind(pod: Pod, node: string, reserved: Reservations | undefined): void {
     const { requests, nominations } = this.#options;
-    // the cache counts the pod now, so its nomination would count it twice
+    // the cache now counts the pod's requests against the node, so keeping its nomination would count them twice
     nominations.delete(pod.metadata?.uid ?? '');
     if (reserved === undefined) {
       requests.add(this.#bind(pod, node));
@@ -124,7 +124,7 @@ export class PodBinder {
     }
   }
 
-  /** Releases the pod's resources in the cache, and wakes the pods that were refused for lack of them. */
+  /** Releases the pod's resources in the cache, and requeues the pods that were unschedulable for lack of resources. */
   #releaseResources(uid: string): void {
     const forgotten = this.#options.cache.forget(uid);
     if (forgotten) this.#options.onRoom(forgotten);

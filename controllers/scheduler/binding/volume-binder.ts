@@ -19,7 +19,7 @@ export class VolumeBinder implements ReservePlugin {
   readonly #storage: StorageListers;
   readonly #clock: Clock;
   readonly #bindMsOf: (pod: Pod) => number | undefined;
-  /** waiting pods, which check again after each change of a claim */
+  /** callbacks that wake the waiting `bind` calls whenever a claim changes */
   readonly #waiting = new Set<() => void>();
   #stopped = false;
 
@@ -49,7 +49,7 @@ export class VolumeBinder implements ReservePlugin {
     return decisions;
   }
 
-  /** Resolves when all claims of the pod are bound. Rejects if the node gets no volume that it can use. */
+  /** Resolves when all claims of the pod are bound. Rejects if a claim gets no volume that the node can use. */
   async bind(pod: Pod, node: Node, decisions: readonly ClaimDecision[]): Promise<void> {
     for (const decision of decisions) await this.#write(decision, node.metadata?.name ?? '');
     const untilMs = this.#clock.monotonicMs() + (this.#bindMsOf(pod) ?? bindMsDefault);
@@ -89,8 +89,8 @@ export class VolumeBinder implements ReservePlugin {
   }
 
   /**
-   * True if all claims of the pod are bound. `asked` collects the claims whose selected-node annotation has named the
-   * node. If such a claim loses the annotation, its provisioner has refused the node, and this throws.
+   * True if all claims of the pod are bound. `asked` collects the claims that were seen with this node in their
+   * selected-node annotation. Throws if such a claim loses the annotation, which means that provisioning has failed.
    */
   #areBound(pod: Pod, node: Node, asked: Set<string>): boolean {
     const nodeName = node.metadata?.name;

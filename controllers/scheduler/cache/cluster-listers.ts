@@ -6,7 +6,7 @@ import type { KubeObject, Lister, ResourceRef } from '../../../client/types.ts';
 import type { DeviceListers } from '../devices/cluster-devices.ts';
 import type { StorageListers } from '../pod-volumes.ts';
 
-/** The objects that scheduling decisions need besides nodes and pods. */
+/** Listers for the objects, other than nodes and pods, that the scheduler reads. */
 export interface ClusterListers extends StorageListers, DeviceListers {
   readonly services: Lister<Service>;
   readonly replicaSets: Lister<ReplicaSet>;

@@ -19,7 +19,7 @@ function addTo(counts: Map<string, number>, name: string, amount: number): void 
  *
  *     node a1: 2   node a2: 1   node b1: 1      by zone   →   a: 3   b: 1
  *
- * Invariant: a domain's number is the sum over the nodes that have the label with that value.
+ * Invariant: a domain's count is the sum of the counts of its nodes.
  */
 export class TopologyCounts {
   readonly #labelsOf: NodeLabels;
@@ -42,7 +42,7 @@ export class TopologyCounts {
     return this.#onNode.get(node) ?? 0;
   }
 
-  /** Returns live counts by the label `key`. */
+  /** Returns the pod count for each value of the node label `key`. The result is updated as pods and labels change. */
   by(key: string): DomainCounts {
     const known = this.#byKey.get(key);
     if (known) return known;

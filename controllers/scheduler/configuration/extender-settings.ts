@@ -13,7 +13,7 @@ export interface ExtenderSettings {
   /** the factor for its scores, which range up to 10 */
   readonly weight: number;
   readonly timeoutMs: number;
-  /** true if it caches the nodes, so that their names are enough */
+  /** true if the extender caches the nodes, so the scheduler sends it only their names */
   readonly nodeCacheCapable: boolean;
   /** true if the scheduler skips the extender when a call to it fails */
   readonly ignorable: boolean;
@@ -22,7 +22,7 @@ export interface ExtenderSettings {
    * pods.
    */
   readonly managedResources: readonly string[];
-  /** resources that the scheduler does not count itself */
+  /** resources that the scheduler ignores when it checks whether a pod fits a node */
   readonly ignoredResources: readonly string[];
   readonly tls: ExtenderTls | undefined;
 }

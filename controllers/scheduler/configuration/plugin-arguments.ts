@@ -23,7 +23,7 @@ import { defaultPreemption } from '../profile.ts';
 import type { PreemptionBounds } from '../profile.ts';
 import type { Section } from './section.ts';
 
-/** A plugin as its arguments configure it. */
+/** A plugin after its arguments from `pluginConfig` have been applied. */
 export interface ConfiguredPlugin {
   readonly filter?: FilterPlugin;
   readonly score?: ScorePlugin;
@@ -31,7 +31,7 @@ export interface ConfiguredPlugin {
   readonly volumesBoundMs?: number;
   readonly devicesBoundMs?: number;
 }
-/** `ignored` resources are those that only an extender counts. */
+/** `ignored` lists the resources that an extender manages and marks as `ignoredByScheduler`. */
 type Configure = (args: Section, ignored: readonly string[]) => ConfiguredPlugin;
 
 /** Casts the plugins to the common type, because each plugin has its own type of state. */
@@ -135,7 +135,7 @@ function preemption(args: Section): ConfiguredPlugin {
   const percent = args.integer('minCandidateNodesPercentage', candidatesShare * percentMax, 0, percentMax);
   const least = args.integer('minCandidateNodesAbsolute', candidatesMin);
   if (percent + least === 0)
-    args.fail('minCandidateNodesPercentage', 'cannot be zero together with minCandidateNodesAbsolute');
+    args.fail('minCandidateNodesPercentage', 'cannot be zero if minCandidateNodesAbsolute is also zero');
   return { preemption: { candidatesMin: least, candidatesShare: percent / percentMax } };
 }
 

@@ -20,7 +20,7 @@ function pluginSet(points: Section, point: string): PluginSet {
   const read = (list: 'enabled' | 'disabled'): Choice[] =>
     set.sections(list).map((each) => {
       const name = each.text('name', '');
-      // a listed plugin gets weight 1; Kubernetes' default weights apply only to the default list
+      // a plugin that the file lists without a weight gets 1, not its default weight in Kubernetes
       const weight = each.integer('weight', 1) || 1;
       each.end();
       if (!Object.hasOwn(knownPlugins, name) && !(list === 'disabled' && name === '*'))
@@ -91,7 +91,7 @@ function configuredPlugins(profile: Section, ignored: readonly string[]): (name:
   for (const config of profile.sections('pluginConfig')) {
     const name = config.text('name', '');
     if (args.has(name)) config.fail('name', `duplicate value "${name}"`);
-    if (!knownPlugins[name]) config.fail('name', `plugin "${name}" has no arguments here`);
+    if (!knownPlugins[name]) config.fail('name', `plugin "${name}" takes no arguments in Kuorum`);
     const section = config.section('args');
     const kind = section.text('kind', `${name}Args`);
     section.raw('apiVersion');

@@ -13,7 +13,7 @@ function pluginsOf(fields: string): { filters: string[]; scores: string[] } {
   };
 }
 
-void t.test('an empty file means the defaults of Kubernetes', (t) => {
+void t.test('a configuration without settings gets the defaults of Kubernetes', (t) => {
   const { scheduling, election } = read('');
   t.hasStrict(scheduling.profiles, [{ schedulerName: 'default-scheduler', volumesBoundMs: 600_000 }]);
   t.hasStrict(election, { leaderElect: true, leaseDurationMs: 15_000, leaseName: 'kube-scheduler' });

@@ -8,7 +8,7 @@ export class ConfigurationError extends Error {
 
 const kindOf = (value: unknown): string => (value === null ? 'null' : Array.isArray(value) ? 'list' : typeof value);
 
-/** An object of a configuration file. Each field is read once, and `end` refuses those that were not read. */
+/** A YAML mapping in a configuration file. Each field can be read once, and `end` throws if any is left unread. */
 export class Section {
   readonly path: string;
   readonly #fields: Map<string, unknown>;

@@ -10,8 +10,8 @@ import type { Choice } from './device-search.ts';
 import type { RequestAlternative } from './device-requests.ts';
 
 /**
- * Returns the configurations of classes and of the claim.
- * A configuration that applies to all requests lists no requests.
+ * Returns the device configurations from the DeviceClasses and from the claim. If a configuration applies to all
+ * requests, its `requests` field is omitted.
  */
 function configOf(claim: ResourceClaim, wishes: readonly RequestAlternative[]): DeviceAllocationConfiguration[] {
   const found: DeviceAllocationConfiguration[] = [];
@@ -37,7 +37,7 @@ const unique = (requirements: readonly NodeSelectorRequirement[]): NodeSelectorR
   ...new Map(requirements.map((requirement) => [textOf(requirement), requirement])).values(),
 ];
 
-/** Returns the nodes that can use all these devices; undefined if all nodes can. */
+/** Returns a selector for the nodes that can use all these devices; undefined if all nodes can. */
 function nodesOf(choices: readonly Choice[], node: Node): NodeSelector | undefined {
   const terms: NodeSelectorTerm[] = [];
   for (const { device } of choices) {

@@ -8,7 +8,7 @@ import { devicesOf, alternativesOf } from './device-requests.ts';
 import type { DeviceClassLookup } from './device-requests.ts';
 import { DeviceSearch } from './device-search.ts';
 
-/** Finds devices for claims, on one node after another. */
+/** Finds devices for ResourceClaims. One instance can be reused for several nodes. */
 export class DeviceAllocator {
   readonly #offered: OfferedDevices;
   readonly #allocated: AllocatedDevices;

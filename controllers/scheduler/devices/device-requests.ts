@@ -21,7 +21,7 @@ export const devicesPerClaimMax = 32;
 
 /** One way to fulfil a request of a claim. */
 export interface RequestAlternative {
-  /** `gpu`, or `gpu/large` for an alternative */
+  /** the request's name, such as `gpu`; for a subrequest of `firstAvailable`, such as `gpu/large` */
   readonly name: string;
   /** identifies the request in messages */
   readonly place: string;
@@ -46,7 +46,7 @@ function selectorOf({ cel }: DeviceSelector): DeviceSelects {
   return compiled(cel.expression);
 }
 
-/** Throws an error that names the class or claim if one of its selectors fails. */
+/** True if all selectors match the device. If one cannot be evaluated, throws an error that names `owner`. */
 function matches(
   owner: string,
   own: readonly DeviceSelector[] | undefined,

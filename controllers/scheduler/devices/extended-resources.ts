@@ -11,7 +11,7 @@ interface Device {
   readonly count: number;
 }
 
-/** The parts of a claim through which containers get extended resources from devices. */
+/** The device requests that a ResourceClaim needs in order to provide a pod's extended resources. */
 export interface ExtendedNeeds {
   readonly requests: readonly DeviceRequest[];
   /** the requests that each container uses */
@@ -74,7 +74,7 @@ export function extendedNeeds(pod: Pod, resources: ReadonlyMap<string, DeviceCla
   };
 }
 
-/** Returns a claim that the scheduler writes itself when the pod gets a node. */
+/** Builds the ResourceClaim for a pod's extended resources. The scheduler creates it once the pod gets a node. */
 export const extendedClaim = ({ metadata }: Pod, { requests }: ExtendedNeeds): ResourceClaim => ({
   metadata: {
     name: unwrittenClaim,

@@ -3,7 +3,7 @@ import { attemptGroup, refusalOf } from './group-attempt.ts';
 import { podInfoOf } from '../cache/pod-info.ts';
 
 interface Case {
-  /** `+` fits, `-` does not */
+  /** one character per pod: `+` if it fits on a node, `-` if it does not */
   readonly pods: string;
   readonly minCount: number;
   readonly scheduled?: number;
@@ -18,7 +18,7 @@ const cases: Readonly<Record<string, Case>> = {
   'all pods fit': { pods: '+++', minCount: 3, tried: 3 },
   'minCount pods fit, although one pod does not': { pods: '+-+', minCount: 2, tried: 3 },
   'already scheduled pods count toward minCount': { pods: '+', minCount: 3, scheduled: 2, tried: 1 },
-  'the group is refused if one pod fewer than minCount fits': {
+  'the group is refused if only minCount - 1 pods fit': {
     pods: '++-',
     minCount: 3,
     tried: 3,

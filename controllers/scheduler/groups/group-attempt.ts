@@ -4,12 +4,12 @@ import type { PodInfo } from '../framework.ts';
 
 export interface GroupCounts {
   readonly minCount: number;
-  /** pods of the group that have a node */
+  /** the number of the group's pods that already have a node */
   readonly scheduled: number;
 }
 
 export interface GroupOutcome {
-  /** why no pod of the group is bound now; undefined if some are */
+  /** why this attempt binds none of the group's pods; undefined if it binds some */
   readonly refusal: string | undefined;
   /** the pods that fit nowhere, and why */
   readonly refused: ReadonlyMap<PodInfo, Unschedulable>;
@@ -23,8 +23,8 @@ function shortfall({ minCount, scheduled }: GroupCounts, remaining: number): str
 }
 
 /**
- * Yields one pod after another. The caller finds a node for it and reserves its resources, or returns why there is
- * none. The attempt ends as soon as the group can no longer reach `minCount`:
+ * Yields one pod after another. The caller reserves room for the pod on a node, or passes the reason why no node fits
+ * to `next()`. The attempt ends as soon as the group can no longer reach `minCount`:
  *
  *     minCount 3, room for one:  a → node, b → no room, c → no room, d is not tried
  */
@@ -47,7 +47,7 @@ export function* attemptGroup(
 }
 
 /**
- * Returns the message for a pod's status after a failed attempt. For a pod that had found a node, it includes
+ * Returns the message for a pod's status after a failed attempt. If this pod did fit on a node, the message includes
  * `preemption`, the result of the search for victims.
  */
 export function refusalOf(

@@ -50,7 +50,7 @@ void t.test('a gang is bound when minCount of its pods fit together', async (t) 
   await eventually('all pods report a reason', () => ['a', 'b', 'c'].every(why));
   t.equal(why('a'), `pod group is unschedulable, ${state('gang')?.message}`);
   t.equal(why('c'), '0/1 nodes are available: 1 Insufficient cpu.');
-  t.strictSame(bound(), [], 'none has a node, although two would fit');
+  t.strictSame(bound(), [], 'no pod is bound, although two would fit');
   store.create(nodes, '', node('n2'));
   await eventually('all are bound', () => bound().length === 3);
   await eventually('the group is scheduled', () => state('gang')?.status === 'True');
@@ -113,7 +113,7 @@ void t.test('a gang preempts less important pods only if that makes room for the
   group('small', 2, { priority: 10 });
   for (const name of ['s1', 's2']) member(name, 'small', '2', { priority: 10 });
   await eventually('the small gang is bound', () => isBound('s1') && isBound('s2'));
-  t.strictSame(bound(), ['s1', 's2'], 'the other pod is gone');
+  t.strictSame(bound(), ['s1', 's2'], 'the low-priority pod was preempted');
 });
 
 void t.test('a pod whose priority differs from its group’s is not scheduled', async (t) => {

@@ -8,7 +8,7 @@ import { DomainTally } from './domain-tally.ts';
 interface FilterState {
   readonly pod: PodInfo;
   readonly namespaceLabels: NamespaceLabels;
-  /** the pods that match all required affinity terms, with a tally for each term's key */
+  /** the pods that match all required affinity terms, counted per domain of each term's topology key */
   readonly wanted: { readonly query: PodQuery; readonly tallies: readonly DomainTally[] } | undefined;
   /** the pods that match each anti-affinity term */
   readonly avoided: readonly { readonly query: PodQuery; readonly tally: DomainTally }[];

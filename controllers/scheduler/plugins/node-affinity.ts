@@ -25,7 +25,7 @@ function namedNodes({ spec }: Pod): ReadonlySet<string> | undefined {
   return new Set(named.flatMap((names) => [...(names ?? [])]));
 }
 
-/** `added` is a node affinity that the administrator adds to all pods of the profile. */
+/** `added` is a node affinity that the administrator adds to all pods of the scheduler profile. */
 export const nodeAffinityFilter = (added?: NodeSelector): FilterPlugin<Required> => ({
   name: 'NodeAffinity',
   wakenBy: ['node-added', 'node-changed'],

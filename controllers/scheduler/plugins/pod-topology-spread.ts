@@ -33,7 +33,7 @@ const selectorOf = ({ labelSelector, matchLabelKeys = [] }: TopologySpreadConstr
   );
 };
 
-/** Leaves out pods that are being deleted. An empty selector counts no pods, as in Kubernetes. */
+/** Selects the pods to count, except terminating ones. An empty selector matches none, as in Kubernetes. */
 const queryOf = (selector: LabelMatcher, pod: Pod): PodQuery =>
   podQuery([{ namespaces: [pod.metadata?.namespace ?? ''], selector: selector.empty ? nothing : selector }], true);
 
@@ -61,7 +61,7 @@ const systemDefaults: readonly TopologySpreadConstraint[] = [
   { topologyKey: zoneLabel, maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
-/** Returns the pod's constraints or else the defaults, which spread the pods of its services and owner. */
+/** Returns the pod's constraints, or else the defaults. Those use the selectors of the pod's Services and owner. */
 function constraintsFor(
   pod: Pod,
   when: string,
@@ -78,7 +78,7 @@ function constraintsFor(
 
 type CountsNode = (constraint: Constraint, node: Node) => boolean;
 
-/** Returns a function that tells if the pods of a node count for the constraint. */
+/** Returns a function that tells if a node's pods are counted, by the constraint's node affinity and taint policies. */
 function countsNodeFor(pod: Pod): CountsNode {
   const suits = nodeSelectionOf(pod);
   return ({ honoursAffinity, honoursTaints }, node) =>
@@ -101,8 +101,8 @@ interface FilterState {
 }
 
 /**
- * The skew is the number of matching pods in the node's domain, including this pod, minus the lowest number of any
- * domain:
+ * The skew is the number of matching pods in the node's domain, including this pod, minus the number in the domain with
+ * the fewest:
  *
  *     zone a: ● ●    zone b: ●    maxSkew 1    →  only b accepts another pod (a would have 3, b 1)
  */
@@ -173,7 +173,7 @@ function scoreState(
 ): ScoreState | undefined {
   const constraints = constraintsFor(pod, 'ScheduleAnyway', defaults, view);
   if (constraints.length === 0) return undefined;
-  // with Kubernetes' own defaults, nodes without a zone still spread over hosts
+  // with Kubernetes' default constraints, nodes without a zone label are still scored, so pods spread over hosts
   const needsKeys = defaults !== systemDefaults || Boolean(pod.spec?.topologySpreadConstraints?.length);
   const ignored = new Set(needsKeys ? feasible.filter((node) => !hasKeys(constraints, node)) : []);
   const countsNode = countsNodeFor(pod);

@@ -8,7 +8,7 @@ import type { PodVolumes } from '../pod-volumes.ts';
 import { shapeScore } from './resource-scores.ts';
 import type { ShapePoint } from './resource-scores.ts';
 
-/** Accepts nodes that can use the pod's volumes, or provide volumes for its claims. */
+/** Accepts a node if it can reach the pod's bound volumes and can get a volume for each unbound claim. */
 export const volumeBinding: FilterPlugin<PodVolumes> = {
   name: 'VolumeBinding',
   wakenBy: ['node-added', 'node-changed', 'storage-changed'],
@@ -30,8 +30,8 @@ interface Use {
 const bytesOf = (quantity: string | undefined): number => amountOf('storage', quantity ?? '0');
 
 /**
- * Per storage class, returns the bytes that the pod's unbound claims request, and the capacity for them. If a claim
- * matches an existing volume, only such claims and their volumes count. Otherwise the capacity is the driver's.
+ * Returns the requested bytes and the capacity per storage class for the pod's unbound claims. If any claims match
+ * existing volumes, only those claims and volumes count. Otherwise the capacity is what the CSI driver can provision.
  */
 function usesOf(state: PodVolumes, node: Node): Use[] {
   const found = decideClaims(state, node);

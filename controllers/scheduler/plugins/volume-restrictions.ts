@@ -24,7 +24,7 @@ interface Writable {
   readonly readOnly?: boolean;
 }
 
-/** True if both name the same disk. Two read-only mounts do not conflict, except on AWS. */
+/** True if both volumes name the same disk, and at least one is writable. On AWS, even read-only mounts conflict. */
 function disksClash(a: Volume, b: Volume): boolean {
   const isWritten = (x: Writable, y: Writable): boolean => !(x.readOnly && y.readOnly);
   const gce = a.gcePersistentDisk;

@@ -3,7 +3,7 @@ import type { FilterPlugin, NodeInfo } from '../framework.ts';
 
 const zone = 'topology.kubernetes.io/zone';
 const region = 'topology.kubernetes.io/region';
-/** the labels before 1.17, which old volumes have */
+/** maps the label names from before Kubernetes 1.17, which old volumes still have, to the current names */
 const renamed: Readonly<Record<string, string>> = {
   'failure-domain.beta.kubernetes.io/zone': zone,
   'failure-domain.beta.kubernetes.io/region': region,
@@ -26,7 +26,7 @@ interface State {
   readonly missing: string | undefined;
 }
 
-/** Accepts nodes in the zone and region that the labels of the pod's volumes name. */
+/** Accepts nodes that match the zone and region labels of the pod's persistent volumes. */
 export const volumeZone: FilterPlugin<State> = {
   name: 'VolumeZone',
   wakenBy: ['node-added', 'node-changed', 'storage-changed'],

@@ -95,7 +95,7 @@ class KindFeed implements Follower<AnyObject> {
   }
 }
 
-/** How far the feed has read the cluster, and which kinds the user may see only in one namespace. */
+/** The feed's progress in loading the cluster's objects, and which kinds the user may see only in one namespace. */
 export interface FeedState {
   /** kinds that the user may see only in the kubeconfig's namespace */
   readonly inNamespace: ReadonlySet<string>;
@@ -103,14 +103,14 @@ export interface FeedState {
   /** false until all kinds are listed or have timed out */
   readonly isReady: boolean;
   readonly knows: HasAllObjects;
-  /** false until the history from before the start has been read, or found to be unavailable */
+  /** false until the changes from before the dashboard started have been read, or found to be unavailable */
   readonly hasPast: boolean;
   /** the number of pods; 0 until the first page of pods has arrived */
   readonly pods: number;
 }
 
 /**
- * The delay before the garbage collection, because V8 shrinks its young generation only if few objects were allocated
+ * The delay before the forced garbage collection. V8 shrinks its young generation only if few objects were allocated
  * in the last seconds.
  */
 const quietMs = 10_000;
@@ -125,7 +125,7 @@ function releaseMemoryLater(signal: AbortSignal): void {
   signal.addEventListener('abort', cancel, { once: true });
 }
 
-/** Watches all kinds that the user may see, and new ones as they are defined. */
+/** Watches all kinds that the user may see, including kinds that a CRD or APIService adds later. */
 export class RecordFeed implements FeedState {
   readonly inNamespace = new Set<string>();
   readonly namespace: string;
@@ -169,7 +169,7 @@ export class RecordFeed implements FeedState {
     });
     await this.#pause();
     while (!signal.aborted) {
-      // a cached list would lack the kind whose definition has woken this loop
+      // bypass the discovery cache, which lacks the kind of a new CRD or APIService
       const kinds = (await this.#api.kinds(0).catch(() => [])).filter(isFollowed);
       const first = kinds.filter(({ id }) => urgent.has(id));
       await Promise.all(first.map((kind) => this.#follow(kind)));

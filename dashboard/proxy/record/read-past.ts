@@ -39,7 +39,7 @@ export interface PastRequest {
   readonly path: string;
   /** adds apiVersion and kind, which the items of a list lack */
   readonly typed: (item: AnyObject) => AnyObject;
-  /** resource versions: the oldest one that the store still has, and that of the first list */
+  /** resource versions: `from` is the oldest that the store still has, `until` is that of the first list */
   readonly from: number;
   readonly until: number;
   /**
@@ -47,7 +47,7 @@ export interface PastRequest {
    * The replayed history is complete once all of them have arrived
    */
   readonly wanted: readonly number[];
-  /** runs between slices of the work */
+  /** awaited between events and pages, so that reading does not block other work */
   readonly pause: () => Promise<void>;
   readonly signal: AbortSignal;
 }
@@ -117,8 +117,8 @@ export async function readPast(request: PastRequest, attempt = 1): Promise<Clust
 }
 
 /**
- * Reads the history twice. The first pass finds the objects that have changed, because only their initial versions are
- * needed. The second pass records the changes.
+ * Reads the history twice. The first pass finds the objects that have changed, so that we keep the state at `from` only
+ * for those. The second pass records the changes.
  */
 async function readFrom(request: PastRequest): Promise<ClusterRecord> {
   const { kind, typed, pause } = request;

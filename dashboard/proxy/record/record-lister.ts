@@ -1,7 +1,7 @@
 import type { KubeObject, Lister } from '../../../client/types.ts';
 import type { ClusterRecord, Recorded } from '../../../diagnosis/record/cluster-record.ts';
 
-/** Reads one kind of the record like an informer's cache, as it was at a moment. */
+/** Returns an informer-style Lister for the recorded objects of one kind, as they were at `atMs`. */
 export function recordLister<T extends KubeObject>(record: ClusterRecord, kind: string, atMs: number): Lister<T> {
   const read = (object: Recorded | undefined): T[] => {
     const found = object && record.versionAt(object, atMs);

@@ -15,9 +15,9 @@ import type { ClusterView } from './cluster-view.ts';
 import { backendCause } from './service-causes.ts';
 
 const nodeFaults = lookupTable<readonly [what: string, advice: string]>({
-  MemoryPressure: ['runs out of memory', 'It may evict pods. Set memory limits, or add a node.'],
-  DiskPressure: ['runs out of disk space', 'It may evict pods. Remove unused images and files.'],
-  PIDPressure: ['runs out of process ids', 'It may evict pods. Find the pod that starts so many processes.'],
+  MemoryPressure: ['is low on memory', 'It may evict pods. Set memory limits, or add a node.'],
+  DiskPressure: ['is low on disk space', 'It may evict pods. Remove unused images and files.'],
+  PIDPressure: ['is low on process ids', 'It may evict pods. Find the pod that starts too many processes.'],
   NetworkUnavailable: ['has no network for pods', 'Check the network plugin.'],
 });
 
@@ -97,7 +97,7 @@ export function policyBindingCause(
 
 /** For RoleBindings and ClusterRoleBindings. */
 export function roleBindingCause(binding: RoleBinding, cluster: ClusterView): Cause | undefined {
-  // skip the bindings of Kubernetes and its distributions, which name accounts that are created only when needed
+  // skip the built-in bindings of Kubernetes and its distributions: their service accounts are created on demand
   if (/^(system|kubeadm|eks):/.test(nameOf(binding))) return undefined;
   const own = namespaceOf(binding);
   const { kind, name } = binding.roleRef;

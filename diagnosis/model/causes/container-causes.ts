@@ -31,7 +31,7 @@ const crashMsMax = 600_000;
 /** The kubelet's pause before a restart doubles from 10 s to this. */
 const pauseMsMax = 300_000;
 
-/** Rules for the messages of a container that cannot start. Their `field` paths are relative to the container. */
+/** Rules that match the error of a container that cannot start. Their `field` paths are relative to the container. */
 const startRules: readonly Rule[] = [
   [
     /(configmap|secret) "([^"]+)" not found/i,
@@ -46,20 +46,20 @@ const startRules: readonly Rule[] = [
   ],
   [
     /runAsNonRoot and image has non-numeric user/,
-    'it must not run as root, and its image gives a user name instead of a number, so the node cannot check that',
-    'Set securityContext.runAsUser to the number of that user.',
+    'the node cannot verify runAsNonRoot, because the image has a user name instead of a numeric user ID',
+    'Set securityContext.runAsUser to the numeric ID of that user.',
     'securityContext',
   ],
   [
     /runAsNonRoot|non-root policy/,
-    'it must not run as root, but would',
+    'it has runAsNonRoot, but would run as root',
     'Set securityContext.runAsUser to a user other than 0, or use an image with such a user.',
     'securityContext',
   ],
   [
     /exec format error/i,
     'its program is for another kind of processor, or is a script without #!',
-    guess("Build the image for the node's architecture, or add the script's first line."),
+    guess("Build the image for the node's architecture, or add a #! line to the script."),
     'image',
   ],
   [/no command specified/i, 'neither it nor its image has a command', 'Set a command.'],
@@ -71,7 +71,7 @@ const startRules: readonly Rule[] = [
   ],
   [
     /seccomp|apparmor/i,
-    'the node lacks its security profile',
+    'its seccomp or AppArmor profile is missing on the node',
     'Install the profile on the node, or use RuntimeDefault.',
     'securityContext',
   ],
@@ -102,7 +102,7 @@ const startRules: readonly Rule[] = [
   ],
 ];
 
-/** Matches the program's name in errors of runc and crun. A name such as `mount-helper` must not match a rule. */
+/** The program's name in errors of runc and crun. We remove it, or a name like `mount-helper` would match a rule. */
 const programName = /(?<=exec: )"[^"]*"(: stat [^:]*)?|(?<=executable file )`[^`]*`/;
 
 function startCause({ pod, path, cluster }: PodContainer, message: string): Cause {
@@ -139,7 +139,7 @@ function hookCause({ container, path }: PodContainer, why: string): Cause {
 /**
  * Estimates when a container began to crash. The API does not record that: a status keeps only the last run, and
  * conditions change with each run. Returns the pod's start time if the restarts can account for all the time since
- * then. Otherwise it counts back by the sum of the restart back-offs.
+ * then. Otherwise it returns the time of the last exit minus the sum of the restart back-offs.
  */
 function crashingSince({ pod, status }: PodContainer): string | undefined {
   const { startedAt, finishedAt } = status.state?.terminated ?? status.lastState?.terminated ?? {};
@@ -175,7 +175,7 @@ function lastExitCause(own: PodContainer): Cause {
   }
   if (reason === 'Unknown' || reason === 'ContainerStatusUnknown') {
     const why = `${subject} was lost, as happens when its node stops or loses power.`;
-    if (restartPolicyOf(container, pod.spec) === 'Never') return bad('ended with its node', why, 'Start it again.');
+    if (restartPolicyOf(container, pod.spec) === 'Never') return bad('stopped with its node', why, 'Start it again.');
     return warning('restarts after its node was stopped', why, 'Wait; the node starts it again.');
   }
   if (reason === 'StartError' || reason === 'ContainerCannotRun') return startCause(own, message);

@@ -62,8 +62,8 @@ const checks: Readonly<Record<string, (object: never, cluster: ClusterView) => C
 const typeOf = (object: AnyObject): string => `${groupOf(object)}/${object.kind}`;
 
 /**
- * False if only a Warning event could reveal a problem with the object.
- * That holds for healthy pods, which are most objects of a large cluster.
+ * False if the object can be skipped unless it has a Warning event. That holds for healthy pods, which make up most of
+ * a large cluster.
  */
 export function needsCheck(object: AnyObject): boolean {
   if (briefOf(object).level !== 'good') return true;
@@ -83,8 +83,8 @@ export function brokenSince(object: AnyObject): string {
 }
 
 /**
- * True if the object's state looks wrong but needs no action: a later try has succeeded, nothing uses it yet, or it was
- * stopped.
+ * True if the object's state looks wrong but needs no action: a later attempt has succeeded, nothing uses the object,
+ * or it was stopped on purpose.
  */
 function isAtRest(object: AnyObject, cluster: ClusterView): boolean {
   const phase = object.status?.['phase'];

@@ -195,7 +195,7 @@ const cases: readonly Case[] = [
   {
     name: 'a root user',
     state: waiting('CreateContainerConfigError', 'container has runAsNonRoot and image will run as root'),
-    what: 'cannot start: it must not run as root, but would',
+    what: 'cannot start: it has runAsNonRoot, but would run as root',
   },
   {
     name: 'a pull secret that is missing',

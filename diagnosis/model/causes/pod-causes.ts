@@ -23,7 +23,7 @@ import { podSizeCause } from './size-causes.ts';
 import { containersIn, requiredBy } from './spec-references.ts';
 import { mountCause, podClaimCause } from './volume-causes.ts';
 
-/** The other containers of a Job's pod usually end within this time after the first. */
+/** Once one container of a Job's pod has exited, the others usually exit within this time. */
 const sidecarMsMax = 30_000;
 /**
  * A failed pod counts as replaced after this time.
@@ -31,7 +31,7 @@ const sidecarMsMax = 30_000;
  */
 const replacedMsMin = 600_000;
 
-/** Rules that match the `reason: message` of a pod that its node has ended or refused. */
+/** Rules that match the `reason: message` of a pod that the kubelet has terminated or rejected. */
 const failureRules: readonly Rule[] = [
   [
     /^Evicted.*(exceeds|exceeded) (the|its) .*limit/is,
@@ -42,7 +42,7 @@ const failureRules: readonly Rule[] = [
   [
     /^Evicted/,
     'was evicted: its node ran out of resources',
-    guess('Set requests, so that pods get nodes with enough room. Delete the pod to dismiss this.'),
+    guess('Set resource requests, so that pods get nodes with enough room. Delete the pod to dismiss this.'),
   ],
   [
     /^DeadlineExceeded/,
@@ -58,7 +58,7 @@ const failureRules: readonly Rule[] = [
   ],
   [
     /^SysctlForbidden/,
-    'was refused by its node, which does not allow its sysctl',
+    'was refused by its node, which does not allow a sysctl that the pod sets',
     'Remove the sysctl, or allow it in the kubelet.',
     'spec.securityContext.sysctls',
   ],
@@ -80,7 +80,7 @@ const sandboxRules: readonly Rule[] = [
   ],
   [
     /sysctl|\/proc\/sys/i,
-    'the node cannot set its sysctl',
+    "the node cannot set one of the pod's sysctls",
     'Correct or remove the sysctl.',
     'spec.securityContext.sysctls',
   ],
@@ -97,13 +97,13 @@ const sandboxRules: readonly Rule[] = [
   ],
 ];
 
-/** Returns a symptom if the pod's node is not ready. */
+/** Returns a cause if the pod's node is not ready. It is reported as a symptom of the node's problem. */
 export function nodeDownCause({ spec }: Pod, cluster: ClusterView): Cause | undefined {
   const node = cluster.get(kindIds.Node, '', spec?.nodeName ?? '');
   if (node === undefined || conditionOf(node, 'Ready')?.status === 'True') return undefined;
   return bad(
     `is on the node ${nameOf(node)}, which is not ready`,
-    'The node does not report on its pods.',
+    'The node does not report the status of its pods.',
     'Repair the node, or delete it.',
     { follows: [uidOf(node)] },
   );
@@ -115,7 +115,7 @@ function containersCause(pod: Pod, cluster: ClusterView): Cause | undefined {
     const status = statuses.find(({ name }) => name === container.name);
     return (status && containerCause({ pod, container, path, status, cluster })) ?? [];
   });
-  // report a failed readiness probe last, because a container often fails it when another container crashes
+  // prefer any other cause to a failed readiness probe, which is often just the effect of another container's crash
   return causes.find(({ field }) => !field?.endsWith('readinessProbe')) ?? causes[0];
 }
 

@@ -11,9 +11,9 @@ const effects: Readonly<Record<ProbeKind, string>> = {
 };
 
 const slowAdvice: Readonly<Record<ProbeKind, string>> = {
-  liveness: 'If the program only starts slowly, add a startupProbe.',
-  readiness: 'It gets no requests until the probe succeeds.',
-  startup: 'If the program only starts slowly, raise failureThreshold.',
+  liveness: 'If the program is just slow to start, add a startupProbe.',
+  readiness: 'The pod gets no requests until the probe succeeds.',
+  startup: 'If the program is just slow to start, raise failureThreshold.',
 };
 
 function adviceFor(container: Container, kind: ProbeKind, message: string): string {
@@ -24,7 +24,7 @@ function adviceFor(container: Container, kind: ProbeKind, message: string): stri
   const status = Number(/statuscode: (\d+)/.exec(message)?.[1]);
   if (status === 404)
     return guess(`Correct the probe's path, because the program does not serve ${httpGet?.path ?? '/'}.`);
-  if (status === 401 || status === 403) return 'The path needs a login. Probe a path that is open.';
+  if (status === 401 || status === 403) return 'The path needs a login. Probe a path that needs none.';
   if (status > 0) return `The program answers ${status}. Its log may say why.`;
   if (/HTTP response to HTTPS|wrong version number|malformed HTTP/i.test(message))
     return "Correct the probe's scheme: HTTP or HTTPS.";
@@ -52,8 +52,7 @@ export function probeCause(
     ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
   );
   if (event === undefined || container[`${kind}Probe`] === undefined) return undefined;
-  // no advice about slow starts if there is a startup probe, because the liveness probe begins only after it has
-  // succeeded
+  // with a startup probe, a slow start cannot fail the liveness probe, so omit the advice about slow starts
   const slow = kind === 'liveness' && container.startupProbe !== undefined ? '' : ` ${slowAdvice[kind]}`;
   return bad(effects[kind], event.message, adviceFor(container, kind, event.message) + slow, {
     id: `${kind} ${container.name}`,

@@ -56,7 +56,7 @@ function rivalCause(ingress: Ingress, cluster: ClusterView): Cause | undefined {
       suspicion(
         `shares ${address} with the Ingress ${nameOf(rival)}`,
         'Only one of them gets the requests.',
-        'Change the host or the path of one.',
+        'Change the host or the path in one of the two Ingresses.',
         { field },
       )
     );
@@ -84,8 +84,8 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
     { kind: 'IngressClass', namespace: '', name: ingressClassName, field: 'spec.ingressClassName' },
     cluster,
   );
-  // a missing class is only a note if the Ingress has an address, or if the cluster has no IngressClass at all, because
-  // Kuorum serves Ingresses without any controller
+  // downgrade a missing class to a note if the Ingress has an address. Do the same if the cluster has no IngressClass
+  // at all, because Kuorum needs no controller to serve Ingresses
   const mayWork =
     cluster.links(kindIds.IngressClass, '').length === 0 || Boolean(ingress.status?.loadBalancer?.ingress?.length);
   return worstOf([
@@ -116,7 +116,7 @@ interface GatewayObject {
   readonly status?: Partial<Record<'parents' | 'listeners', readonly { readonly conditions?: readonly Condition[] }[]>>;
 }
 
-/** For the kinds of the Gateway API. */
+/** Diagnoses a Gateway or a route of the Gateway API. */
 export function gatewayCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
   const { spec = {}, status = {} } = object as GatewayObject;
   const own = namespaceOf(object);

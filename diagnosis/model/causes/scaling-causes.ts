@@ -25,13 +25,15 @@ const scalingRules: readonly Rule[] = [
   [
     /^AmbiguousSelector/,
     'another autoscaler controls the same pods',
-    'Keep one autoscaler, with all the metrics.',
+    'Keep one autoscaler, and move the metrics of the others into it.',
     'spec.scaleTargetRef',
   ],
   [
     /^FailedGet(Container)?ResourceMetric/,
     'it gets no metrics for its pods',
-    guess('Wait, because new pods need a minute. `kubectl top pods` shows whether there are metrics.'),
+    guess(
+      'Wait, because new pods have metrics only after about a minute. `kubectl top pods` shows whether there are metrics.',
+    ),
     'spec.metrics',
   ],
   [
@@ -44,7 +46,9 @@ const scalingRules: readonly Rule[] = [
 
 const apiServiceKind = 'apiservices.apiregistration.k8s.io';
 
-/** Returns advice to install a metrics adapter if no APIService serves the type of the missing metric. */
+/**
+ * If no APIService serves the missing metric's API (custom or external), returns advice to install a metrics adapter.
+ */
 function adapterAdvice(reason: string | undefined, cluster: ClusterView): string | undefined {
   const type = /^FailedGet(External|Pods|Object)Metric/.exec(reason ?? '')?.[1];
   const group = `${type === 'External' ? 'external' : 'custom'}.metrics.k8s.io`;
@@ -59,7 +63,7 @@ function requestCause(
   cluster: ClusterView,
 ): Cause | undefined {
   const { spec } = autoscaler;
-  // a LimitRange may give the pods the requests that their template lacks
+  // a LimitRange may give the pods resource requests that their template lacks, so prefer an existing pod
   const [running] = cluster.pods(namespaceOf(autoscaler), matcherOfSelector(target?.spec?.selector));
   const pod = running?.spec ?? target?.spec?.template?.spec;
   return firstCause(spec?.metrics, ({ resource }) => {
@@ -143,7 +147,7 @@ export function budgetCause(budget: PodDisruptionBudget, cluster: ClusterView): 
   const why =
     failure?.reason === 'SyncFailed'
       ? (failure.message ?? '')
-      : `It demands ${desiredHealthy} healthy pods, and ${currentHealthy} of ${expectedPods} are healthy.`;
+      : `It requires ${desiredHealthy} healthy pods, and ${currentHealthy} of ${expectedPods} are healthy.`;
   const unhealthy = pods.filter((pod) => briefOf(pod as AnyObject).level !== 'good').map(uidOf);
   const cause = warning(
     'blocks node drains: it allows no eviction',

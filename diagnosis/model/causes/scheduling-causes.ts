@@ -15,8 +15,8 @@ const answerMsMax = 10_000;
 const effect = 'cannot start: ';
 
 /**
- * Rewords the scheduler's reasons to follow "the node has": `Insufficient cpu` → `too little free cpu`. Unknown reasons
- * keep Kubernetes' wording.
+ * Rewords the scheduler's reasons to complete the sentence "the node has …": `Insufficient cpu` → `too little
+ * free cpu`. Unknown reasons keep Kubernetes' wording.
  */
 const refusalWords: readonly (readonly [RegExp, string])[] = [
   [/^Insufficient (.+)$/, 'too little free $1'],
@@ -91,7 +91,7 @@ const lateRules: readonly Rule[] = [
   ],
   [
     /ReadWriteOncePod|no available disk/,
-    'another pod uses its volume, which allows only one',
+    'another pod uses its volume, which cannot be shared',
     'Give each pod a claim of its own, or run one replica with the strategy Recreate.',
     'spec.volumes',
   ],
@@ -244,7 +244,7 @@ export function schedulingCause(pod: Pod, cluster: ClusterView): Cause | undefin
       (scheduled.message ?? '').replace(/\s*(no new claims to deallocate, )?preemption:.*$/s, ''),
       cluster,
     );
-  const why = 'No scheduler has answered for this pod.';
+  const why = 'No scheduler has processed this pod.';
   if (schedulerName === 'default-scheduler')
     return isLate ? bad('waits for the scheduler', why, guess('Check that the scheduler runs.')) : undefined;
   return bad(

@@ -47,10 +47,10 @@ export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: 
       return selector.matches(spec?.template?.metadata?.labels);
     });
 
-/** Operators and programs set such labels on running pods, so at times no pod has the wanted value. */
+/** Matches keys of role labels. Operators set these on running pods, so at times no pod has the selected role. */
 const roleLabel = /role|active|standby|leader|primary|master/i;
 
-/** True for the types of Service that often have no pods on purpose. */
+/** True if the Service looks like one that often has no pods on purpose. */
 function mayBeEmpty(service: Service, cluster: ClusterView): boolean {
   const { selector = {}, clusterIP } = service.spec ?? {};
   // monitoring tools create headless Services in kube-system for control plane components, which need not be pods
@@ -86,7 +86,7 @@ function emptyCause(service: Service, selector: LabelMatcher, cluster: ClusterVi
       workload.kind === 'DaemonSet'
         ? ['selects no node', `Look at ${name}.`]
         : ['is scaled to 0', `Scale ${name} up to use it.`];
-    return note(`has no endpoints: ${name} ${state}`, 'It takes no connections.', advice, { id: idleId });
+    return note(`has no endpoints: ${name} ${state}`, 'Connections to it fail.', advice, { id: idleId });
   }
   return warning(`has no endpoints: ${name} has no pods`, 'Connections to it fail.', `Look at ${name}.`, {
     follows: [uidOf(workload)],
@@ -107,8 +107,8 @@ function targetIn(pod: Pod, { port, targetPort = port, protocol = 'TCP' }: Servi
 }
 
 /**
- * True if the pod may listen on the Service's target port. Declaring a port is optional, so ports in probes and
- * settings count too. A pod that mentions no port may listen on any.
+ * True if the pod may listen on the Service's target port. Declaring a port is optional, so ports in probes, commands
+ * and environment variables count too. A pod that declares no port may listen on any.
  */
 function mayListen(pod: Pod, port: ServicePort): boolean {
   const target = targetIn(pod, port);
@@ -155,7 +155,7 @@ function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster:
   return suspicion(
     `also selects the pods of ${cluster.rootOf(podWithoutPort).name}, which lack its port`,
     `They declare ${declaredBy([podWithoutPort])}, so some connections may fail.`,
-    'Add a label to the selector that only the right pods have.',
+    'Narrow the selector with a label that only the intended pods have.',
     { field: 'spec.selector' },
   );
 }
@@ -231,14 +231,14 @@ export function serviceCause(service: Service, cluster: ClusterView): Cause | un
 export interface Backend {
   readonly namespace: string;
   readonly name: string;
-  /** a number or a name; undefined: any */
+  /** the Service's port, by number or name; undefined for any port */
   readonly port: number | string | undefined;
   readonly field: string;
   /** true if requests arrive even while the workload is scaled to 0 on purpose, as the API server's requests do */
   readonly isAlwaysCalled?: boolean;
 }
 
-/** Returns why requests to a port of a Service fail. `effect` is a phrase such as `cannot route`. */
+/** Returns why requests to a port of a Service fail. `effect` starts the message, as in `cannot route: …`. */
 export function backendCause(effect: string, backend: Backend, cluster: ClusterView): Cause | undefined {
   const { namespace, name, port, field } = backend;
   const service = cluster.get<Service>('services', namespace, name);

@@ -49,7 +49,7 @@ export function requiredBy(spec: PodSpec | undefined, namespace: string, withOpt
 export const settingsOf = ({ command = [], args = [], env = [] }: Container): string =>
   [...command, ...args, ...env.map(({ value }) => value ?? '')].join(' ');
 
-/** Returns the Services that a string names as `db.shop.svc`. */
+/** Returns the Services whose DNS names, such as `db.shop.svc`, occur in a string. */
 export const servicesIn = (text: string): Reference[] =>
   [...text.matchAll(/(?<![\w)}-])([a-z][a-z\d-]{0,62})\.([a-z\d-]{1,63})\.svc\b(?!\.clusterset)/g)].map(
     ([, name = '', namespace = '']) => ({

@@ -7,8 +7,8 @@ import type { ClusterView } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
 /**
- * Returns a cause if a mount's subPath is not one of the volume's files. `title` is a phrase such as `the ConfigMap
- * settings`.
+ * Returns a cause if a mount's subPath is not one of the volume's files. `title` names the volume's source in the
+ * message, for example `the ConfigMap app-config`.
  */
 export function subPathCause(
   { subPath, mountPath }: VolumeMount,

@@ -25,7 +25,7 @@ const effect = 'gets no volume';
 const classOf = ({ spec }: PersistentVolumeClaim, cluster: ClusterView): StorageClass | undefined =>
   cluster.get(kindIds.StorageClass, '', spec?.storageClassName ?? '');
 
-/** True for a claim that gets its volume only when a pod uses it, and that no pod with a node uses. */
+/** True for a pending WaitForFirstConsumer claim for which the scheduler has not selected a node yet. */
 export function waitsForPod(claim: PersistentVolumeClaim, cluster: ClusterView): boolean {
   if (claim.status?.phase !== 'Pending' || claim.spec?.volumeName) return false;
   const isChosen = claim.metadata?.annotations?.['volume.kubernetes.io/selected-node'] !== undefined;
@@ -41,7 +41,7 @@ const volumeText = ({ metadata, spec, status }: PersistentVolume): string =>
 
 function unmatchedCause({ spec }: PersistentVolumeClaim, volumes: readonly PersistentVolume[]): Cause {
   const wanted = `${spec?.resources?.requests?.['storage']}, ${spec?.accessModes?.join(' ')}, class "${spec?.storageClassName ?? ''}"`;
-  const found = volumes.length === 0 ? 'No volume is free.' : `There is ${abbreviatedList(volumes.map(volumeText))}.`;
+  const found = volumes.length === 0 ? 'No volume is free.' : `Checked: ${abbreviatedList(volumes.map(volumeText))}.`;
   const isReusable = (volume: PersistentVolume): boolean =>
     volume.status?.phase === 'Released' && (volume.spec?.storageClassName ?? '') === (spec?.storageClassName ?? '');
   const advice = volumes.some(isReusable)
@@ -181,7 +181,7 @@ const mountRules: readonly Rule[] = [
   [
     /is not bound/,
     'its claim has no volume',
-    'If the pod has a nodeName, use a nodeSelector instead: such a claim is bound only when the scheduler places the pod.',
+    'If the pod has a nodeName, use a nodeSelector instead: a WaitForFirstConsumer claim is bound only when the scheduler places the pod.',
   ],
   [/driver name (\S+) not found/, 'the CSI driver $1 is not on its node', 'Install the driver, or correct its name.'],
   [
@@ -197,7 +197,7 @@ const mountRules: readonly Rule[] = [
 ];
 
 export function mountCause(pod: Pod, cluster: ClusterView): Cause | undefined {
-  // the kubelet reports these only after it has mounted all volumes
+  // the kubelet emits these events only after it has mounted all volumes, so earlier mount failures are outdated
   const later = ['Pulling', 'Started'];
   const event = lastEvent(cluster.events(pod), 'FailedMount', 'FailedAttachVolume', 'FailedMapVolume', ...later);
   if (event === undefined || later.includes(event.reason)) return undefined;

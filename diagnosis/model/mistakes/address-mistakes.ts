@@ -20,15 +20,15 @@ const inLog =
 const inSetting = /(?:\/\/|@|^|=)([a-z][a-z\d.-]*)(?::\d+|\/[^@]*$)/;
 
 /**
- * Returns the first variable whose value satisfies `holds`.
- * It skips variables from Secrets, because a match would reveal their content.
+ * Returns the first environment variable whose value satisfies `holds`. It skips variables from Secrets, because a
+ * match would reveal their content.
  */
 const holderOf = (suspect: Suspect, holds: (value: string) => boolean) =>
   variablesOf(suspect).find(({ value = '', from }) => from?.source.kind !== 'Secret' && holds(value));
 
 /**
  * Returns the hosts that the log reports as unresolvable.
- * If the log has such an error without a host, returns the hosts in the container's settings.
+ * If the log has such an error without a host, returns the hosts in the container's environment and command line.
  */
 function unresolvedHosts(suspect: Suspect): string[] {
   const named = suspect.lines.flatMap((line) => (unresolved.test(line) ? (inLog.exec(line)?.[1] ?? []) : []));
@@ -40,7 +40,7 @@ function unresolvedHosts(suspect: Suspect): string[] {
   ];
 }
 
-/** Returns the Service that a host name or an address stands for, also if it names a pod of a headless Service. */
+/** Returns the Service for a host name or cluster IP. The DNS name of a headless Service's pod also matches. */
 function serviceAt(host: string, { pod, cluster }: Suspect): Service | undefined {
   const own = namespaceOf(pod);
   const labels = host.replace(/\.svc(\..*)?$/, '').split('.');
@@ -86,7 +86,7 @@ export function refusedAdvice(suspect: Suspect, line: string): string {
   const isReady = service && hasReadyPod(service, suspect);
   if (service === undefined || isReady === undefined) return 'The server does not run yet, or listens on another port.';
   return isReady
-    ? `The pods of the Service ${nameOf(service)} do not listen on its targetPort, or started later. They are ready now.`
+    ? `The pods of the Service ${nameOf(service)} do not listen on its targetPort, or started after the connection attempt. They are ready now.`
     : `Look at the Service ${nameOf(service)} first. It has no ready pod.`;
 }
 
@@ -118,7 +118,7 @@ export function hostMistakes(suspect: Suspect): Mistake[] {
   });
 }
 
-/** Returns mistakes in addresses that do not respond: `localhost` for another pod, or a port that the Service lacks. */
+/** Explains failed connections: the program uses `localhost` to reach another pod, or a port that the Service lacks. */
 export function connectionMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
   const lines = suspect.lines.filter((line) => unanswered.test(line));
@@ -138,7 +138,7 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
     const holder = holderOf(suspect, (value) => loopback.test(value));
     return [
       {
-        why: `The program connects to localhost${holder ? ` (in the variable ${holder.name})` : ''}, which is its own pod, and nothing answers there.`,
+        why: `The program connects to localhost${holder ? ` (in the variable ${holder.name})` : ''}, which means its own pod, and nothing answers there.`,
         advice: guess(
           `To reach another pod, use the name of its Service${service ? `: ${nameOf(service)}:${port}` : ''}.`,
         ),

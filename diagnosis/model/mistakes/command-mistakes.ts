@@ -5,7 +5,7 @@ import type { Mistake, Suspect } from './suspect.ts';
 const shell = /(^|\/)(ba|a|da|z|k)?sh$/;
 const withShell = 'command: ["sh", "-c", "THE WHOLE LINE"]';
 
-/** Returns mistakes in the way that a command line is split into items. */
+/** Returns mistakes in the way that a command line is split into the items of `command` and `args`. */
 export function splitMistakes(suspect: Suspect): Mistake[] {
   const { container, path } = suspect;
   const words = wordsOf(container);
@@ -20,7 +20,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
     return [
       {
         why: `${pasted} begins with a typographic dash or quote.`,
-        advice: guess('Type it again, with - or ".'),
+        advice: guess('Retype it with a plain ASCII dash (-) or quote (").'),
         field,
       },
     ];
@@ -36,7 +36,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   }
   if (shell.test(program)) {
     if (/^-\w*c$/.test(flag) && /^[\w./-]+$/.test(script) && next !== undefined) {
-      const why = `The shell runs only the item after ${flag}, which is "${script}", without the later ones.`;
+      const why = `The shell runs only the item after ${flag}, which is "${script}". It does not run the later items.`;
       return [{ why, advice: guess(`Put the whole line into one item: ${withShell}.`), field }];
     }
     if (!/^[^-].*\s/.test(flag) || !logContains(suspect, /can(no|')t open|no such file/i)) return [];
@@ -76,7 +76,7 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
         const advised = (advice: string): string => (isShown ? advice : guess(advice));
         if (name === holder && index === at) {
           const why = `The variable ${name} refers to itself, but ${text} does not expand to the value from the image.`;
-          return { why, advice: advised('Write the whole value.'), field };
+          return { why, advice: advised('Write out the full value, without the reference.'), field };
         }
         if (own === undefined) {
           const isPlain = holder !== '' || (!hasShell && !/\s/.test(value));
@@ -94,7 +94,7 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
         const why = `${text} in ${place} is not replaced, because the pod defines no variable ${name}.`;
         return {
           why,
-          advice: `Define ${name} in env or envFrom, or correct its name. Variables of the image do not count.`,
+          advice: `Define ${name} in env or envFrom, or correct its name. Variables set by the image are not expanded.`,
           field,
         };
       },
@@ -112,6 +112,6 @@ export function endMistakes({ pod, container, path }: Suspect): Mistake[] {
     return [{ why: 'A shell without input ends at once.', advice: 'Run a server, or `sleep infinity`.', field }];
   const isDetached = /[^&]&$|--daemon(ize)?\b|\bservice \S+ start$/.test(line) || /(^|[ /])nginx$/.test(line);
   if (!isDetached) return [];
-  const why = 'The command starts the program in the background, and the container ends with the command.';
+  const why = 'The command starts the program in the background, so the container ends as soon as the command returns.';
   return [{ why, advice: guess('Run the program in the foreground.'), field }];
 }

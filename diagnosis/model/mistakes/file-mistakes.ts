@@ -8,7 +8,7 @@ import type { Mistake, Suspect } from './suspect.ts';
 const absence = /no such file|ENOENT|not found|not exist|(cannot|can't|could not|unable to) (find|open|access)/i;
 const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
-/** Returns mistakes in mounted scripts that the command or the log names. */
+/** Returns mistakes in mounted scripts. It checks the scripts that the container's command or log mentions. */
 export function scriptMistakes(suspect: Suspect): Mistake[] {
   const words = wordsOf(suspect.container);
   const isShell = /(^|\/)(ba|a|da|z|k)?sh$/.test(words[0] ?? '');
@@ -29,7 +29,7 @@ export function scriptMistakes(suspect: Suspect): Mistake[] {
       return { why: `${script} does not begin with #!.`, advice, field };
     }
     if (!logContains(suspect, `exec ${name}: no such file`)) return [];
-    const advice = 'Name one that the image has. Small images often have /bin/sh, but no bash.';
+    const advice = 'Name an interpreter that the image has. Small images often have /bin/sh, but no bash.';
     return { why: `${script} exists, but the image lacks the interpreter that its first line names.`, advice, field };
   });
 }
@@ -44,7 +44,7 @@ export const subPathMistakes = (suspect: Suspect): Mistake[] =>
     return { why: cause.why, advice: isShown ? cause.advice : guess(cause.advice), field: cause.field };
   });
 
-/** Returns the absolute paths in the lines that say that something is absent. */
+/** Returns the paths that the container's log reports as missing, as in "no such file" lines. */
 function absentPaths({ lines, container }: Suspect): string[] {
   const paths = lines
     .filter((line) => absence.test(line))
@@ -54,7 +54,7 @@ function absentPaths({ lines, container }: Suspect): string[] {
   return paths.map((path) => (path.startsWith('.') ? (container.workingDir ?? '.') + path.slice(1) : path));
 }
 
-/** Returns mistakes of mounts at or above a path that the log names. */
+/** Returns mistakes in volume mounts that explain a file error in the container's log. */
 export function mountMistakes(suspect: Suspect): Mistake[] {
   const absent = absentPaths(suspect);
   const isInInner = (path: string, outer: string): boolean =>

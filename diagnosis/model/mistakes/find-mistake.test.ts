@@ -206,7 +206,7 @@ void t.test('advice based on a log agrees with the objects in the API, and is ma
   }
 });
 
-void t.test("the advice for a StatefulSet's pod depends on what its template has changed", async (t) => {
+void t.test("the advice for a StatefulSet's pod depends on what has changed in the template", async (t) => {
   const adviceOf = async (args: string[], spec = {}, updateRevision = 'new'): Promise<string | undefined> => {
     const set = objectOf('apps/v1/StatefulSet', 'web', {
       spec: { template: { spec: { containers: [{ name: 'app', args }] } }, ...spec },

@@ -33,7 +33,7 @@ const checks = [
 
 /**
  * Returns the mistake that best explains why a container fails.
- * A value that only looks wrong is reported together with the failure from the log.
+ * For a started container, it falls back to a suspicious configuration value, an error from the log, or both combined.
  */
 export function findMistake(whole: Suspect, hasStarted: boolean): Mistake | undefined {
   const lines = whole.lines.filter((line) => !isStackFrame(line)).slice(-linesMax);

@@ -4,7 +4,7 @@ import type { Mistake, Suspect } from './suspect.ts';
 const announcement =
   /\b(?:listen(?:s|ing)?|running|serving|started|bound)\b.{0,40}?(?:([\w.]*):|\bport:? )(\d{2,5})\b(?!:)/i;
 
-/** Returns a mistake if a probe fails to connect, and the log says that the program listens elsewhere. */
+/** Returns a mistake if a probe fails to connect, and the log shows another port, or a loopback-only address. */
 export function portMistakes({ pod, container, path, lines, cluster }: Suspect): Mistake[] {
   const listeners = lines.flatMap((line) => {
     const [, host = '', port] = announcement.exec(line) ?? [];
@@ -23,6 +23,6 @@ export function portMistakes({ pod, container, path, lines, cluster }: Suspect):
     return [{ why, advice: guess('Use the same port in both.'), field }];
   }
   if (!hosts.every((host) => host === '127.0.0.1' || host === 'localhost')) return [];
-  const why = `The log says that the program listens on ${hosts[0]}, which only its own pod reaches.`;
+  const why = `The log says that the program listens on ${hosts[0]}, which is reachable only from inside the pod.`;
   return [{ why, advice: 'Make it listen on 0.0.0.0.', field }];
 }

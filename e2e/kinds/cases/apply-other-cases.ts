@@ -28,7 +28,7 @@ const never = { ...template, spec: { ...template.spec, restartPolicy: 'Never' } 
 const path = { path: '/', pathType: 'Prefix', backend: { service: { name: 's', port: { number: 80 } } } };
 const backendOther = { service: { name: 's', port: { name: 'http' } } };
 /**
- * Tests each kind's lists and maps after a create, after another manager applies over it, and after a create by apply.
+ * For each kind: `body` is created, once by POST and once by apply, and then a second field manager applies `other`.
  */
 const kinds: readonly [writer: Writer, what: string, body: Json, other: Json][] = [
   [

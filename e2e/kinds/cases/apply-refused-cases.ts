@@ -2,7 +2,7 @@ import type { KindCase } from '../kind-case.ts';
 import { configMaps, container, pods } from './apply-writer.ts';
 import { data } from './apply-merged-cases.ts';
 
-/** Applies that are refused. */
+/** Server-side apply requests that the API server refuses. */
 export const refused: readonly KindCase[] = [
   configMaps.apply('no manager', 'bad', data({ a: '1' }), ''),
   configMaps.apply('a manager that is too long', 'bad', data({ a: '1' }), 'x'.repeat(129)),

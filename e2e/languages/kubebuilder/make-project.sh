@@ -1,6 +1,6 @@
 #!/bin/sh
-# Makes a project as its users do, with the real kubebuilder: an API in two versions, and all three kinds of webhooks. Then it fills in
-# the TODOs of the scaffold. Call it in an empty folder: make-project.sh KUBEBUILDER
+# Scaffolds a project with the real kubebuilder, as a user would: an API in two versions, and all three kinds of
+# webhooks. Then fills in the scaffold's TODOs. Run it in an empty folder: make-project.sh KUBEBUILDER
 set -eu
 here=$(dirname "$0")
 kubebuilder=$1

@@ -10,7 +10,7 @@ type Target = keyof typeof targets;
 const yes = [op.put('yes', '1')];
 const no = [op.put('no', '1')];
 
-/** Operands below, equal to and above the values of key `a` after `threeKeys`. */
+/** For each compare target: operands below, equal to and above what key `a` has after `threeKeys` has run. */
 const operands: Readonly<Record<Target, readonly ((s: Session) => CompareIn)[]>> = {
   version: [0, 1, 2, 3].map((version) => () => ({ version })),
   create: [0, 1, 2].map((offset) => (s) => ({ createRevision: s.at(offset) })),

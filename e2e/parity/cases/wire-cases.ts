@@ -104,7 +104,7 @@ const compressed = group('wire, compression', [
   ],
 ]);
 
-/** Malformed messages. Only the code is compared, because each library has its own messages. */
+/** Malformed protobuf messages. Only the gRPC status code is compared, because error texts differ between libraries. */
 const malformed: readonly (readonly [string, readonly number[], CaseOptions?])[] = [
   ['a field length beyond the end of the message', [0x0a, 0x50, 1]],
   ['a truncated tag', [0x80]],
@@ -211,7 +211,7 @@ const deadlines = group('wire, deadlines', [
         headers: { ...grpcHeaders, 'grpc-timeout': '200m' },
         body: framed(codecOf('/etcdserverpb.Watch/Watch').request.encode({ createRequest: { key: Buffer.from('a') } })),
       });
-      // the server either resets the stream (CANCEL) or sends the reason
+      // the server either resets the stream (CANCEL) or sends the status DEADLINE_EXCEEDED
       s.note(`over: ${headers['grpc-status'] === '4' || headers['reset'] === '8'}`);
     },
     { since: '3.6' },

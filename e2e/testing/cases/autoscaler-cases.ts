@@ -1,4 +1,4 @@
-/** Random autoscalers with their targets, pods and samples, to compare controllers. */
+/** Random HPAs with their targets, pods and metrics, for comparing our controller with the upstream one. */
 import type {
   HorizontalPodAutoscalerBehavior,
   HorizontalPodAutoscalerSpec,
@@ -38,7 +38,7 @@ export class AutoscalerCases {
 
   /**
    * Makes a pod whose state does not depend on how long the comparison takes. Its start and its last readiness change
-   * are either long past, or so recent that they still count as recent at the end.
+   * are either long past, or so recent that they still count as recent when the comparison ends.
    */
   #pod(): PodState {
     const isReady = !this.#rarely(4);
@@ -69,7 +69,7 @@ export class AutoscalerCases {
     );
   }
 
-  /** Periods and windows either expire at once or last longer than the comparison. */
+  /** Policy periods and stabilization windows are either 0 or longer than the comparison, so timing does not matter. */
   #behavior(): HorizontalPodAutoscalerBehavior {
     const policy = () => ({
       type: this.#one('Pods', 'Percent'),

@@ -9,7 +9,7 @@ export interface GatewayCase {
   readonly token?: 'keep' | 'send';
   /** the client closes the stream after this many lines */
   readonly lines?: number;
-  /** the first version of etcd with this answer */
+  /** the oldest etcd version that gives the same response as Kuorum */
   readonly since?: '3.6';
 }
 
@@ -163,7 +163,7 @@ const watches: readonly GatewayCase[] = [
   post('watch', '{"create_request":{"key":"Zm9v"}}{"cancel_request":{"watch_id":0}}', { lines: 2 }),
 ];
 
-/** Well-formed requests, both accepted and refused. */
+/** Well-formed requests. The server accepts some of them and refuses others. */
 export const gatewayCases: readonly GatewayCase[] = [...keys, ...leases, ...cluster, ...users, ...locks, ...watches];
 
 const bodies = [

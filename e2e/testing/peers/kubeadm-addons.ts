@@ -15,7 +15,7 @@ const run = promisify(execFile);
 
 export type Addon = 'kube-proxy' | 'coredns';
 
-/** The programs for the addons. */
+/** The programs that must be installed to build and deploy the addons. */
 export const addonPrograms = ['kubeadm', 'kube-proxy', 'coredns', 'nft', 'setcap'] as const;
 
 const release = 'v1.37.2';
@@ -40,7 +40,7 @@ const images: readonly Image<typeof layers>[] = [
   },
 ];
 
-/** Makes the images of both addons from the programs. Resolves with an OCI layout. */
+/** Builds the images of both addons from the installed programs. Resolves with the path of an OCI image layout. */
 export const buildAddonImages = (folder: string): Promise<string> => buildImages(folder, layers, images);
 
 /** Returns kubeadm's configuration, in which pods reach the API at `apiAddress`. */

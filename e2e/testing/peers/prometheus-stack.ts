@@ -1,4 +1,4 @@
-/** The chart kube-prometheus-stack, as its operator would set it up: scrape configurations, rules and dashboards. */
+/** Derives scrape configurations (as prometheus-operator would), rules and dashboards from kube-prometheus-stack. */
 import { execFile } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,8 +36,8 @@ interface StackObject {
 }
 
 /**
- * Renders the chart. `checkout` is a copy of prometheus-community/helm-charts; charts of other repositories are left
- * out.
+ * Renders the chart. `checkout` is a copy of prometheus-community/helm-charts; subcharts from other repositories are
+ * left out.
  */
 export async function renderStack(checkout: string, valuesFile: string, workFolder: string): Promise<StackObject[]> {
   const chart = join(workFolder, 'kube-prometheus-stack');

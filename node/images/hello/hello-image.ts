@@ -19,7 +19,7 @@ const program = '/hello.cjs';
 const tagLabel = 'dev.kuorum.hello';
 
 function layerFor(tag: string): Buffer {
-  // a compiler may insert calls of `__name` into the source of `serveHello`, so the program defines it
+  // a compiler may insert calls of `__name` into the source of `serveHello`, so define that function too
   const text = `const __name = (of) => of;\n(${serveHello.toString()})(require, ${JSON.stringify(helloPage(tag))});\n`;
   return tarOf(
     ...['bin/', 'dev/', 'etc/', 'proc/', 'sys/'].map((path) => ({ path })),
@@ -44,8 +44,8 @@ export const isHello = ({ registry, repository, digest }: ImageReference): boole
   registry === builtInRegistry && repository === 'hello' && digest === undefined;
 
 /**
- * Returns an image with a web server that shows its pod, node and image.
- * It uses this machine's Node.js, so it needs no registry. Any tag is accepted.
+ * Returns the hello image, whose web server shows the names of its pod, node and image. The image runs this machine's
+ * Node.js, so nothing needs to be pulled. Any tag is accepted.
  */
 export function helloImage(reference: ImageReference): BuiltInImage {
   const { repository, tag = 'latest' } = reference;
@@ -75,7 +75,7 @@ function makeHello(tag: string): BuiltInImage {
   return { id: digestOf(bytes), label, names: [label], config: bytes, openLayer };
 }
 
-/** Returns the config of the built-in image on this machine. Undefined for other images. */
+/** Completes the built-in image's config with this machine's Node.js and node name. Undefined for other images. */
 export function builtInConfig(id: string, config: ImageConfig, nodeName = hostname()): ImageConfig | undefined {
   const tag = config.Labels?.[tagLabel];
   if (typeof tag !== 'string') return undefined;

@@ -58,7 +58,7 @@ async function findFiles(program: string): Promise<ImageMount[]> {
   );
   const libraries = librariesIn(output);
   const libc = libraries.find((path) => /\/libc\.so/.test(path));
-  // glibc before 2.34 loads these to resolve names
+  // glibc before 2.34 loads these libraries to resolve host names
   const forNames = libc === undefined ? [] : ['libnss_dns.so.2', 'libnss_files.so.2', 'libresolv.so.2'];
   const more = ['/etc/ld.so.cache', ...forNames.map((name) => join(dirname(libc ?? ''), name))];
   const there = await Promise.all(more.map(exists));

@@ -3,7 +3,7 @@ import type * as Os from 'node:os';
 
 /**
  * The program of the image `kuorum.dev/hello`. The image contains only the source code of this function, so the
- * function may only use its parameters. `page` is HTML with placeholders such as `{pod}`.
+ * function must not use imports or anything else in this file. `page` is HTML with placeholders such as `{pod}`.
  */
 export function serveHello(load: (name: string) => unknown, page: string): void {
   const http = load('node:http') as typeof Http;
@@ -22,7 +22,7 @@ export function serveHello(load: (name: string) => unknown, page: string): void 
     const { method, url, headers, socket } = request;
     const isProbe = headers['user-agent']?.startsWith('kube-probe/') ?? false;
     if (!isProbe) process.stdout.write(`${method} ${url} from ${socket.remoteAddress?.replace('::ffff:', '')}\n`);
-    // `/work?ms=50` keeps a CPU busy, to try autoscaling
+    // `/work?ms=50` keeps a CPU busy for 50 ms, so that users can try out autoscaling
     const busyMs = Number(/^\/work\?ms=(\d{1,3})$/.exec(url ?? '')?.[1] ?? 0);
     const before = process.cpuUsage();
     while (process.cpuUsage(before).user < busyMs * 1000);
@@ -31,6 +31,6 @@ export function serveHello(load: (name: string) => unknown, page: string): void 
     response.end(isForBrowser ? html : text);
   });
   server.listen(port, () => void process.stdout.write(`${text}listening on port ${port}\n`));
-  // the init process of a container gets only signals for which it has a handler
+  // as PID 1 of a container, this process would ignore these signals if it had no handler
   for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => process.exit(0));
 }

@@ -9,7 +9,7 @@ import { ImageError } from '../image-error.ts';
 import type { Descriptor } from '../manifest.ts';
 import type { RegistryClient } from './registry-client.ts';
 
-/** The maximum number of consecutive failures in which the download got no further than before. */
+/** A download gives up after this many consecutive attempts that fail without making progress. */
 const failuresMax = 5;
 const pauseMs = 200;
 
@@ -27,7 +27,7 @@ class Partial {
     this.#onBytes = onBytes;
   }
 
-  /** Continues an earlier download of the same blob. */
+  /** Opens the file, and keeps the bytes that an earlier download of the same blob has left in it. */
   static async open(path: string, bytesMax: number, onBytes: (bytes: number) => void): Promise<Partial> {
     const partial = new Partial(path, await open(path, 'a+'), onBytes);
     const { size } = await partial.#file.stat();

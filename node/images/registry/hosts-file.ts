@@ -56,7 +56,7 @@ function baseOf(server: string, hasOwnPath: boolean): URL {
   return url;
 }
 
-/** Reads a server's settings. Their paths are relative to `folder`. */
+/** Reads a server's settings. File paths in them are relative to `folder`. */
 async function settingsIn(table: Table, server: unknown, folder: string): Promise<HostSettings> {
   const read = (path: unknown): Promise<string> => readFile(resolve(folder, String(path)), 'utf8');
   const clientCertificates = listOf(table['client']).map(async (item) => {
@@ -93,7 +93,7 @@ async function certificatesIn(folder: string, names: readonly string[]): Promise
   return { mirrors: [], server: await settingsIn({ ca: ending('.crt'), client }, undefined, folder) };
 }
 
-/** Returns the folders of containerd and Docker, first the user's and then the machine's. */
+/** Returns the `certs.d` folders of containerd and Docker, first the user's and then the machine's. */
 export function hostsFolders(home = process.env['HOME'] || homedir()): string[] {
   const programs = ['containerd', 'docker'];
   return [join(home, '.config'), '/etc'].flatMap((folder) => programs.map((name) => join(folder, name, 'certs.d')));

@@ -11,7 +11,7 @@ function isExempt(host: string, noProxy: string): boolean {
   return (noProxy.match(/\d+\.\d+\.\d+\.\d+\/\d+/g) ?? []).some((range) => isInRange(host, range));
 }
 
-/** Returns the URL of the proxy that the environment names for `target`, if any. Like in Go, `host:port` means HTTP. */
+/** Returns the proxy URL that the environment sets for `target`, if any. As in Go, its scheme defaults to http. */
 export function proxyFor(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
   if (isLoopback(target) || isExempt(target.hostname, environment['no_proxy'] ?? environment['NO_PROXY'] ?? '')) {
     return undefined;

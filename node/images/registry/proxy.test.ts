@@ -12,7 +12,7 @@ import { makeImage } from '../testing/images.ts';
 import { startRegistry } from '../testing/registry.ts';
 import { proxyFor } from './proxy-settings.ts';
 
-/** Starts a proxy that forwards every host to `port` on this machine. */
+/** Starts a CONNECT proxy that connects to `port` on this machine, whichever host the client requests. */
 async function startProxy(t: Test, port: () => number): Promise<{ address: string; targets: string[] }> {
   const targets: string[] = [];
   const proxy = createServer();
@@ -60,7 +60,7 @@ void t.test('pulls go through HTTPS_PROXY and trust the CAs of the machine and o
   t.strictSame(new Set(proxy.targets), new Set(['registry.test:443']));
 });
 
-void t.test('proxyFor reads the variables as Go does, and reports an invalid one by name', (t) => {
+void t.test('proxyFor reads the proxy environment variables as Go does, and reports an invalid one by name', (t) => {
   const registry = new URL('https://registry.test');
   t.equal(proxyFor(registry, { https_proxy: 'localhost:3128' }), 'http://localhost:3128');
   t.equal(proxyFor(registry, { https_proxy: '', HTTPS_PROXY: 'socks5h://proxy:1080' }), 'socks5://proxy:1080');

@@ -6,7 +6,7 @@ import type { PullAuth } from './settings.ts';
 
 /** A request to pull an image. It is sent as one line of JSON to a process in the host's network namespace. */
 export interface PullRequest {
-  /** the folder of the store for the image */
+  /** the folder of the image store to pull into */
   readonly folder: string;
   readonly reference: string;
   readonly auth?: PullAuth;
@@ -16,8 +16,8 @@ export interface PullRequest {
 export type PullOutcome = { readonly id: string } | { readonly code: ImageErrorCode; readonly message: string };
 
 /**
- * Asks the process at a unix socket to pull an image. Resolves with the image's id.
- * The pull stops if this process ends.
+ * Asks the process that listens on `socketPath` to pull an image. Resolves with the image's id.
+ * The pull is cancelled if the calling process exits.
  */
 export async function pullThrough(socketPath: string, request: PullRequest): Promise<string> {
   const socket = connectUnix(socketPath);

@@ -17,7 +17,7 @@ export interface Endpoint {
   /** the root URL of the registry's API; it ends with a slash, usually with `/v2/` */
   readonly base: URL;
   readonly auth: PullAuth | undefined;
-  /** The source of the user's own login. Undefined if the pull has its own credentials. */
+  /** If `auth` is the user's saved registry login: where it was found, for error messages. */
   readonly loginSource?: string;
   readonly allowsPlainHttp: boolean;
   readonly connection: Omit<HostSettings, 'base' | 'resolvesTags'>;
@@ -35,7 +35,7 @@ export const isLoopback = ({ hostname }: URL): boolean =>
   hostname === '[::1]' ||
   /^127\.\d+\.\d+\.\d+$/.test(hostname);
 
-/** Returns the endpoints for an image in order. Only the registry itself gets the pull's credentials. */
+/** Returns the endpoints to try for an image, mirrors first. Mirrors do not get the pull's credentials. */
 export function endpointsOf(
   { registry, digest }: Pick<ImageReference, 'registry' | 'digest'>,
   { mirrors, server }: RegistryHosts,

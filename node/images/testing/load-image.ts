@@ -5,8 +5,8 @@ import { ImageError } from '../image-error.ts';
 import { ImageStore } from '../image-store.ts';
 
 /**
- * Tests run this as a separate process. It loads archives into a store, or pulls images whose names begin with an
- * address. Prints each result, and the number of layers, temporary files and leases that remain after it.
+ * Tests run this as a separate process. It loads each archive into an image store, or pulls the argument if it begins
+ * with `127.0.0.1:`. After each, it prints the result and how many layers, temporary files and leases remain.
  */
 const [folder = '', ...archives] = process.argv.slice(2);
 const store = await ImageStore.open(folder);
@@ -16,7 +16,7 @@ for (const archive of archives) {
     () => 'loaded',
     (error: unknown) => (error instanceof ImageError ? error.code : String(error)),
   );
-  // the last lease is released a moment after its change completes
+  // the store releases its last lease shortly after the load or pull returns
   for (let i = 0; i < 100 && (await readdir(join(folder, 'leases'))).length > 0; i++) await sleep(50);
   const left = await Promise.all(['layers', 'incoming', 'leases'].map((name) => readdir(join(folder, name))));
   process.stdout.write(`${[result, ...left.map((names) => names.length)].join(' ')}\n`);

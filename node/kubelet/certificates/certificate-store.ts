@@ -7,9 +7,7 @@ import type { CertificatePair } from './request-certificate.ts';
 
 const pemBlocks = /-----BEGIN [^-]+-----[\s\S]+?-----END [^-]+-----\n?/g;
 
-/**
- * Keeps a certificate and its key in one file, like Kubernetes' kubelet. `<name>-current.pem` is a link to the newest.
- */
+/** Keeps a certificate and its key in one file, like kubelet. `<name>-current.pem` is a symlink to the newest file. */
 export class CertificateStore {
   readonly #folder: string;
   readonly #name: string;

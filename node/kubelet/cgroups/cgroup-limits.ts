@@ -21,7 +21,7 @@ const quotaMicrosecondsMin = 1000;
 export const sharesOf = (cpuMillis: number): number =>
   Math.min(cpuSharesMax, Math.max(cpuSharesMin, Math.floor((cpuMillis * 1024) / 1000)));
 
-/** Returns the pod-level limits, which all its containers share. */
+/** Returns the limits of the pod's cgroup, which apply to all its containers together. */
 export function podCgroupLimits(pod: Pod, pidsMax: number): CgroupLimits {
   const limits = podLimits(pod);
   const isLimited = qosClassOf(pod) !== 'BestEffort';

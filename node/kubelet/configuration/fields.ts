@@ -37,7 +37,7 @@ export const fields = {
   clusterDomain: text(),
   clusterDNS: texts(),
   allowedUnsafeSysctls: texts(),
-  // pods from files
+  // static pods
   staticPodPath: text(),
   fileCheckFrequency: duration(20 * seconds),
   // cgroups

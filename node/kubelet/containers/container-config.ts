@@ -17,17 +17,17 @@ export interface ContainerConfigInput {
   readonly pod: Pod;
   readonly container: Container;
   readonly attempt: number;
-  /** the runtime's name of the pulled image */
+  /** the runtime's reference to the pulled image */
   readonly imageRef: string;
   readonly environment: ReadonlyMap<string, string>;
   /** the path on the host for each of its volumeMounts, in order */
   readonly hostPaths: readonly string[];
   /** the path on the host for each of its volumeDevices, in order */
   readonly devicePaths?: readonly string[];
-  /** for each image volume, by volume name: the runtime's name of its image */
+  /** for each image volume, by volume name: the runtime's reference to its image */
   readonly imageVolumes?: ReadonlyMap<string, string>;
   readonly volumeGroups?: Iterable<number>;
-  /** mounts that every container of this node's runtime gets, e.g. /etc/hosts */
+  /** mounts that are added to every container on this node, e.g. /etc/hosts */
   readonly extraMounts: readonly Mount[];
   readonly machineMemory: number;
   /** true if an OOM kill ends all processes of the container, which needs cgroup v2 */
@@ -77,7 +77,7 @@ const imageMountOf = (mount: VolumeMount, image: string, environment: ReadonlyMa
   imageSubPath: subPathOf(mount, environment),
 });
 
-/** Returns the raw devices, without a file system. */
+/** Returns the container's raw block devices. */
 const devicesOf = ({ pod, container, devicePaths = [] }: ContainerConfigInput): Device[] =>
   (container.volumeDevices ?? []).map(({ name, devicePath }, i) => {
     const volume = pod.spec?.volumes?.find((each) => each.name === name);

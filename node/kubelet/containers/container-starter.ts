@@ -33,7 +33,7 @@ export interface StarterOptions {
   /** Returns true if this sandbox or container is simulated, and therefore has no processes. */
   readonly isSimulated: (id: string) => boolean;
   readonly features: () => RuntimeFeatures;
-  /** absent if pods with missing images always wait for them, and are never simulated */
+  /** decides whether to simulate a pod whose images are missing. If absent, such a pod waits for its images */
   readonly missingImages?: MissingImages;
   readonly untilUnused?: KubeletOptions['untilUnused'];
 }

@@ -112,7 +112,7 @@ void t.test('a container or a hook that uses up the grace period does not delay 
   await Promise.all(all);
 });
 
-void t.test('a shorter grace period applies without calling hooks again', async (t) => {
+void t.test('shortening the grace period takes effect without running preStop again', async (t) => {
   const { clock, calls, stop, end } = runtime();
   let isCurrent = true;
   const before = stop('side', {}, 60_000, () => isCurrent);
@@ -128,7 +128,7 @@ void t.test('a shorter grace period applies without calling hooks again', async 
   t.equal(calls.length, 2);
 });
 
-void t.test('a stop for a restart of all containers skips the preStop hook', async (t) => {
+void t.test('the preStop hook is skipped when all containers of a pod are restarted', async (t) => {
   const { calls, stop, end } = runtime();
   const stopped = stop('side', { withoutHook: true }, 0);
   await eventually('the sidecar is stopped', () => calls.length === 1);

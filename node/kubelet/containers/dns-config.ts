@@ -36,7 +36,7 @@ export function parseResolvConf(text: string): Resolver {
 
 const isLoopback = (server: string): boolean => server.startsWith('127.') || server === '::1';
 const hostFile = '/etc/resolv.conf';
-/** The file with the real servers of systemd-resolved, whose local address pods cannot reach. */
+/** Lists systemd-resolved's upstream nameservers. Pods cannot reach systemd-resolved itself, which is on loopback. */
 const systemdFile = '/run/systemd/resolve/resolv.conf';
 
 /** Reads the machine's resolv.conf. If it has only loopback nameservers, prefers systemd-resolved's upstream file. */
@@ -59,7 +59,7 @@ function policyResolver({ metadata, spec }: Pod, cluster: ClusterDns, host: Reso
 }
 
 /**
- * Returns a pod's resolver configuration, from its policy and its own dnsConfig. `cut` has a warning for each list that
+ * Returns a pod's resolver configuration, from its dnsPolicy and dnsConfig. `cut` has a warning for each list that
  * exceeded its limit.
  */
 export function dnsConfigOf(pod: Pod, cluster: ClusterDns, host: Resolver): { config: Resolver; cut: string[] } {

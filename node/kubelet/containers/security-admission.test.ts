@@ -19,13 +19,13 @@ void t.test('securityFailure refuses settings that the node cannot enforce, with
   const refused: [name: string, spec: Partial<PodSpec>, reason: string, message: string][] = [
     ['an unsafe sysctl', sysctl('net.core.somaxconn'), 'SysctlForbidden', '"net.core.somaxconn" not allowlisted'],
     [
-      "a sysctl in the host's network",
+      'a network sysctl with hostNetwork',
       sysctl('net.ipv4.tcp_syncookies', { hostNetwork: true }),
       'SysctlForbidden',
       '"net.ipv4.tcp_syncookies" not allowed with host net enabled',
     ],
     [
-      "a sysctl in the host's IPC",
+      'an IPC sysctl with hostIPC',
       sysctl('kernel/msgmax', { hostIPC: true }),
       'SysctlForbidden',
       '"kernel/msgmax" not allowed with host ipc enabled',
@@ -38,7 +38,7 @@ void t.test('securityFailure refuses settings that the node cannot enforce, with
       'not enabled on the host',
     ],
     [
-      'strict groups',
+      'supplementalGroupsPolicy Strict',
       { securityContext: { supplementalGroupsPolicy: 'Strict' } },
       'SupplementalGroupsPolicyNotSupported',
       'not supported in this node',
@@ -56,11 +56,15 @@ void t.test('securityFailure accepts settings that the node can enforce', async 
     ['no security settings', {}],
     ['safe sysctls', sysctl('kernel.shm_rmid_forced')],
     ['a sysctl that is safe since 1.37', sysctl('net.ipv4.tcp_notsent_lowat')],
-    ['sysctls that the operator allows', sysctl('kernel.msgmax')],
+    ['unsafe sysctls that the node allows', sysctl('kernel.msgmax')],
     ['an Unconfined AppArmor profile', { securityContext: appArmor('Unconfined') }],
-    ['AppArmor on the host', { securityContext: appArmor('RuntimeDefault') }, { hasAppArmor: true }],
     [
-      'strict groups with a runtime that supports them',
+      'an AppArmor profile on a host with AppArmor',
+      { securityContext: appArmor('RuntimeDefault') },
+      { hasAppArmor: true },
+    ],
+    [
+      'supplementalGroupsPolicy Strict with a runtime that supports it',
       { securityContext: { supplementalGroupsPolicy: 'Strict' } },
       { features: { supplementalGroupsPolicy: true } },
     ],

@@ -54,7 +54,7 @@ void t.test(
 
 const skip = process.platform !== 'linux' && 'needs Linux';
 
-void t.test('all mounts of a pod in a user namespace are mapped to it', { skip }, async (t) => {
+void t.test('all mounts of a pod in a user namespace get the ID mappings of that namespace', { skip }, async (t) => {
   const userNamespace = new UserNamespaces('/nowhere', 0);
   await t.rejects(userNamespace.of('u'), { message: /empty slot/ });
   const mapping = { hostId: 65_536, containerId: 0, length: 65_536 };

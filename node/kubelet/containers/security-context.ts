@@ -57,7 +57,7 @@ function withTarget(options: NamespaceOption, targetId: string | undefined): Nam
 }
 
 export interface SecurityFacts {
-  /** the container whose processes this one can see */
+  /** for an ephemeral container: the container whose processes it can see */
   readonly targetId?: string;
   readonly userNamespace?: UserNamespace;
   /** the image's user as a number or name */

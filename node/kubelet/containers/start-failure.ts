@@ -8,8 +8,8 @@ import { nextBackoff } from '../plan/restart-backoff.ts';
 const startRetryMs = 2000;
 
 /**
- * Records why the container waits, for its status, and when to try again. After failed image pulls, each delay is
- * longer than the last.
+ * Records the waiting reason for the container's status, and the time of the next attempt. Failed image pulls are
+ * retried with a growing back-off.
  */
 export function startFailed(
   record: PodRecord,

@@ -79,7 +79,7 @@ else {
     const { folder, node } = await runWithHostPath(t);
     await eventually('the pod has listed the files', async () => (await node.logOf('own')).includes('root\n'));
     const log = (await node.logOf('own')).replace(/^\S+ stdout F /gm, '');
-    t.match(log, /^ra/, 'its root reads files of all users');
+    t.match(log, /^ra/, 'the pod’s root can read the files of both users');
     t.match(log, / 1000 +1000 .* ann$/m);
     t.match(log, / 0 +0 .* new$/m);
     t.equal((await stat(join(folder, 'new'))).uid, 0, 'a file created by the pod’s root belongs to root on the host');
@@ -105,7 +105,7 @@ else {
     const log = (await node.logOf('own')).replace(/^\S+ stdout F /gm, '');
     t.match(log, /^uid=0 gid=0/);
     const first = Number(/^ +0 +(\d+) +65536$/m.exec(log)?.[1]);
-    t.ok(first >= 65_536, 'its IDs map to different host IDs');
+    t.ok(first >= 65_536, 'the pod’s UIDs map to unprivileged host UIDs');
     t.match(log, /-rwxr-xr-x +1 0 +0 .*busybox/, "the pod's root owns the image's files");
     t.match(log, /secretwrote\nagain\n/, 'the pod can read and write its volumes');
     await node.end('own');

@@ -21,7 +21,7 @@ export interface DeletedPod {
 const factsFile = 'pod.json';
 
 /**
- * Returns the pod whose logs are in a folder. Undefined if the pod was not deleted, or if its logs were just removed.
+ * Returns the deleted pod whose logs are in `folder`. Undefined if the pod still exists or its logs were just pruned.
  */
 export function readDeletedPod(folder: string): DeletedPod | undefined {
   return maybeReadJson(join(folder, factsFile)) as DeletedPod | undefined;
@@ -55,7 +55,7 @@ export class DeletedLogs {
     this.#cancel?.();
   }
 
-  /** Takes over the log folder of a pod. Does nothing if there is none. */
+  /** Moves a deleted pod's log folder into the folder of kept logs. Does nothing if the pod has no logs. */
   async keep({ metadata }: Pod, logDir: string): Promise<void> {
     const { namespace, name, uid = '', labels, ownerReferences } = metadata ?? {};
     const containers = await readdir(logDir).catch(() => []);
@@ -77,7 +77,7 @@ export class DeletedLogs {
     return found.filter((pod) => pod !== undefined);
   }
 
-  /** Returns the logs of all runs of a container, the oldest first. */
+  /** Returns the paths of a container's log files, one per run, the oldest first. */
   async pathsOf(uid: string, container: string): Promise<string[]> {
     const pod = (await this.list()).find((each) => each.metadata.uid === uid);
     if (pod === undefined || !pod.containers.includes(container)) return [];

@@ -18,13 +18,13 @@ export interface EvictionManagerOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: KubeletSettings;
-  /** returns the usage. `maxAgeMs` limits the age of the cached disk usage. The default is a minute */
+  /** returns the resource usage of the node and its pods. Disk usage may be up to `maxAgeMs` old (default: a minute) */
   readonly usage: (maxAgeMs?: number) => Promise<Summary>;
   /** returns the pods that run here and have not ended */
   readonly pods: () => readonly Pod[];
   readonly evict: (pod: Pod, message: string, graceMs: number, signal: string) => void;
   readonly warn: (reason: string, message: string) => void;
-  /** removes unused data, and resolves when it is gone */
+  /** frees disk space by deleting unused data, and resolves when done */
   readonly freeDisk: () => Promise<void>;
   /** returns true if no process of the pod is left */
   readonly hasEnded: (pod: Pod) => boolean;
@@ -35,7 +35,7 @@ export interface EvictionManagerOptions {
 const hardEvictionGraceMs = 1000;
 /** How long to wait for an evicted pod to terminate before the next eviction. */
 const endMsMax = 30_000;
-/** How often to check the limits of pods' disk usage. */
+/** How often to measure disk usage while any pod has a storage limit. */
 const storageMaxAgeMs = 10_000;
 
 const isSame = (a: ReadonlySet<PressureType>, b: ReadonlySet<PressureType>): boolean =>

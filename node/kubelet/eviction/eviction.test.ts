@@ -14,15 +14,15 @@ const time = '2026-01-02T00:00:00Z';
 const settings = (more: Partial<KubeletSettings>): KubeletSettings => ({ ...defaultSettings, ...more });
 const memoryFree = (available: number): Observations => ({ 'memory.available': { available, capacity: 1000 * Mi } });
 
-void t.test('a node without free memory keeps its capacity, from which percentages are computed', (t) => {
+void t.test('a node with no free memory still reports its capacity, which percentage thresholds need', (t) => {
   const found = observationsOf({ memory: { availableBytes: 0, workingSetBytes: Mi } } as never);
   t.strictSame(found, { 'memory.available': { available: 0, capacity: Mi } });
   t.end();
 });
 
-void t.test('thresholdsOf reads sizes and percentages, and names invalid ones', (t) => {
+void t.test('thresholdsOf parses sizes and percentages, and reports invalid settings', (t) => {
   t.equal(thresholdsOf(defaultSettings).length, 5);
-  t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '0%' } })), [], '0% switches it off');
+  t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '0%' } })), [], '0% disables the threshold');
   t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '100%' } })), [], 'and so does 100%');
   t.equal(thresholdsOf(settings({ evictionHard: {}, mergeDefaultEvictionSettings: true })).length, 5);
   const wrong: [Partial<KubeletSettings>, RegExp][] = [
@@ -34,7 +34,7 @@ void t.test('thresholdsOf reads sizes and percentages, and names invalid ones', 
   t.end();
 });
 
-void t.test('planEviction waits for the grace period of soft thresholds, and keeps conditions for a while', (t) => {
+void t.test('planEviction waits for the grace period of soft thresholds, and delays clearing node conditions', (t) => {
   const thresholds = thresholdsOf(
     settings({
       evictionHard: { 'memory.available': '100Mi' },
@@ -79,7 +79,7 @@ const using = (bytes: number, more: Partial<PodStats> = {}): PodStats => ({
   ...more,
 });
 
-void t.test('rankPods orders by usage above requests, low priority and excess, and omits critical pods', (t) => {
+void t.test('rankPods skips critical pods, and orders by: over requests, lowest priority, largest excess', (t) => {
   const within = { containers: [container('c', { memory: '1Gi' })] };
   const candidates = [
     { pod: pod('critical', { priority: 2_000_000_000 }), stats: using(900 * Mi) },
@@ -134,7 +134,7 @@ void t.test('storageExcess names the exceeded storage limit', (t) => {
   t.end();
 });
 
-void t.test('disk limits count init containers and sidecars, and spare critical pods', async (t) => {
+void t.test('a pod’s storage limit includes init containers and sidecars; critical pods are exempt', async (t) => {
   const limited = (name: string, limit: string) => ({ name, resources: { limits: { 'ephemeral-storage': limit } } });
   const sidecar = (limit: string) => [{ ...limited('s', limit), restartPolicy: 'Always' }];
   const disk = { time, usedBytes: 3 * Mi };

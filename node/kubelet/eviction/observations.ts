@@ -6,7 +6,7 @@ export interface Observation {
   readonly capacity: number;
 }
 
-/** The free resources by signal. Signals without a measurement are absent. */
+/** The available amount and the capacity for each eviction signal. Signals without a measurement are absent. */
 export type Observations = Partial<Readonly<Record<Signal, Observation>>>;
 
 const observation = (available: number | undefined, capacity: number | undefined): Observation | undefined =>

@@ -3,7 +3,7 @@ import { ConfigurationError, goDurationOf } from '../configuration/field-kinds.t
 import { fields } from '../configuration/fields.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
 
-/** The resource of each signal, and the node's condition when it is low. */
+/** The resource of each eviction signal, and the node condition that is set when the resource is low. */
 export const signals = {
   'memory.available': { resource: 'memory', condition: 'MemoryPressure' },
   'nodefs.available': { resource: 'ephemeral-storage', condition: 'DiskPressure' },
@@ -25,10 +25,10 @@ export interface Threshold {
   readonly signal: Signal;
   /** evictions begin below this value */
   readonly value: ThresholdValue;
-  /** how long a soft threshold must be crossed; 0 for a hard one */
+  /** how long the signal must stay below a soft threshold before an eviction; 0 for a hard threshold */
   readonly graceMs: number;
   readonly isSoft: boolean;
-  /** how much more than the threshold an eviction must free */
+  /** evictions continue until the signal is this far above the threshold */
   readonly minimumReclaim: ThresholdValue | undefined;
 }
 

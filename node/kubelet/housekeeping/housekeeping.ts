@@ -38,7 +38,7 @@ export interface HousekeepingOptions
   readonly pods: () => readonly Pod[];
   readonly isSimulated: (containerId: string) => boolean;
   readonly history: UsageHistory;
-  /** creates a Warning event of the node */
+  /** records a Warning event on the Node */
   readonly warn: (reason: string, message: string) => void;
 }
 
@@ -49,8 +49,8 @@ const isOver = ({ metadata, status }: Pod): boolean =>
   status?.phase === 'Succeeded' || status?.phase === 'Failed' || metadata?.deletionTimestamp !== undefined;
 
 /**
- * The periodic tasks of a node with real containers: it rotates logs, removes images, evicts pods and records their
- * resource usage.
+ * The periodic tasks of a node with real containers: rotating logs, removing unused images, evicting pods, and
+ * recording the pods' resource usage.
  */
 export class Housekeeping {
   readonly #options: HousekeepingOptions;
@@ -82,7 +82,7 @@ export class Housekeeping {
     return this.#shutdown.refusal;
   }
 
-  /** Ends the pods before the machine shuts down, if the configuration requires that. */
+  /** Terminates the pods before the machine shuts down, if graceful node shutdown is enabled. */
   async shutDown(): Promise<void> {
     if (this.#shutdown.isEnabled) await this.#shutdown.begin();
   }

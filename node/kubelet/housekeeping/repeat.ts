@@ -15,7 +15,7 @@ export interface RepeatOptions {
   readonly log: Log;
   /** undefined if the work only runs on request */
   readonly periodMs: number | undefined;
-  /** the work's name for the log: "could not …" */
+  /** a verb phrase that completes the log message "could not …" */
   readonly what: string;
 }
 
@@ -35,7 +35,7 @@ export function repeat({ clock, log, periodMs, what }: RepeatOptions, action: ()
   return {
     async now() {
       await running;
-      // callers that have waited for the same round share the next one
+      // if several callers waited for the same round, only one new round runs for all of them
       if (!isStopped) await (running ?? run());
     },
     async stop() {

@@ -17,7 +17,7 @@ import { startNode } from '../testing/node.ts';
 const run = promisify(execFile);
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
-/** Serves the test's image as `team/app:1` to clients with the password; resolves with its port. */
+/** Serves the test's image as `team/app:1` from a registry that requires a password. Resolves with the port. */
 async function startRegistry(t: Test, socket: string): Promise<number> {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-registry-'));
   t.teardown(() => rm(folder, { recursive: true }));
@@ -48,7 +48,7 @@ async function startRegistry(t: Test, socket: string): Promise<number> {
 }
 
 void t.test(
-  'containerd pulls private images with the logins of pull secrets',
+  'containerd pulls private images with the credentials in pull secrets',
   { skip: containerdMissing() ?? false, timeout: 300_000 },
   async (t) => {
     const containerd = await startContainerd();
@@ -78,7 +78,7 @@ void t.test(
     await eventually('the missing pull secret is reported', () =>
       node.reasons().includes('FailedToRetrieveImagePullSecret'),
     );
-    await eventually('the pod without a login waits for its image', () =>
+    await eventually('the pod without credentials cannot pull', () =>
       /^(ErrImagePull|ImagePullBackOff)$/.test(
         node.get('without')?.status?.containerStatuses?.[0]?.state?.waiting?.reason ?? '',
       ),

@@ -6,7 +6,7 @@ import type { PodSources } from '../sources/pod-sources.ts';
 import { credentialsFor } from './pull-credentials.ts';
 import { reportPullProgress } from './pull-events.ts';
 
-/** A container cannot start. Its status shows the `reason`. */
+/** Thrown when a container cannot start. `reason` appears in the container's status. */
 export class StartError extends Error {
   override name = 'StartError';
   readonly reason: string;
@@ -19,7 +19,7 @@ export class StartError extends Error {
 const pullTimeoutMs = 15 * 60_000;
 /**
  * Matches `registry:5000/path/of/image:tag@sha256:…`.
- * Each part has only one possible end, so no input causes slow backtracking.
+ * Each part of the pattern can end at only one position, so no input causes catastrophic backtracking.
  */
 export const referencePattern =
   /^([a-zA-Z0-9.-]+(:\d+)?\/)?[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[a-z0-9+._-]+:[0-9a-fA-F]{32,})?$/;
@@ -48,7 +48,7 @@ async function pullSecrets({ pod, sources, event }: PullContext): Promise<Secret
   return found.filter((secret) => secret !== undefined);
 }
 
-/** Tries the logins one after the other. If all fail, the error names the reason of each. */
+/** Tries the pull with each matching registry credential in turn. If all fail, the error lists their reasons. */
 async function pull(context: PullContext, image: string): Promise<string> {
   const { cri, sandboxConfig } = context;
   const logins = credentialsFor(image, await pullSecrets(context));
@@ -74,7 +74,7 @@ export interface PulledImage {
   readonly tookMs: number | undefined;
 }
 
-/** Returns the image's user, by default root. */
+/** Returns the image's user, or 0 (root) if the image specifies none. */
 const userOf = (image: Image | undefined): number | string => image?.username || (image?.uid?.value ?? 0);
 
 export interface PullContext {
@@ -86,7 +86,7 @@ export interface PullContext {
   readonly sources: PodSources;
   readonly nowMs: () => number;
   readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
-  /** if true, no registry can be reached, so a local image is used even with the pull policy `Always` */
+  /** true if no registry can be reached; in that case, a local image is used even with the pull policy `Always` */
   readonly isOffline?: boolean;
 }
 

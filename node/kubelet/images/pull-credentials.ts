@@ -6,7 +6,7 @@ import { secretData } from '../sources/pod-sources.ts';
 interface Login {
   readonly username?: string;
   readonly password?: string;
-  /** `username:password` in base64, which overrides the two fields */
+  /** `username:password` in base64, which overrides `username` and `password` */
   readonly auth?: string;
 }
 type Logins = Readonly<Record<string, Login>>;
@@ -22,7 +22,7 @@ export function repositoryOf(image: string): string {
   return `${host}/${host === 'docker.io' && !path.includes('/') ? 'library/' : ''}${path}`;
 }
 
-/** Reads both formats of a pull secret. The current one has the logins below `auths`. Errors never show the content. */
+/** Reads the logins from `.dockerconfigjson` or the legacy `.dockercfg`. Errors never include the secret's data. */
 function loginsOf(secret: Secret): Logins {
   const data = secretData(secret);
   const parse = (key: string): unknown => {
@@ -37,7 +37,7 @@ function loginsOf(secret: Secret): Logins {
 }
 
 interface Server {
-  /** the parts of the host's name, which may have wildcards */
+  /** the dot-separated parts of the host name; each may contain wildcards */
   readonly names: readonly string[];
   readonly port: string;
   readonly path: string;
@@ -103,8 +103,8 @@ function authOf({ username, password, auth }: Login): AuthConfig {
 }
 
 /**
- * Returns all credentials for an image, the most specific first, because some may be outdated. They omit
- * `serverAddress`: a runtime would compare it with the registry's host name, and for Docker Hub the two differ.
+ * Returns the credentials for an image, most specific first. It returns all matches, because some may be outdated.
+ * `serverAddress` is omitted: runtimes compare it with the registry's host name, and for Docker Hub the two differ.
  */
 export function credentialsFor(image: string, secrets: readonly Secret[]): AuthConfig[] {
   const logins = secrets.flatMap((secret) =>

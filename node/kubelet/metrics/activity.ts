@@ -36,7 +36,7 @@ const operationName = (method: string): string =>
 const probeResult = ({ success, isError }: ProbeOutcome): string =>
   isError ? 'unknown' : success ? 'successful' : 'failed';
 
-/** The probe counters are cleared at this size, which drops those of deleted pods. */
+/** When there are this many probe counters, all are cleared, so that counters of deleted pods do not pile up. */
 const probesMax = 20_000;
 
 /** Counts the kubelet's actions since its start, for its metrics. */
@@ -71,7 +71,7 @@ export class KubeletActivity {
     this.evictions.set(signal, (this.evictions.get(signal) ?? 0) + 1);
   }
 
-  /** Counts the containers that have ended between two statuses of a pod. */
+  /** Counts the containers that are terminated in the pod's new status but not in its previous status. */
   reported(before: PodStatus | undefined, now: PodStatus): void {
     for (const [type, field] of containerTypes) {
       for (const { name, state } of now[field] ?? []) {

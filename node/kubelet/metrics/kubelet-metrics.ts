@@ -44,7 +44,7 @@ const volumeColumns = [
   ['inodes_used', 'Used inodes of the volume', 'inodesUsed'],
 ] as const;
 
-/** Returns the metrics of volumes with claims. As in Kubernetes, other volumes have no metrics. */
+/** Returns the metrics of PVC-backed volumes. As in Kubernetes, other volumes have no metrics. */
 function volumesText(volumes: readonly VolumeStats[]): string {
   const claimed = volumes.flatMap((volume) =>
     volume.pvcRef
@@ -69,7 +69,7 @@ function volumesText(volumes: readonly VolumeStats[]): string {
     .join('');
 }
 
-/** Returns the answer to GET /metrics: the kubelet's own state and work, with Kubernetes' names. */
+/** Returns the answer to GET /metrics: the kubelet's own metrics, named as in Kubernetes. */
 export function kubeletMetrics({ nodeName, clock, activity, pods, summary }: KubeletMetricsInput): string {
   const [major = '', minor = ''] = kubeletVersion.replace('v', '').split('.');
   const running = summary?.pods ?? [];
@@ -84,7 +84,7 @@ export function kubeletMetrics({ nodeName, clock, activity, pods, summary }: Kub
     metric(
       'kubelet_evictions',
       'counter',
-      'Pods that were evicted, by the signal that caused it.',
+      'Evicted pods, by eviction signal.',
       [...activity.evictions].map(([signal, count]) => [{ eviction_signal: signal }, count] as const),
     ),
     metric(

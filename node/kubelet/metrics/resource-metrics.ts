@@ -58,7 +58,7 @@ export function resourceMetrics(summary: Summary | undefined): string {
   return [
     metric('container_cpu_usage_seconds_total', 'counter', cpu, containers.flatMap(cpuOf)),
     metric('container_memory_working_set_bytes', 'gauge', memory, containers.flatMap(memoryOf)),
-    metric('container_start_time_seconds', 'gauge', 'When the container was started, since 1970', starts),
+    metric('container_start_time_seconds', 'gauge', 'Container start time in Unix seconds', starts),
     metric('container_swap_usage_bytes', 'gauge', swap, containers.flatMap(swapOf)),
     metric('node_cpu_usage_seconds_total', 'counter', cpu, nodes.flatMap(cpuOf)),
     metric('node_memory_working_set_bytes', 'gauge', memory, nodes.flatMap(memoryOf)),

@@ -5,7 +5,7 @@ import type { Metric } from '../../cri/stats-types.ts';
 
 const gaugeType = 1;
 
-/** Returns the names of the metrics in a text in Prometheus' format. */
+/** Returns the metric names that `text` declares. `text` is in the Prometheus exposition format. */
 export const namesIn = (text: string): ReadonlySet<string> =>
   new Set([...text.matchAll(/^# TYPE (\S+)/gm)].map(([, name = '']) => name));
 

@@ -3,7 +3,7 @@ import { nodes } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startNode } from '../testing/node.ts';
 
-void t.test('an extended resource is allocatable while it is in the capacity', async (t) => {
+void t.test('the allocatable amount of an extended resource follows status.capacity of the node', async (t) => {
   const resource = (await startNode(t, { statusUpdateMs: 100 })).client.resource(nodes);
   const name = 'example.com/dongle';
   const status = async () => (await resource.list()).items[0]?.status;

@@ -21,9 +21,9 @@ export interface NodeAgentOptions {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Log;
-  /** returns the node's current facts */
+  /** returns the current data from which the Node object is built */
   readonly input: () => NodeInput;
-  /** called with the API server's version of the node */
+  /** called with the Node object as read from the API server */
   readonly observed: (node: Node) => void;
   /** how often to check the status. It is written after changes, and every five minutes */
   readonly statusUpdateMs: number;
@@ -34,8 +34,8 @@ export const leaseDurationSeconds = 40;
 export const leaseNamespace = 'kube-node-lease';
 
 /**
- * Returns the time until the next multiple of the period that is at least a quarter period away. That way all nodes of
- * a machine write at the same instants, and the store's members wake up only once for them.
+ * Returns the time until the next multiple of the period, skipping one that is less than a quarter period away. So all
+ * nodes of a machine write at the same instant, and the store's members wake up only once for all these writes.
  */
 function untilNext(periodMs: number, nowMs: number): number {
   const restMs = periodMs - (nowMs % periodMs);
@@ -54,7 +54,7 @@ const resourceTexts = (resources: NodeStatus['capacity'] = {}): string[] =>
 /** Returns the parts of a status that matter to other components, without the times of heartbeats. */
 const comparableStatus = (status: NodeStatus | undefined): string =>
   JSON.stringify([
-    // administrators own the extended resources in the capacity
+    // ignore extended resources in the capacity, because administrators set them
     resourceTexts(status?.capacity).filter((text) => !isExtended(text)),
     resourceTexts(status?.allocatable),
     status?.addresses,
@@ -162,7 +162,7 @@ export class NodeAgent {
   }
 
   /**
-   * Updates an existing node's labels and annotations, and its CIDR if it has none.
+   * Updates an existing node's labels and annotations, and sets its pod CIDR if it has none.
    * Keeps labels and annotations that others have set.
    */
   async #reconcileMetadata(input: NodeInput): Promise<void> {

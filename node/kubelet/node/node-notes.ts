@@ -5,7 +5,7 @@ interface Note {
   readonly type: string;
   readonly textOf: (input: NodeInput) => string | undefined;
   readonly reason: string;
-  /** the condition's reason and message when its status is False, because `textOf` returns nothing */
+  /** the reason and message for status False, which applies when `textOf` returns undefined */
   readonly otherwise: readonly [reason: string, message: string];
 }
 
@@ -36,7 +36,7 @@ export const noteConditions = (input: NodeInput, before: readonly NodeCondition[
     return [{ type, status: 'False', reason: otherwise[0], message: otherwise[1] }];
   });
 
-/** Joins the messages of the node's note conditions that are True. Undefined if there are none. */
+/** Joins the messages of the node's Simulated and Limited conditions that are True. Undefined if there are none. */
 export function nodeNoteOf({ status }: Node): string | undefined {
   const texts = notes.flatMap(({ type }) => {
     const condition = status?.conditions?.find((each) => each.type === type);

@@ -20,7 +20,7 @@ void t.test('nodeStatusPatch replaces dual-stack addresses only if they have cha
   t.end();
 });
 
-void t.test('nodeStatusPatch omits the conditions of other components', (t) => {
+void t.test('nodeStatusPatch omits the conditions that other components set', (t) => {
   const before = { conditions: ['NetworkUnavailable', 'Ready'].map((type) => ({ type, status: 'True' })) };
   const input = { machine: {}, ips: [], images: [], pressures: new Set(), nowMs: 0 };
   const patch = nodeStatusPatch(nodeStatus(input as never, before), before) as { status: NodeStatus };

@@ -14,7 +14,7 @@ export interface NodeResources {
 
 const kibi = 1024;
 
-/** Formats an amount like the capacity: `3920m`, `16265Ki`. */
+/** Formats an amount as a quantity, in the units that a node's capacity uses: `3920m`, `16265Ki`. */
 function quantityOf(name: string, amount: number): string {
   if (name === 'cpu') return amount % 1000 === 0 ? String(amount / 1000) : `${amount}m`;
   return name === 'memory' && amount % kibi === 0 ? `${amount / kibi}Ki` : String(Math.floor(amount));
@@ -27,7 +27,7 @@ function evictionReserve(settings: KubeletSettings, name: string, capacity: numb
   return hard ? amountIn(hard.value, capacity) : 0;
 }
 
-/** `given` overrides the machine's resources by name. */
+/** Returns the node's capacity and allocatable resources. Entries in `given` override the machine's own capacity. */
 export function nodeResources(machine: Machine, settings: KubeletSettings, given: Resources = {}): NodeResources {
   const { maxPods, podsPerCore, kubeReserved, systemReserved } = settings;
   const podsMax = podsPerCore > 0 ? Math.min(maxPods, podsPerCore * machine.cpus) : maxPods;

@@ -16,17 +16,17 @@ export interface StopAction {
 
 export type Action =
   | { readonly type: 'mount-volumes' }
-  /** removes all sandboxes of a pod that was simulated, and forgets its failures */
+  /** restarts a simulated pod with real containers: removes its sandboxes and resets its back-offs */
   | { readonly type: 'start-anew' }
   | { readonly type: 'create-sandbox'; readonly attempt: number }
   | {
       readonly type: 'start-container';
-      /** a regular, init or ephemeral container. Only the type `EphemeralContainer` has `targetContainerName` */
+      /** a regular, init or ephemeral container; typed as `EphemeralContainer` for access to `targetContainerName` */
       readonly container: EphemeralContainer;
       readonly attempt: number;
       readonly sandboxId: string;
       readonly round: number;
-      /** true if it has exited before, so that its restart back-off grows */
+      /** true if this is a restart after an exit, which increases the container's restart back-off */
       readonly backsOff: boolean;
     }
   | StopAction
@@ -39,7 +39,7 @@ export interface Plan {
   readonly actions: readonly Action[];
   /** when to plan again if nothing changes; Infinity for never */
   readonly wakeAtMs: number;
-  /** true if the pod must end and has no running process */
+  /** true if the pod is being terminated and all its containers and sandboxes have stopped */
   readonly finished: boolean;
   /** true if no container will run again, so the pod's sidecars must stop too */
   readonly isOver?: boolean;

@@ -80,7 +80,7 @@ const newestFirst = <T extends PodSandboxStatus | ContainerStatus>(a: T, b: T): 
 export const finishedMsOf = ({ endedMs, finishedAt, createdAt }: ObservedContainer): number =>
   endedMs ?? (finishedAt || createdAt) / 1e6;
 
-/** Converts the runtime's wall-clock exit times to `elapsedMs`, because a back-off starts when the container exits. */
+/** Adds each exit time on the `elapsedMs` clock. Back-offs count from the exit, and must ignore wall-clock jumps. */
 export const withEndTimes = (observed: ObservedPod, correct: CorrectTime, clock: Clock): ObservedPod => ({
   ...observed,
   containers: observed.containers.map((each) =>

@@ -20,7 +20,7 @@ void t.test('planEnd stops containers, then sidecars in reverse order, then the 
       false,
     ],
     ['a sidecar does not wait for exited containers', observed(all.slice(1, 2)), ['stop side-0'], false],
-    ['an init container', observed([found('i1', running), all[1]!]), ['stop i1-0', 'stop side-0'], false],
+    ['stops an init container', observed([found('i1', running), all[1]!]), ['stop i1-0', 'stop side-0'], false],
     ['the sandbox is stopped last', observed([found('c', exited), found('side', exited)]), ['stop-sandbox s0'], false],
     [
       'a dead sandbox is stopped to release its network',

@@ -46,7 +46,7 @@ const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, action
     'Running',
   ],
   [
-    'a pod is over when none of its containers restarts',
+    'a pod ends when all its containers have exited and none will restart',
     { containers: [container('c', { restartPolicy: 'Never' })] },
     observed([failed('c', 1)]),
     [],
@@ -177,7 +177,7 @@ void t.test('a container starts when the postStart hook of the previous containe
   t.end();
 });
 
-void t.test('a failed probe may have its own grace period', (t) => {
+void t.test('the grace period of a failed probe overrides that of the pod', (t) => {
   const livenessProbe = { terminationGracePeriodSeconds: 3 };
   const startupProbe = { terminationGracePeriodSeconds: 60 };
   const stop = (started: boolean, more = {}, spec = {}) => {

@@ -44,20 +44,20 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     [],
   ],
   [
-    'with Never, the pod finishes when its containers exit',
+    'with restartPolicy Never, the pod finishes when its containers exit',
     { restartPolicy: 'Never' },
     observed([found('c', exited, { exitCode: 137 })], [lost('s0')]),
     [],
     true,
   ],
   [
-    'with Never, a container’s own OnFailure policy gets the pod a new sandbox',
+    'with restartPolicy Never, a new sandbox is created if a failed container has its own OnFailure policy',
     { restartPolicy: 'Never', containers: [container('c'), container('d', { restartPolicy: 'OnFailure' })] },
     observed([found('c', exited), found('d', exited, { exitCode: 137 })], [lost('s0')]),
     ['sandbox 1'],
   ],
   [
-    'with OnFailure, a container that succeeded does not run again',
+    'with restartPolicy OnFailure, a container that succeeded does not run again',
     { restartPolicy: 'OnFailure', containers: [container('c'), container('d')] },
     observed([found('c', exited), found('d', exited, { exitCode: 137 })], [sandbox('s1', 1), lost('s0')]),
     ['start d/1'],
@@ -69,7 +69,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['start i/1'],
   ],
   [
-    'with Never, an interrupted init container fails the pod',
+    'with restartPolicy Never, an interrupted init container fails the pod',
     { restartPolicy: 'Never', initContainers: [container('i')] },
     observed([found('i', exited, { exitCode: 137 })], [lost('s0')]),
     [],

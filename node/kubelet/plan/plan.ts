@@ -63,7 +63,7 @@ class Planner {
   readonly #input: PlanInput;
   readonly #sandboxId: string;
   readonly #round: number;
-  /** true while a postStart hook runs, for which the next containers wait */
+  /** true while a postStart hook runs; later containers must not start until it ends */
   #waitsForHook = false;
 
   constructor(input: PlanInput, sandboxId: string, round: number) {
@@ -77,8 +77,8 @@ class Planner {
   }
 
   /**
-   * Starts a container, unless it must wait for a back-off or for another container's postStart hook. `after` is its
-   * previous run, if that has exited.
+   * Starts a container, unless it must wait for a back-off or for another container's postStart hook. On a restart,
+   * `after` is the container's previous run, which has exited.
    */
   start(container: Container, after?: ObservedContainer): void {
     const { observed, record, nowMs } = this.#input;
@@ -139,8 +139,8 @@ class Planner {
   }
 
   /**
-   * Starts or replaces a container if necessary. Returns true if it runs correctly. With `anywhere`, it also looks for
-   * the container's last run in earlier sandboxes.
+   * Starts or replaces a container if necessary. Returns true if it is running and may keep running. With `anywhere`,
+   * it also looks for the container's last run in earlier sandboxes.
    */
   keepRunning(container: Container, anywhere = false): boolean {
     const { observed } = this.#input;
@@ -182,7 +182,7 @@ class Planner {
   }
 }
 
-/** Plans the init containers. Returns true when they are done, so that the containers may run. */
+/** Plans the init containers. Returns true when they are done and the main containers may run. */
 function runInitContainers(planner: Planner, input: PlanInput, containersStarted: boolean): boolean {
   for (const container of input.pod.spec?.initContainers ?? []) {
     if (isSidecar(container)) {
@@ -253,7 +253,7 @@ function planSandbox(input: PlanInput, round: number): Plan {
   return { actions: [{ type: 'create-sandbox', attempt }], wakeAtMs: Infinity, finished: false };
 }
 
-/** Once a container's exit has triggered a restart of all containers, stops those still running, without grace. */
+/** After an exit has triggered RestartAllContainers, stops the containers that still run, with no grace period. */
 function stopsOfOldRounds({ pod, observed }: PlanInput, round: number): Action[] {
   const isEphemeral = (name: string) => pod.spec?.ephemeralContainers?.some((each) => each.name === name) ?? false;
   return observed.containers

@@ -47,13 +47,13 @@ export interface PodRecord {
   readonly uid: string;
   /** the latest version from the API server; undefined for a pod that only the runtime knows */
   pod: Pod | undefined;
-  /** the uid of the API object that receives the status: the pod itself, the mirror of a static pod, or '' */
+  /** the uid of the API object that receives the status: the pod itself or a static pod's mirror; '' if none */
   reportedAs: string;
   /** true if the API server no longer has the pod */
   deleted: boolean;
   /**
    * set if the pod reappeared with its old uid, as after restoring a snapshot.
-   * It starts again once this record is finished
+   * It starts again once its old instance is cleaned up
    */
   returned: Pod | undefined;
   /** aborts when the pod is deleted, so that nothing more is started for it */
@@ -72,7 +72,7 @@ export interface PodRecord {
    * Infinity means that the stop failed and must be repeated
    */
   readonly stopping: Map<string, number>;
-  /** the failures of running containers by id, such as that of a postStart hook */
+  /** the error messages of failed postStart hooks, by container id */
   readonly hookFailures: Map<string, string>;
   /** the ids of containers whose postStart hook still runs */
   readonly startHooks: Set<string>;
@@ -82,25 +82,25 @@ export interface PodRecord {
   readonly resources: Map<string, ResourceRequirements>;
   /** the pod-level resources that are in effect for each container, by container id */
   readonly podResources: Map<string, ResourceRequirements>;
-  /** why its containers do not get the requested resources now */
+  /** why a requested resize has not been applied yet */
   resizePending: ResizePending | undefined;
   resizeWaitsSinceMs?: number;
   /** the paths on this host of the mounted volumes, by name */
   volumes: ReadonlyMap<string, string>;
-  /** the supplemental group ids from the annotations of its persistent volumes */
+  /** the supplemental group ids from the annotations of the pod's persistent volumes */
   readonly volumeGroups: Set<number>;
-  /** set if a volume could not be mounted. Each delay is longer than the last */
+  /** set if a volume could not be mounted. The retry delay grows with each failure */
   mountFailure: { readonly retryAtMs: number; readonly delayMs: number } | undefined;
   sandboxFailedMs: number | undefined;
-  /** why the pod is simulated, if its images are missing */
+  /** set if the pod is simulated because its images are missing; holds the explanation */
   simulatedBecause: string | undefined;
-  /** true if its images have arrived, so that it must restart with real containers */
+  /** true if a simulated pod's images have become available, so the pod must restart with real containers */
   startsAnew: boolean;
   /** the ids of sandboxes whose network the runtime has removed */
   readonly stoppedSandboxes: Set<string>;
   /** the grace period deadline of a terminating pod */
   endsAtMs: number | undefined;
-  /** true if it has ended for good */
+  /** true if the pod has terminated and will not restart */
   finished: boolean;
 }
 

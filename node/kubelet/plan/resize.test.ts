@@ -56,7 +56,7 @@ void t.test('a container without a limit inherits its pod’s limit', async (t) 
   t.equal(how({ limits: { cpu: '1', memory: '2Mi' } }), 'restart');
 });
 
-void t.test('until a resize is granted, a pod is allocated the resources in its status', async (t) => {
+void t.test('while a resize is pending, allocatedPod takes the resources from the pod’s status', async (t) => {
   const { resources } = limited('1');
   const status = { name: 'c', resources, image: '', imageID: '', ready: true, restartCount: 0 };
   const pod = { ...podOf(limited('1000')), status: { containerStatuses: [status] } };

@@ -1,13 +1,13 @@
 export interface BackoffEntry {
   readonly delayMs: number;
   readonly updatedMs: number;
-  /** the longest delay */
+  /** the upper limit of `delayMs` */
   readonly maxMs: number;
 }
 
 export const restartDelayMsFirst = 10_000;
 export const restartDelayMsMax = 300_000;
-/** An entry expires when it is unchanged for this multiple of its maximum delay. */
+/** An entry expires after `forgottenAfterDelays * maxMs` without an update. */
 const forgottenAfterDelays = 2;
 
 const current = (entry: BackoffEntry | undefined, nowMs: number): BackoffEntry | undefined =>

@@ -9,8 +9,8 @@ import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
  * Each such restart begins a new round. An annotation on each container records its round, so that a restarted kubelet
  * continues where the last one stopped.
  *
- *     setup/0 round 0, exited with 0 · c/0 round 0, exited with 42, for which a rule restarts all · d/0 round 0, running
- *     → this is round 1: d/0 is killed, then setup/1, c/1 and d/1 start
+ *     round 0 (name/attempt): setup/0 has completed, d/0 runs, c/0 exits and matches a RestartAllContainers rule
+ *     round 1: d/0 is killed, then setup/1, c/1 and d/1 start
  */
 export const roundAnnotation = 'kuorum.dev/restart-round';
 

@@ -15,9 +15,9 @@ const hook = { 'helm.sh/hook': 'post-install' };
 const cases: [name: string, metadata: Pod['metadata'], completing: string[]][] = [
   ['a bare pod', {}, ['init']],
   ['a pod of a Job', { ownerReferences: owner('batch/v1', 'Job') }, ['init', 'main']],
-  ["a pod of another group's Job", { ownerReferences: owner('example.com/v1', 'Job') }, ['init']],
+  ['a pod of a Job from another API group', { ownerReferences: owner('example.com/v1', 'Job') }, ['init']],
   ['a pod that is a Helm hook', { annotations: hook }, ['init', 'main']],
-  ['a replica with the annotation', { annotations: hook, ownerReferences: owner('apps/v1', 'ReplicaSet') }, ['init']],
+  ['an annotated ReplicaSet pod', { annotations: hook, ownerReferences: owner('apps/v1', 'ReplicaSet') }, ['init']],
 ];
 for (const [name, metadata, completing] of cases) {
   void t.test(`runsToCompletion finds the containers that are expected to exit in ${name}`, (t) => {

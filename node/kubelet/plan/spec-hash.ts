@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import type { Container } from '../../../api/types/core-v1.ts';
 
 /**
- * Returns a hash that changes if a running container must be replaced.
- * It covers name and image, as in Kubernetes since 1.31.
+ * Returns a hash of the container's spec. When the hash changes, the running container must be replaced. The hash
+ * covers only the name and the image, as in Kubernetes since 1.31.
  */
 export const specHash = ({ name, image }: Container): string =>
   createHash('sha256')

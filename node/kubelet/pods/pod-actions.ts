@@ -57,7 +57,7 @@ export interface PodActionsOptions extends StarterOptions, ExpansionOptions {
   readonly hostIps: readonly string[];
   /** the longest delay between restarts of a crashing container */
   readonly restartDelayMsMax: number;
-  /** Returns true if a new pod will be simulated. */
+  /** Returns true if the pod is meant to be simulated, because the node simulates all pods or the pod asks for it. */
   readonly simulates: (pod: Pod) => boolean;
   readonly resume: RuntimeConnection['resume'];
   /** called when background work has changed the pod */
@@ -85,7 +85,7 @@ function targetIdOf(
   throw new StartError('CreateContainerConfigError', `unable to find target container "${targetContainerName}"`);
 }
 
-/** Performs the steps of a plan through the runtime. */
+/** Performs the actions that the kubelet has planned for a pod, by calling the container runtime. */
 export class PodActions {
   readonly #options: PodActionsOptions;
   readonly #background = new Set<Promise<void>>();
@@ -117,8 +117,8 @@ export class PodActions {
   }
 
   /**
-   * Resumes a simulated pod that was restored from a snapshot. Its status shows containers that the runtime does not
-   * have. Returns these containers.
+   * Resumes a simulated pod that was restored from a snapshot. The pod's status lists containers that the runtime does
+   * not know. This method recreates them in the runtime and returns them.
    */
   async resume(record: PodRecord, pod: Pod): Promise<EarlierContainer[]> {
     const { resume, simulates, features, machineMemory } = this.#options;
@@ -244,12 +244,12 @@ export class PodActions {
     this.#eventsOf(pod)('Normal', 'SimulationEnded', 'The pod was simulated, and starts again with real containers');
   }
 
-  /** Returns why a pod that should have real containers must be simulated. */
+  /** If missing images force a pod to be simulated instead of run, records an event and returns the reason. */
   async #simulatedBecause(pod: Pod, event: EventSink): Promise<string | undefined> {
     const { missingImages, simulates } = this.#options;
     const reason = simulates(pod) ? undefined : await missingImages?.reasonFor(pod);
     if (reason !== undefined) {
-      const end = 'It becomes real once its images can be pulled or are loaded with `kuorum image load`';
+      const end = 'It gets real containers once its images can be pulled or are loaded with `kuorum image load`';
       event('Warning', 'Simulated', `The pod is simulated: ${reason}. ${end}`);
     }
     return reason;
@@ -317,7 +317,7 @@ export class PodActions {
     const { cri, machineMemory, cgroups } = this.#options;
     const { pod } = record;
     if (pod === undefined) return;
-    // the kernel may refuse to lower the pod's limit before the container's, so `prepare` runs again below
+    // the kernel may refuse to lower the pod's limit until the container's is lowered, so `prepare` runs again below
     await cgroups?.prepare(pod);
     const linux = resourcesOf(pod, container, machineMemory);
     // runtimes treat 0 as "unchanged", so "no limit" is sent as -1
@@ -372,7 +372,7 @@ export class PodActions {
     }, record.uid);
   }
 
-  /** Waits after a failure, because an immediate retry would mostly fail again. */
+  /** Waits after a failure, because an immediate retry would usually fail again. */
   async #pauseAfter(uid: string, error: unknown): Promise<void> {
     if (this.#closing.signal.aborted) return;
     this.#options.log.warn({ uid, error: messageOf(error) }, 'a background action for a pod failed');

@@ -59,7 +59,7 @@ void t.test('ProbeManager gives a new container as much time to start as Kuberne
   t.strictSame(
     await play({ startupProbe: {}, livenessProbe: { ...slow, initialDelaySeconds: 20 } }, 0),
     ['startup 0', 'started,ready,live', 'liveness 20'],
-    'the initial delay also holds after a startup probe',
+    'initialDelaySeconds also applies after a startup probe',
   );
   t.strictSame(
     await play({ livenessProbe: {} }, 0, { metadata: { deletionTimestamp: 'now' } }),

@@ -2,8 +2,8 @@ import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 
 /**
- * Drops a repeated Content-Length of the same value from a response's headers.
- * Passes everything else through, including lengths that differ.
+ * Drops a Content-Length header that repeats the previous one's value. Passes the rest of the response through,
+ * including Content-Length headers with different values.
  */
 class HeadFilter {
   readonly #lineBytesMax: number;

@@ -14,13 +14,13 @@ interface OciContainersOptions {
   readonly images: ImageStoreOptions;
   readonly podNetwork: 'own' | 'current' | undefined;
   readonly podCidr: string | undefined;
-  /** how long containers may take to stop on `close`; undefined if they keep running */
+  /** how long containers may take to stop on `close`; if undefined, `close` leaves them running */
   readonly endsWithinMs: number | undefined;
   readonly clock: Clock;
   readonly log: Log;
 }
 
-/** Serves CRI in this process for containers that this machine's runc or crun runs. */
+/** Starts a CRI server in this process. It runs containers with this machine's runc or crun. */
 export async function serveOciContainers(options: OciContainersOptions) {
   const { folder, podNetwork = 'own', podCidr, endsWithinMs, clock, log } = options;
   const oci = await findOciRuntime();

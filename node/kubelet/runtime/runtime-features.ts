@@ -3,7 +3,7 @@ import type { StatusResponse } from '../../cri/types.ts';
 /** The features that a runtime reports. Older runtimes report nothing, and count as having no features. */
 export interface RuntimeFeatures {
   readonly supplementalGroupsPolicy: boolean;
-  /** by the handler of a RuntimeClass; '' is the default one */
+  /** keyed by the handler name of a RuntimeClass; '' is the default handler */
   readonly handlers: ReadonlyMap<string, HandlerFeatures>;
 }
 

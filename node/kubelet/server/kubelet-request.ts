@@ -13,7 +13,7 @@ import type { LogFile } from './log-file.ts';
 export interface KubeletServerSettings {
   /** the address to listen on; default 127.0.0.1 */
   readonly address?: string;
-  /** 0 for any free port, which the node's status shows */
+  /** 0 picks a free port. The node's status shows the chosen port */
   readonly port: number;
   /** PEM strings */
   readonly cert: string;
@@ -30,7 +30,7 @@ export interface ServedNode {
   readonly cri: Pick<CriClient, 'call'>;
   readonly podNamed: (namespace: string, name: string) => Pod | undefined | Promise<Pod | undefined>;
   readonly pods: () => readonly Pod[] | Promise<readonly Pod[]>;
-  /** Opens a container's log; by default the file in its status. */
+  /** Opens a container's log. If absent, the server opens the `logPath` of the container's CRI status. */
   readonly openLog?: (containerId: string) => Promise<LogFile>;
   /** the logs of deleted pods; absent if the node keeps none */
   readonly deletedLogs?: Pick<DeletedLogs, 'list' | 'pathsOf'>;
@@ -44,7 +44,7 @@ export interface KubeletServerOptions extends KubeletServerSettings {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Log;
-  /** Returns the node at this port, or undefined if it must not answer now. Called for each request. */
+  /** Returns the node served on this port, or undefined if that node must not answer now. Called for each request. */
   readonly nodeAt: (port: number) => ServedNode | undefined;
   /** by default Kubernetes' settings */
   readonly settings?: KubeletSettings;

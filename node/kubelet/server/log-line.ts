@@ -19,7 +19,7 @@ export function parseLogLine(raw: Buffer): LogLine | undefined {
   const atMs = Date.parse(time);
   const stream = raw.toString('latin1', first + 1, second);
   if (Number.isNaN(atMs) || (stream !== 'stdout' && stream !== 'stderr')) return undefined;
-  // later versions may add tags after colons. The first tag shows whether the line continues
+  // the third field is a list of tags separated by colons. Its first tag is `P` for a partial line
   const isPart = raw.toString('latin1', second + 1, third).split(':')[0] === 'P';
   const text = raw.subarray(third + 1);
   return { time, atMs, stream, text: isPart ? text : Buffer.concat([text, Buffer.from('\n')]) };

@@ -17,7 +17,7 @@ export interface LogSource {
   readonly open?: () => Promise<LogFile>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** returns true while the container runs. Called at the end of a followed file */
+  /** returns true while the container runs. With `follow`, called whenever the reader reaches end of file */
   isRunning(): Promise<boolean>;
 }
 
@@ -57,7 +57,7 @@ const openLog = async ({ path, open }: LogSource): Promise<OpenLog> => {
   });
 };
 
-/** Returns the requested lines that precede the newest file. */
+/** Yields the requested lines from the rotated files. */
 async function* olderLines(
   { older }: OpenLog,
   { tailLines, sinceMs }: LogOptions,
@@ -96,8 +96,8 @@ async function* linesOfFile(
       continue;
     }
     if (!wasRunning || wasReplaced) break;
-    // runtimes may write the last lines after the container has ended or the file was replaced, so read once more after
-    // either
+    // After the container has ended or the file was replaced, read once more, because the runtime may still write its
+    // last lines.
     wasReplaced = source.open === undefined && (await isReplaced(source.path, file));
     if (!wasReplaced) wasRunning = await source.isRunning();
     await sleep(pollMs, source.clock, source.signal).catch(() => {});

@@ -77,7 +77,7 @@ void t.test('readLog closes a compressed file that it reads only in part', { ski
   const path = await rotatedLog(t);
   await writeFile(`${path}.20260102-030402.gz`, gzipSync(line(1, '1').repeat(50_000), { level: 0 }));
   t.equal(await read(path, { limitBytes: 1 }), '1');
-  await eventually('no part is open', async () => {
+  await eventually('no log file is open', async () => {
     const links = (await readdir('/proc/self/fd')).map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => ''));
     return !(await Promise.all(links)).some((file) => file.startsWith(path));
   });

@@ -20,7 +20,7 @@ const certificatesMax = 1_024;
 /** how long a mount waits for the signer, and how often it polls */
 const timeoutMs = 8_000;
 const pauseMs = 250;
-/** A PodCertificateRequest that the API server does not list counts as deleted once it is this old. */
+/** If a PodCertificateRequest is missing from the API server's list and is this old, we assume it was deleted. */
 const abandonedMs = 10 * 60_000;
 
 const algorithms: Readonly<Record<string, { readonly name: string; readonly hash?: string }>> = {
@@ -96,7 +96,7 @@ export class PodCertificates {
     if (current !== undefined && now < current.refreshAtMs) return current;
     const open = asked ?? (await this.#request(pod, source));
     this.#keep(id, { current, asked: open });
-    // a pod that already has a certificate does not wait for the next one
+    // a pod that already has a certificate does not wait for the renewed one
     const request = await this.#awaitOutcome(pod, open, current === undefined ? timeoutMs : 0);
     const outcome = request?.status?.conditions?.find(({ type }) => ['Issued', 'Denied', 'Failed'].includes(type));
     if (outcome?.type === 'Issued') return this.#accept(id, open, request?.status ?? {});
@@ -162,7 +162,7 @@ export class PodCertificates {
   async #awaitOutcome(pod: Pod, { name }: PendingRequest, waitMs: number): Promise<PodCertificateRequest | undefined> {
     const endMs = this.#clock.monotonicMs() + waitMs;
     for (;;) {
-      // kubelets may only list the requests of their own node
+      // select by node name, because a kubelet is not allowed to list the requests of other nodes
       const { items } = await this.#client.resource<PodCertificateRequest>(podCertificateRequests).list({
         namespace: pod.metadata?.namespace,
         fieldSelector: `spec.nodeName=${pod.spec?.nodeName},metadata.name=${name}`,

@@ -7,9 +7,9 @@ import { ManifestError, staticPod } from './manifest.ts';
 export interface ReadManifests {
   /** the pods by namespace and name */
   readonly pods: ReadonlyMap<string, Pod>;
-  /** the files of the pods, by the same keys */
+  /** the path of each pod's manifest, by the same keys as `pods` */
   readonly files: ReadonlyMap<string, string>;
-  /** the problems of skipped files, by path */
+  /** why each invalid file was skipped, by path */
   readonly problems: ReadonlyMap<string, string>;
 }
 
@@ -27,7 +27,7 @@ async function filesIn(path: string): Promise<string[]> {
 /** The maximum size of a manifest, as in Kubernetes. */
 const manifestBytesMax = 10 * mebibyte;
 
-/** Reads a folder of manifests or a single one. An invalid file does not affect the others. */
+/** Reads a folder of manifests, or a single manifest file. An invalid file does not affect the others. */
 export async function readManifests(path: string, nodeName: string): Promise<ReadManifests> {
   const pods = new Map<string, Pod>();
   const files = new Map<string, string>();

@@ -10,7 +10,7 @@ import { schemaOf } from '../../../api/schema/schema.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { validatePod } from '../../../api/kinds/core/pod-validation.ts';
 
-/** A file without a valid pod for this node. The message gives the reason. */
+/** Thrown if a manifest file does not contain a valid static pod. The message gives the reason. */
 export class ManifestError extends Error {
   override name = 'ManifestError';
 }
@@ -62,7 +62,7 @@ export function staticPod(text: string, path: string, nodeName: string): Pod {
       .update(JSON.stringify([nodeName, path, pod]))
       .digest('hex')
       .slice(0, uidLength);
-    // static pods keep the node working, so taints do not remove them
+    // the node depends on its static pods, so NoExecute taints must not evict them
     const tolerations = [...(pod.spec?.tolerations ?? []), { operator: 'Exists', effect: 'NoExecute' }];
     const made: Pod = {
       ...pod,

@@ -34,7 +34,7 @@ void t.test('staticPod applies defaults, and reports fields that a manifest must
       /^the file must hold a Pod of v1, not apps\/v1, Deployment/,
     ],
     'an empty file': ['', /^the file must hold a Pod/],
-    'a typing error': [manifest('a').replace('image:', 'imgae:'), /^unknown field "spec.containers\[0\].imgae"/],
+    'a misspelled field': [manifest('a').replace('image:', 'imgae:'), /^unknown field "spec.containers\[0\].imgae"/],
     'no container': ['apiVersion: v1\nkind: Pod\nmetadata: { name: a }\n', /spec.containers: Required value/],
     'a secret': [volume('secret: { secretName: s }'), /^static pods may not reference secrets \(s\)/],
     'broken YAML': ['a: [', /^yaml: /],
@@ -73,18 +73,18 @@ void t.test('a static pod follows its manifest file, and keeps running when its 
   const node = await startNode(t, { settings });
   const { get, server, client, phase } = node;
   const imageNow = (): string | undefined => get('web-n1')?.status?.containerStatuses?.[0]?.image;
-  await eventually('its mirror shows that it runs', () => phase('web-n1') === 'Running');
+  await eventually('the mirror pod is Running', () => phase('web-n1') === 'Running');
   const mirror = get('web-n1');
   const uid = mirror?.metadata?.annotations?.['kubernetes.io/config.mirror'];
   t.hasStrict(mirror?.metadata?.ownerReferences, [{ kind: 'Node', name: 'n1', controller: true }]);
   const started = mirror?.status?.containerStatuses?.[0]?.containerID;
 
   await client.resource(pods).delete('web-n1', 'default', { gracePeriodSeconds: 0 });
-  await eventually('it has another mirror', () => {
+  await eventually('the mirror pod is recreated', () => {
     const now = get('web-n1');
     return now !== undefined && now.metadata?.uid !== mirror?.metadata?.uid && now.status?.phase === 'Running';
   });
-  t.equal(get('web-n1')?.status?.containerStatuses?.[0]?.containerID, started, 'the container ran all the time');
+  t.equal(get('web-n1')?.status?.containerStatuses?.[0]?.containerID, started, 'the container was not restarted');
 
   await save('corrupt: [');
   await save(manifest('app:2'));
@@ -96,7 +96,7 @@ void t.test('a static pod follows its manifest file, and keeps running when its 
   t.ok(server.store.get(nodes, '', 'n1'));
 });
 
-void t.test('a static pod that a node shutdown terminated runs again after the kubelet restarts', async (t) => {
+void t.test('a static pod terminated by a node shutdown runs again after the kubelet restarts', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-manifests-'));
   t.teardown(() => rm(folder, { recursive: true }));
   await writeFile(join(folder, 'web.yaml'), manifest('app:1'));
@@ -132,14 +132,14 @@ void t.test('a static pod starts while no API server answers', async (t) => {
   });
 });
 
-void t.test('a recheck before the start is not lost', async (t) => {
+void t.test('a call of recheck() before start() is not lost', async (t) => {
   let rounds = 0;
   const statics = new StaticPods({ path: '', node: () => void rounds++ } as never);
   statics.recheck();
   await statics.start();
-  await eventually('a round', () => rounds === 1);
+  await eventually('the first check runs', () => rounds === 1);
   statics.recheck();
-  await eventually('another round', () => rounds === 2);
+  await eventually('the second check runs', () => rounds === 2);
   await statics.stop();
   t.equal(rounds, 2);
 });
@@ -165,7 +165,7 @@ void t.test('a mirror pod that the API server refuses does not block the others'
   } as never);
   await statics.start();
   statics.recheck();
-  await eventually('the log names the refusal', () => warnings === 1);
+  await eventually('the refusal is logged', () => warnings === 1);
   await statics.stop();
   t.strictSame(tried, ['a-n1', 'b-n1']);
 });

@@ -25,7 +25,7 @@ void t.test('cached sizes are dropped after a minute, even if their pod is never
   const first = await bytesOf('deleted');
   appendFileSync(join(folder, 'app', '0.log'), 'x'.repeat(100_000));
   nowMs = 59_000;
-  t.equal(await bytesOf('deleted'), first, 'kept');
+  t.equal(await bytesOf('deleted'), first, 'the sizes are still cached after 59 s');
   nowMs = 60_000;
   await bytesOf('another');
   t.ok((await bytesOf('deleted', Infinity)) > first, 'the sizes are read again, although maxAgeMs is Infinity');

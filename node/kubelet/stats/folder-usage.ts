@@ -30,7 +30,7 @@ async function usageOn(path: string, device: number | undefined, seen: Set<numbe
 /** Returns the size of a folder on its disk, like `du -x`, or zero if it does not exist. */
 export const folderUsage = (path: string): Promise<FolderUsage> => usageOn(path, undefined, new Set());
 
-/** Returns the figures of a path's file system. */
+/** Returns the space and inode usage of a path's file system. */
 export async function fileSystemOf(path: string, time: string): Promise<FsStats | undefined> {
   const found = await statfs(path).catch(() => undefined);
   if (found === undefined) return undefined;

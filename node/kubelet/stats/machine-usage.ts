@@ -48,7 +48,7 @@ export function memoryIn(meminfo: string): Memory {
   };
 }
 
-/** Reads the text of /proc/net/dev. */
+/** Parses the content of /proc/net/dev. */
 export function interfacesIn(text: string): InterfaceStats[] {
   return text.split('\n').flatMap((line) => {
     const match = /^\s*([^:\s]+):\s*(.*)$/.exec(line);

@@ -43,9 +43,9 @@ export interface StatusInput {
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
   readonly nowMs: number;
-  /** the current time on the clock that the record uses; `nowMs` by default */
+  /** the current time on the `elapsedMs` clock, which the back-offs in `record` use; `nowMs` by default */
   readonly elapsedMs?: number;
-  /** true if the pod must end, so that nothing restarts */
+  /** true if the pod is terminating, in which case no container restarts */
   readonly ending: boolean;
 }
 
@@ -73,7 +73,7 @@ function waitingState(input: StatusInput, container: Container): ContainerState 
   return { waiting: { reason: hasInit ? 'PodInitializing' : 'ContainerCreating' } };
 }
 
-/** Returns the state of a container that waits for its next try after a crash. */
+/** Returns the CrashLoopBackOff state, or undefined if the container is not waiting for a restart back-off. */
 function crashLoop(input: StatusInput, container: Container, found: ObservedContainer): ContainerState | undefined {
   const { pod, record, nowMs, elapsedMs = nowMs, ending } = input;
   if (ending || !restartsAfter(input, container, found)) return undefined;
@@ -101,7 +101,7 @@ function stateOf(
   );
   const failed = ending ? undefined : record.waiting.get(container.name);
   const latest = isNew ? before : found;
-  // report a container that is being replaced as running until its successor runs.
+  // While a container is being replaced, report it as running until its successor runs.
   // Otherwise a pod with restartPolicy Never would count as ended
   if (
     latest &&

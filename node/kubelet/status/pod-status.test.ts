@@ -78,7 +78,7 @@ void t.test('a pod with restartPolicy Never stays Running while its container is
   t.end();
 });
 
-void t.test('an ephemeral container has a status, but does not affect the pod’s', (t) => {
+void t.test('an ephemeral container has a status, but does not affect the pod’s phase or readiness', (t) => {
   const containers = [found('c', running), found('debug', exited, { exitCode: 2 })];
   const status = podStatus({
     pod: pod(debugged),
@@ -99,7 +99,7 @@ void t.test('an ephemeral container has a status, but does not affect the pod’
   t.end();
 });
 
-void t.test('unchanged conditions keep their time, and those set by others are kept', (t) => {
+void t.test('unchanged conditions keep their lastTransitionTime, and conditions of other controllers are kept', (t) => {
   const before = pod({ readinessGates: [{ conditionType: 'example.com/ok' }] });
   const old = '2025-12-31T00:00:00Z';
   before.status = {
@@ -131,7 +131,7 @@ void t.test('unchanged conditions keep their time, and those set by others are k
   t.end();
 });
 
-void t.test('a pod without pod-level resources reports the sums of its containers', (t) => {
+void t.test('a pod without pod-level resources reports the sum of its containers’ resources', (t) => {
   const sized = (name: string) => ({
     ...container(name),
     resources: { requests: { cpu: '500m', memory: '512Mi' }, limits: { memory: '1Gi' } },
@@ -162,7 +162,7 @@ void t.test('a final phase never changes, whatever the containers and the node r
   }
 });
 
-void t.test('the condition Initialized names the init container that still runs', async (t) => {
+void t.test('the Initialized condition lists the init containers that have not finished', async (t) => {
   const common = { probes: () => passingProbes, runtimeName: 'test', hostIps: [], nowMs, ending: false };
   const status = podStatus({
     ...common,

@@ -13,7 +13,7 @@ const needed = ['containerd', 'ctr', 'runc', 'umoci', 'umount', 'ip'];
 const cniFolder = '/usr/lib/cni';
 const folders = ['/usr/bin', '/usr/sbin', '/bin', '/sbin', '/usr/local/bin', '/usr/local/sbin'];
 
-/** Returns why no containerd can start here, or undefined. */
+/** Returns the reason why containerd cannot run on this machine, or undefined if it can. */
 export function containerdMissing(): string | undefined {
   if (process.platform !== 'linux') return 'needs Linux';
   if (process.getuid?.() !== 0) return 'needs root';
@@ -42,7 +42,7 @@ const applets = [
   'mkdir',
 ];
 
-/** Makes an archive of two images with busybox. The second one only sleeps. */
+/** Builds an archive with two busybox images: the test image, and a pause image for pod sandboxes. */
 async function buildImages(folder: string): Promise<string> {
   const layout = join(folder, 'oci');
   const bundle = join(folder, 'bundle');
@@ -114,11 +114,11 @@ export interface Containerd {
 }
 
 export interface ContainerdOptions {
-  /** makes more images in its own folder, and resolves with an archive */
+  /** builds additional images in the given folder, and resolves with the path of their archive */
   readonly moreImages?: (folder: string) => Promise<string>;
   /** `native` copies whole images, but works on any file system, even in a container */
   readonly snapshotter?: 'native' | 'overlayfs';
-  /** CNI plugins after the bridge */
+  /** CNI plugins to chain after the bridge plugin */
   readonly plugins?: readonly unknown[];
 }
 
@@ -187,7 +187,7 @@ async function removePods(endpoint: `unix://${string}`): Promise<void> {
   }
 }
 
-/** Ends the shims of our socket, which outlive their containerd. */
+/** Kills the shim processes of the containerd at `socket`, because shims keep running after containerd exits. */
 async function endShims(socket: string): Promise<void> {
   for (const pid of await readdir('/proc')) {
     if (!/^\d+$/.test(pid)) continue;

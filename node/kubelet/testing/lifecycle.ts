@@ -28,7 +28,7 @@ const sidecar = (name: string): Container =>
 
 export interface LifecycleRuntime {
   readonly endpoint: `unix://${string}`;
-  /** kills the process that holds a sandbox, on runtimes that have one */
+  /** kills a sandbox's pause process; absent if the runtime has no such process */
   readonly killSandbox?: (id: string) => Promise<unknown>;
 }
 
@@ -103,7 +103,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     },
   );
 
-  await t.test('an exit code restarts all containers in the same sandbox', async (t) => {
+  await t.test('a RestartAllContainers rule restarts all containers, and the pod keeps its sandbox', async (t) => {
     const { volumes, lines } = await shared();
     const once =
       'echo c >> /all/log; test -e /all/again && while true; do sleep 0.1; done; echo > /all/again; sleep 1; exit 42';

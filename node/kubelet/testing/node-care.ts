@@ -47,7 +47,7 @@ export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`
     const folder = cgroupOf('limited');
     const limit = await readFile(join(folder, isUnified ? 'memory.max' : 'memory.limit_in_bytes'), 'utf8');
     t.equal(Number(limit), 64 * 1024 * 1024);
-    t.ok((await readdir(folder)).length > 0, 'its containers are below it');
+    t.ok((await readdir(folder)).length > 0, 'the cgroups of the containers are nested in it');
     await remove('limited');
   });
 
@@ -55,7 +55,7 @@ export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`
     create('talker', { containers: [shell('i=0; while true; do echo "line $i"; i=$((i+1)); done')] });
     const folder = () => join(dataDir, 'logs', 'pods', `default_talker_${get('talker')?.metadata?.uid}`, 'c');
     const names = (): Promise<string[]> => readdir(folder()).catch(() => []);
-    await eventually('a part was compressed', async () => (await names()).some((name) => name.endsWith('.gz')));
+    await eventually('a rotated file was compressed', async () => (await names()).some((name) => name.endsWith('.gz')));
     const parts = (await names()).filter((name) => name !== '0.log' && !name.endsWith('.tmp'));
     t.ok(parts.length <= 3, parts.join());
     await remove('talker', 'besteffort');

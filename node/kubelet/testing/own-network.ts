@@ -4,14 +4,14 @@ import type { Test } from 'tap';
 
 const marker = 'KUORUM_TEST_NETWORK';
 
-/** True in the network namespace of `inOwnNetwork`. */
+/** True if this process is the one that `inOwnNetwork` started in a new network namespace. */
 export const hasOwnNetwork = process.env[marker] === 'own';
 
 /** `unshare` flags for new namespaces, so that no process or mount outlives the test. */
 export const ownNamespaces = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
 /**
- * Runs this test file again in its own namespaces, because the kubelet sends probes and must be in its pods' network.
+ * Runs this test file again in new Linux namespaces, because the kubelet must be in its pods' network to probe them.
  */
 export async function inOwnNetwork(t: Test, timeoutMs = 300_000): Promise<void> {
   const shell = ['sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];

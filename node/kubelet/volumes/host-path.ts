@@ -20,7 +20,7 @@ const types: Readonly<Record<string, readonly [name: string, matches: (found: St
 };
 
 export interface HostPathPlace {
-  /** the node's folder for paths that it cannot create on the machine */
+  /** the folder in which the node creates substitutes for paths that it cannot create on the machine */
   readonly standIns: string;
   /** true if no container mounts the volume for writing */
   readonly isReadOnly: boolean;
@@ -39,7 +39,7 @@ async function create(path: string, type: string): Promise<void> {
 
 /**
  * Returns the path itself if it exists or can be created. If the node may not create it, creates and returns `standIn`,
- * a substitute among the node's own files. In kind, such a path also stays inside the node.
+ * a substitute among the node's own files. (The tool `kind` also keeps hostPaths inside the node.)
  */
 async function locate(path: string, type: string, standIn: string): Promise<string> {
   if (await statOf(path)) return path;

@@ -7,9 +7,9 @@ import { makeFolder } from '../../../base/files/make-folder.ts';
 
 /** The folder for volumes in a pod's folder, with the name that Kubernetes' kubelet uses. */
 const volumesFolder = join('volumes', 'kubernetes.io~local-volume');
-/** The file with the PID of the process that holds the device, and the device's path. */
+/** This file contains the PID of the process that keeps the device open, followed by the device's path. */
 const holderFile = 'holder';
-/** The descriptor with which hold-loop-device.sh holds the device. */
+/** The file descriptor on which hold-loop-device.sh keeps the device open. */
 const holderFd = 3;
 
 /**
@@ -37,8 +37,8 @@ async function holderIn(folder: string): Promise<{ readonly pid: string; readonl
 }
 
 /**
- * Turns a file into a block device of at least this size. `folder` belongs to the pod, and the device is released when
- * the pod's folder is removed. Pods with the same file share a device.
+ * Returns a loop device for `file`, which it first grows to at least `bytes`. `folder` is inside the pod's folder, and
+ * the device is released when the pod's folder is removed. Pods with the same file share a device.
  */
 export async function fileAsDevice(file: string, bytes: number, folder: string): Promise<string> {
   const known = await holderIn(folder);
@@ -55,7 +55,7 @@ export async function fileAsDevice(file: string, bytes: number, folder: string):
   holder.stdout.on('data', (text: Buffer) => (device += text.toString()));
   holder.stderr.on('data', (text: Buffer) => (problem += text.toString()));
   await once(holder.stdout, 'close');
-  if (!device.endsWith('\n')) throw new Error(`cannot make a device of ${file}: ${problem.trim()}`);
+  if (!device.endsWith('\n')) throw new Error(`cannot create a loop device for ${file}: ${problem.trim()}`);
   holder.unref();
   await makeFolder(folder);
   await writeFile(join(folder, holderFile), `${holder.pid} ${device.trim()}`);
@@ -73,6 +73,6 @@ export async function releaseDevices(podDir: string): Promise<void> {
 
 /**
  * Returns the folder for the device of a pod's volume.
- * It is separate from the pod's own volumes, because the files on the device must survive the deletion of the pod.
+ * It is not among the volumes that are deleted with the pod, because the files on the device must outlive the pod.
  */
 export const deviceFolderOf = (podDir: string, volume: string): string => join(podDir, volumesFolder, volume);

@@ -6,7 +6,7 @@ import type { EmptyDirVolumeSource, Pod } from '../../../api/types/core-v1.ts';
 
 const run = promisify(execFile);
 
-/** Returns the mount points at or below the folder, the innermost first. Without /proc there are none. */
+/** Returns the mount points at or below the folder, the innermost first. Returns [] if /proc is missing. */
 async function mountsBelow(folder: string): Promise<string[]> {
   const mounts = await readFile('/proc/self/mounts', 'utf8').catch(() => '');
   const paths = mounts
@@ -19,7 +19,7 @@ async function mountsBelow(folder: string): Promise<string[]> {
 
 export const isMounted = async (folder: string): Promise<boolean> => (await mountsBelow(folder)).includes(folder);
 
-/** Returns the size of a volume in memory: the smallest of its own limit, the pod's limit and the node's memory. */
+/** Returns a tmpfs volume's size: the smallest of its sizeLimit, the pod's memory limit and the node's memory. */
 export function memoryVolumeBytes(pod: Pod, { sizeLimit }: EmptyDirVolumeSource, nodeMemory: string): number {
   const all = [amountOf('memory', nodeMemory), podLimits(pod)['memory'] ?? 0, amountOf('memory', sizeLimit ?? '0')];
   return Math.min(...all.filter((bytes) => bytes > 0));

@@ -9,8 +9,8 @@ export const mayRead = 0o440;
 export const mayWrite = 0o660;
 
 /**
- * Ignores the errors of chown and chmod that do no harm. A kubelet that is not root cannot change owners, and its
- * simulated containers do not need that. A file may also be read-only, or just deleted by another pod.
+ * Ignores the errors of chown and chmod that do no harm. A kubelet that is not root cannot change owners, which does
+ * not matter to its simulated containers. A file may also be read-only, or another pod may have just deleted it.
  */
 const ignoreHarmlessError = (error: NodeJS.ErrnoException): undefined => {
   if (error.code !== 'EPERM' && error.code !== 'ENOENT' && error.code !== 'EROFS') throw error;
@@ -18,7 +18,7 @@ const ignoreHarmlessError = (error: NodeJS.ErrnoException): undefined => {
 
 /**
  * Changes a file's owner; -1 keeps the user or group.
- * If root is the only user of this namespace, the file stays unchanged, because all containers run as root then.
+ * If this user namespace maps only root, the file stays unchanged, because all containers then run as root.
  */
 export async function changeOwner(path: string, user: number, group: number): Promise<void> {
   await lchown(path, user, group).catch(async (error: NodeJS.ErrnoException) => {
@@ -26,13 +26,13 @@ export async function changeOwner(path: string, user: number, group: number): Pr
     const count = (await ownIds())[user === -1 ? 'gids' : 'uids'].reduce((sum, range) => sum + range.count, 0);
     if (count === 1) return undefined;
     const [id, file] = user === -1 ? [`group ${group}`, '/etc/subgid'] : [`user ${user}`, '/etc/subuid'];
-    throw new Error(`this node has too few ids for ${id}: choose a lower id, or give your user more ids in ${file}`);
+    throw new Error(`this node cannot map ${id}: choose a lower id, or give your user more ids in ${file}`);
   });
 }
 
 /**
- * Recursively sets the group of a file or folder, and grants it read or write permission.
- * New files in the folder also belong to the group.
+ * Recursively sets the group of a file or folder, and grants that group read or write permission. New files in the
+ * folder also belong to the group.
  */
 export async function setGroupRecursively(path: string, group: number, rights: number): Promise<void> {
   const found = await lstat(path).catch(ignoreHarmlessError);
@@ -64,7 +64,7 @@ export async function applyFsGroup(
   await setGroupRecursively(path, group, mayWrite);
 }
 
-/** Returns the common user of all containers, who owns the tokens. Undefined if they differ or set none. */
+/** Returns the runAsUser that all containers share, else undefined. That user owns the pod's token files. */
 export function onlyUserOf({ spec }: Pod): number | undefined {
   const containers = [spec?.initContainers, spec?.containers, spec?.ephemeralContainers].flatMap((list) => list ?? []);
   const users = new Set(

@@ -40,7 +40,7 @@ void t.test('restoreScript turns the old rules into the new ones, and never refe
     apply(restoreScript(noRules, second, {}, bytesMax), fresh);
     t.strictSame(Object.fromEntries(chains), Object.fromEntries(fresh));
   }
-  t.equal(restoreScript(rulesOf('a'), rulesOf('a'), {}, 1_000), '', 'nothing to do');
+  t.equal(restoreScript(rulesOf('a'), rulesOf('a'), {}, 1_000), '', 'unchanged rules give an empty script');
   t.end();
 });
 

@@ -13,7 +13,7 @@ export interface IptablesFrame {
   readonly hooks: readonly (readonly [table: TableName, kernelChain: string, own: string])[];
 }
 
-/** Returns a chain name with a hash of `id`, because iptables allows only 28 characters. */
+/** Returns a chain name. It contains a hash in place of `id`, because iptables limits names to 28 characters. */
 export const shortChain = (prefix: string, id: string): string =>
   `${prefix}-${createHash('sha256').update(id).digest('hex').slice(0, 16).toUpperCase()}`;
 
@@ -45,7 +45,7 @@ export function readSaved(
   return { rules, hooked };
 }
 
-/** Returns the lines for each table that make the kernel's chains call ours (`-I`), or no longer do so (`-D`). */
+/** Returns, by table, the lines that insert (`-I`) or delete (`-D`) the jumps from built-in chains to our chains. */
 export const hookLines = (
   verb: '-I' | '-D',
   { hooks }: IptablesFrame,
@@ -62,7 +62,7 @@ export const hookLines = (
 
 /**
  * Returns the input of `iptables-restore --noflush` that turns one state into the next. Each `COMMIT` ends a
- * transaction. An ordinary user's transactions are limited to about 200 KB, so large changes are split.
+ * transaction. Without root, transactions are limited to about 200 KB, so large changes are split.
  * Between two transactions, packets never reach a half-written chain.
  */
 export function restoreScript(

@@ -44,10 +44,10 @@ export class IptablesTables {
   }
 }
 
-/** Removes the chains and hooks of these frames from this network namespace, whichever process wrote them. */
+/** Removes the chains and hooks that `frames` name from this network namespace, whichever process wrote them. */
 export async function removeIptablesRules(...frames: readonly IptablesFrame[]): Promise<void> {
   for (const family of ['IPv4', 'IPv6'] as const) {
-    // there are no rules if the program is missing, or if the kernel does not support it
+    // ignore a failure: if iptables is missing or the kernel does not support it, there are no rules to remove
     const text = await runRulesProgram(`${programs[family]}-save`, []).catch(() => '');
     for (const frame of frames) {
       const saved = readSaved(text, frame);

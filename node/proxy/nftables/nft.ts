@@ -7,8 +7,8 @@ export type RunNft = (script: string) => Promise<string>;
 const program = 'nft';
 
 /**
- * This variable lists the programs, such as `nft,iptables`, whose rules the kernel refused in a test run.
- * Nodes do not use these programs.
+ * This environment variable lists the firewall programs that nodes must not use, such as `nft,iptables`. The kernel
+ * refused their rules when Kuorum probed the machine.
  */
 export const refusedVariable = 'KUORUM_REFUSED_RULES';
 const refusedHere = (): readonly string[] => process.env[refusedVariable]?.split(',') ?? [];
@@ -19,7 +19,7 @@ export const hasIptables = (refused = refusedHere()): boolean =>
 
 /**
  * True if the kernel can route connections to Services.
- * Otherwise a process forwards them, which is slower, and NetworkPolicies have no effect.
+ * Otherwise a userspace proxy forwards them, which is slower, and NetworkPolicies have no effect.
  */
 export const hasServiceRules = (refused = refusedHere()): boolean => hasNft(refused) || hasIptables(refused);
 

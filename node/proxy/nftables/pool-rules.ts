@@ -5,13 +5,13 @@ import { familyKeywords, type RulePart } from './rule-part.ts';
 export interface Pool {
   /** the name of the pool's chain: the traffic policy and the port's id, as in `cluster/default/web/tcp/http` */
   readonly id: string;
-  /** such as `default/web/tcp/http`. It names the per-endpoint chains, which the port's pools share */
+  /** such as `default/web/tcp/http`. Used in the names of the per-endpoint chains, which all pools of a port share */
   readonly portId: string;
   readonly protocol: 'tcp' | 'udp' | 'sctp';
   readonly places: readonly EndpointPlace[];
   /** how long a client keeps its endpoint after its last connection */
   readonly affinitySeconds: number | undefined;
-  /** true if UDP flows must move to another endpoint when theirs is removed. It needs nft_hash */
+  /** true if UDP flows must move to another endpoint when theirs is removed. Requires the kernel module nft_hash */
   readonly followsFlows: boolean;
 }
 
@@ -43,9 +43,9 @@ function balanced({ protocol, places }: Pool, ip: string): string {
 }
 
 /**
- * Returns the rules that choose the endpoint and the conntrack zone of a UDP flow. The kernel cannot see the end of
- * such a flow, so it would stay with an endpoint that is gone. Therefore the zone is derived from the endpoint: when
- * the flow's slot gets another endpoint, the next packet starts a new flow.
+ * Returns the rules that choose the endpoint and the conntrack zone of a UDP flow. UDP has no close, so conntrack would
+ * keep sending a flow to a removed endpoint. To avoid that, each flow hashes to a slot, and its zone is derived from
+ * the slot's endpoint. When that endpoint changes, so does the zone, and the next packet starts a new conntrack entry.
  */
 function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pick: string; readonly zone: string } {
   const zoneOf = (place: EndpointPlace): string => String(1 + (hashOf(target(place)) % zonesMax));
@@ -62,7 +62,7 @@ function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pi
   };
 }
 
-/** Returns a chain for each endpoint, which remembers its clients and sends them there again. */
+/** Returns the rules for session affinity: each endpoint has a set of recent clients, which are sent to it again. */
 function affineRules(pool: Pool, family: Family, seconds: number): Parts {
   const { ip, addressType } = familyKeywords[family];
   const { portId, protocol, places } = pool;
@@ -94,7 +94,7 @@ function affineRules(pool: Pool, family: Family, seconds: number): Parts {
 
 /**
  * Returns the chain `pool.id`, which sends new connections to one of the endpoints.
- * For UDP, also returns `zone/…`, which runs before conntrack.
+ * For UDP, also returns the chain `zone/…`, which sets the conntrack zone before conntrack runs.
  */
 export function poolRules(pool: Pool, family: Family): Parts {
   const { ip } = familyKeywords[family];

@@ -11,7 +11,7 @@ const part = (chains: RulePart['chains'], elements: RulePart['elements'] = []): 
 });
 const lead = (verdict: string): RulePart['elements'] => [['ips', '10.96.0.9', verdict]];
 
-void t.test('RuleBook writes chains before their references, and deletes the references first', (t) => {
+void t.test('RuleBook adds a chain before the references to it, and deletes it after them', (t) => {
   const book = new RuleBook('ip t');
   const change = (name: string, next: RulePart | undefined): readonly (readonly string[])[] =>
     book.change(new Map([[name, next]]));
@@ -39,7 +39,7 @@ void t.test('RuleBook writes chains before their references, and deletes the ref
   t.end();
 });
 
-void t.test('the first Service by name gets a contested address, in any order of events', (t) => {
+void t.test('if two Services claim an address, the first by name gets it, in any order of events', (t) => {
   const a = part({}, lead('goto a'));
   const b = part({}, lead('goto b'));
   const first = new RuleBook('ip t');

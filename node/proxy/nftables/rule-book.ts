@@ -24,10 +24,10 @@ export const withRemovals = (
  * removed after the last rule that points to it.
  */
 export class RuleBook {
-  /** `ip kuorum-proxy-a` */
+  /** the table's family and name, such as `ip kuorum-proxy-a` */
   readonly #table: string;
   readonly #parts = new Map<string, RulePart>();
-  /** map or set → element → owner → verdict. If several Services claim an address, the first by name gets it. */
+  /** map or set → element → owner → verdict. If several Services claim an address, the first in name order wins. */
   readonly #claims = new Map<string, Map<string, Map<string, string>>>();
 
   constructor(table: string) {
@@ -100,7 +100,7 @@ export class RuleBook {
     for (const [container, element, verdict] of part.elements) touch(container, element).set(owner, verdict);
   }
 
-  /** `changes` maps `container element` to the old verdict. Each verdict changes in one transaction. */
+  /** Returns one atomic step per changed element. `changes` maps `<map or set> <element>` to the old verdict. */
   #elementSteps(changes: ReadonlyMap<string, string | undefined>): Step[] {
     return [...changes].flatMap(([key, before]) => {
       const space = key.indexOf(' ');
@@ -126,7 +126,7 @@ function verdictOf(claims: ReadonlyMap<string, string> | undefined): string | un
   return first === undefined ? undefined : claims?.get(first);
 }
 
-/** Batches steps into few transactions, each of which fits the small socket buffers of ordinary users. */
+/** Batches steps into as few transactions as possible. Each must fit the small netlink buffer of a non-root user. */
 export function transactions(steps: readonly Step[], bytesMax: number): string[] {
   const all: string[] = [];
   let lines: string[] = [];

@@ -21,6 +21,6 @@ export const familyKeywords: Readonly<Record<'IPv4' | 'IPv6', FamilyKeywords>> =
   IPv6: { ip: 'ip6', addressType: 'ipv6_addr', loopback: '::1' },
 };
 
-/** Marks traffic that must return through this node. kube-proxy uses the same bit. */
+/** Marks packets to masquerade (SNAT), so that replies return through this node. kube-proxy uses the same bit. */
 export const masqueradeMark = '0x4000';
 export const markForMasquerade = `meta mark set meta mark or ${masqueradeMark}`;

@@ -18,7 +18,7 @@ const view = {
   nameserver: { addresses: ['10.95.0.1', 'fd00::1'], aliases: ['10.244.0.0'] },
 };
 
-void t.test('policies treat the built-in nameserver like the pods of CoreDNS, at its port only', async (t) => {
+void t.test('policies treat the built-in nameserver like a CoreDNS pod, but only for port 53', async (t) => {
   const both = ['udp 53,53', 'tcp 53,53'];
   const cases: [name: string, rule: NetworkPolicyEgressRule, open: string[]][] = [
     ['CoreDNS’ label', { to: [{ ...system, podSelector: { matchLabels: { 'k8s-app': 'kube-dns' } } }] }, both],

@@ -3,8 +3,8 @@ import { familyKeywords } from '../nftables/rule-part.ts';
 import type { TableFrame } from '../nftables/rule-table.ts';
 
 /**
- * Returns the fixed chains of the policy table. They see packets that the node forwards, after Services have chosen
- * their endpoints. A node and its own pods always reach each other, and open connections stay open.
+ * Returns the fixed chains of the nftables table for NetworkPolicies. They run after the DNAT of Services, and only on
+ * forwarded packets, so a node and its own pods always reach each other. Established connections stay open.
  */
 export function policyFrame(family: Family): TableFrame {
   const { ip, addressType } = familyKeywords[family];

@@ -1,6 +1,4 @@
-/**
- * Acts as the node of `networks.sh` without nft, and forwards connections itself. Prints the clients' results as JSON.
- */
+/** Runs the userspace proxy on the node that `networks.sh` sets up. Prints the results of the clients as JSON. */
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { silentLog } from '../../../base/log.ts';

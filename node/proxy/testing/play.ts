@@ -1,5 +1,5 @@
 /**
- * Acts as the node of `networks.sh`, and routes Services with nft or `iptables`. Prints the clients' results as JSON.
+ * Runs the Service proxy (nft or iptables) in the network that `networks.sh` builds. Prints what clients see as JSON.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -52,7 +52,7 @@ class Services {
     return mode === 'nft' ? new KernelServices({ ...options, run: runNft }) : new IptablesServices(options);
   }
 
-  /** Sets the Service `web` with endpoints such as `a`, or `a!` for a terminating one. */
+  /** Creates or updates a Service. Each endpoint is a pod name such as `a`, or `a!` for a terminating pod. */
   async set(
     spec: Partial<Spec>,
     endpoints: readonly string[],
@@ -213,7 +213,7 @@ async function play(family: Family): Promise<Record<string, string>> {
   return seen;
 }
 
-/** Runs eight UDP clients that keep their ports. */
+/** Runs eight UDP clients, each with a fixed source port. */
 async function playFlows(services: Services, ip: string, seen: Record<string, string>): Promise<void> {
   const flows = ['1', '2', '3', '4', '5', '6', '7', '8'];
   const ask = async (): Promise<string[]> => {

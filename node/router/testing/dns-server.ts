@@ -14,7 +14,7 @@ function record(type: number, data: Buffer): Buffer {
   return Buffer.concat([head, data]);
 }
 
-/** `big.example` has long TXT records, all other names the address 203.0.113.7. */
+/** Answers with long TXT records for `big.example`, and with the address 203.0.113.7 for all other names. */
 function answerTo(query: Buffer): Buffer {
   const end = nameEnd(query) + 4;
   const isLong = query.includes('big');

@@ -20,7 +20,7 @@ export interface MountRights {
   readonly hasCgroup: boolean;
   /**
    * Where the container's /dev/mqueue comes from.
-   * Only the machine's root can mount it; other users can reuse an existing mount.
+   * In the machine's IPC namespace, only the real root user can mount it; other users bind-mount the existing one.
    */
   readonly queues: 'mounted here' | 'those of the machine' | 'none';
 }
@@ -90,7 +90,7 @@ function requested(mount: Mount): OciMount {
 const depthOf = ({ destination }: OciMount): number => destination.split('/').filter(Boolean).length;
 
 /**
- * Returns a container's mounts, outer ones first. The pod's mounts replace the runtime's own files at the same paths.
+ * Returns a container's mounts, parent paths first. The pod's mounts replace the default mounts at the same paths.
  */
 export function containerMounts(config: ContainerConfig, files: PodFiles, rights: MountRights): OciMount[] {
   const security = config.linux?.securityContext;

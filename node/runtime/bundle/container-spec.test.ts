@@ -51,7 +51,7 @@ void t.test('the pod’s command, arguments and environment override the image�
   t.end();
 });
 
-void t.test('mounts of the pod replace those of the runtime, and outer ones come before inner ones', (t) => {
+void t.test('the pod’s mounts replace the runtime’s default mounts, and parent paths are mounted first', (t) => {
   const mounts = [
     { containerPath: '/data/inner', hostPath: '/h/inner', readonly: true },
     { containerPath: '/data/', hostPath: '/h/data', propagation: 1 },
@@ -69,7 +69,7 @@ void t.test('mounts of the pod replace those of the runtime, and outer ones come
   t.end();
 });
 
-void t.test('a container uses its own PID namespace, or that of its pod, a target or the machine', (t) => {
+void t.test('a container uses its own PID namespace, or that of its pod, a target container or the host', (t) => {
   const typesOf = (pid: number, path?: string) => {
     const namespaceOptions = { network: namespaceMode.pod, ipc: namespaceMode.node, pid };
     const namespaces = { network: '/p/net', ...(path && { pid: path }) };
@@ -85,7 +85,7 @@ void t.test('a container uses its own PID namespace, or that of its pod, a targe
   t.end();
 });
 
-void t.test('the default seccomp profile omits system calls that need missing capabilities', (t) => {
+void t.test('the default seccomp profile omits system calls for which the container lacks the capability', (t) => {
   const profile = { profileType: securityProfileType['RuntimeDefault'] ?? 0 };
   const namesOf = (more: object) => {
     const { seccomp } = containerSpec(input({ linux: { securityContext: { seccomp: profile, ...more } } })).linux;

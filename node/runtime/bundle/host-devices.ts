@@ -30,7 +30,7 @@ async function deviceAt(hostPath: string, path: string): Promise<OciDevice | und
 const ownFolders = ['pts', 'shm', 'mqueue', 'fd'];
 const ownDevices = ['console', 'ptmx'];
 
-/** Some folders, such as /dev/vboxusb, are closed to ordinary users, and devices can disappear at any time. */
+/** Ordinary users cannot read some folders, such as /dev/vboxusb, and devices can disappear at any time. */
 function ignoreInaccessible(error: unknown): undefined {
   if (!['EACCES', 'EPERM', 'ENOENT'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
   return undefined;

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 
 const linksMax = 40;
 
-/** Resolves `path` for a process whose root is `root`, so that no symlink in an image escapes the root. */
+/** Resolves `path` as if chrooted to `root`, so that no symlink in an image escapes the root. */
 export async function pathInRoot(root: string, path: string): Promise<string> {
   const ahead = path.split('/');
   let inside: string[] = [];

@@ -1,7 +1,7 @@
 import { existsSync, watch } from 'node:fs';
 import { join } from 'node:path';
 
-/** Resolves with the first of `names` that is in `folder`; undefined once `signal` aborts. */
+/** Waits until one of `names` exists in `folder`, and resolves with that name, or with undefined if `signal` aborts. */
 export function waitForFile(
   folder: string,
   names: readonly string[],

@@ -41,7 +41,7 @@ export interface ContainerRecord extends ContainerFacts {
   reason?: string;
   message?: string;
   readonly cgroupsPath: string;
-  /** `SIGTERM`, `15` */
+  /** a signal's name or number, such as `SIGTERM` or `15` */
   readonly stopSignal: string;
 }
 
@@ -75,7 +75,7 @@ function nameFor(asked: string | undefined, { id, names }: StoredImage): string 
   return names.includes(full) ? full : (names[0] ?? id);
 }
 
-/** The containers of a runtime. They keep running when the runtime stops, and the next runtime adopts them. */
+/** The containers of a runtime. They keep running when the runtime stops, and it adopts them when it starts again. */
 export class Containers {
   readonly records = new Map<string, ContainerRecord>();
   readonly #options: ContainersOptions;
@@ -134,7 +134,7 @@ export class Containers {
       const record: ContainerRecord = {
         id,
         sandboxId: sandbox.id,
-        // the record omits the environment, which may be secret and long. The bundle has it
+        // the record omits the environment variables, which may be secret and long. They are in the OCI bundle
         config: { ...config, envs: [], mounts: [...mounts] },
         user,
         imageRef: image.digests[0] ?? image.id,
@@ -298,7 +298,8 @@ export class Containers {
   }
 
   /**
-   * Adopts a container. If the last runtime was killed while starting it, its pid file shows whether it ever ran.
+   * Adopts a container of the previous runtime process. That process may have been killed while it started the
+   * container, so we check the pid file to see whether the container ever ran.
    */
   async #takeOver(record: ContainerRecord): Promise<void> {
     const sandbox = this.#options.sandboxes.records.get(record.sandboxId);

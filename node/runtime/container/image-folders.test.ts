@@ -27,7 +27,7 @@ void t.test('a folder that a layer does not declare keeps its mode from lower la
   t.equal(await modeOf(folder, 'store', 'layers'), '700', 'other users cannot enter the store');
 });
 
-void t.test('an image’s volumes stay inside its root, and never cover a volume of the pod', async (t) => {
+void t.test('an image’s volumes stay inside its root, and never hide a volume of the pod', async (t) => {
   const root = t.testdir({ run: {} });
   await mkdir(join(root, 'var'));
   await symlink('/run', join(root, 'var/run'));

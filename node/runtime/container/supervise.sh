@@ -4,6 +4,6 @@ if [ -p in ]; then sleep 2147483647 3>&- 4>&- 5<>in & echo $! >holder; exec <in;
 "$@" >&3 2>&4 3>&- 4>&- 5>&-
 code=$?
 if [ -s holder ]; then kill "$(cat holder)"; fi
-# if the disk is full, exit without saving the code. The runtime notices that, and reports the container as lost
+# if the disk is full, give up on saving the exit code. The runtime then reports the container as lost
 { echo $code >exit.new && mv exit.new exit; } || exit
 read -r _ <&5

@@ -107,7 +107,7 @@ void t.test('the exit code and all output of a container are kept', { skip }, as
 });
 
 void t.test(
-  'a container keeps running without a runtime, and the next one finds its output and its exit code',
+  'a container keeps running while the runtime is down, and the restarted runtime finds its output and exit code',
   { skip },
   async (t) => {
     const { start, options, text, folder } = await container(
@@ -168,7 +168,7 @@ void t.test('a terminal is the input and the output of a container', { skip }, a
   t.match(await text(), /^stdout F \/dev\/pts\/0\r\n$/);
 });
 
-void t.test('a container that exceeds its memory is killed, and its cgroup shows it', { skip }, async (t) => {
+void t.test('a container over its memory limit is killed, and its cgroup counts the kill', { skip }, async (t) => {
   const { start, cgroups, id } = await container(t, 'x=$(yes | head -c 100000000); echo $x');
   const { ended } = await start();
   const { code } = await ended;

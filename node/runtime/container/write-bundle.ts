@@ -42,9 +42,9 @@ export interface WriteBundleInput extends Pick<
 }
 
 const withoutUsers =
-  'root is the only user here and runs all containers: install uidmap, and give this user ids in /etc/subuid and /etc/subgid';
+  'root is the only user here and runs all containers: install uidmap, and add your user to /etc/subuid and /etc/subgid';
 
-/** Drops all capabilities, for a container that runs as root only because its own user does not exist here. */
+/** Drops all capabilities, for a container that runs as root only because its user id is not mapped on this node. */
 const withoutCapabilities = (config: ContainerConfig): ContainerConfig => ({
   ...config,
   linux: {
@@ -70,7 +70,7 @@ async function localSeccomp(profile: SecurityProfile | undefined): Promise<OciSe
 export function heldLimits(asked: OciResources, cgroups: Cgroups, shortcomings: MissingFeatures): OciResources {
   const { held, missing } = cgroups.heldLimits(asked);
   for (const name of missing) {
-    shortcomings.add(name, `limits of ${name} are not enforced: this process may not use that cgroup controller`);
+    shortcomings.add(name, `limits of ${name} are not enforced: this process cannot use that cgroup controller`);
   }
   return held;
 }

@@ -1,6 +1,6 @@
 /**
  * Restricts a container's mounts to the paths that pods may read and write. Hidden paths get a "cover": a mount on top
- * of them. A mount of /home/ann, with ~/.kube/cache among the shown paths, becomes:
+ * of them. If ~/.kube/cache is listed in `shown`, a mount of /home/ann at /mnt becomes:
  *
  *     /mnt                  a cover: a read-only folder of the container, empty except for mount points
  *     /mnt/src              /home/ann/src
@@ -44,7 +44,7 @@ async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Pr
   return homes.filter((_, i) => areReadOnly[i]);
 }
 
-/** Returns the paths in the mount at which a cover may begin or end, outer ones first. */
+/** Returns the paths in the mount that may need a cover, or may need to be visible inside one. Parents come first. */
 async function coverBoundariesIn({ hostPath }: Mount, { paths }: PathRules): Promise<string[]> {
   const homes = paths.homes.filter((home) => isAtOrBelow(home, hostPath));
   const entries = await Promise.all(
@@ -86,7 +86,7 @@ async function withCovers(mount: Mount, rules: PathRules, folder: string): Promi
 const bidirectional = 2;
 
 /**
- * Returns the actual mounts for the requested ones, whose sources must not contain symlinks. `folder` is the
+ * Returns the requested mounts plus their covers. The host paths in `mounts` must not contain symlinks. `folder` is the
  * container's folder.
  */
 export async function guardMounts(mounts: readonly Mount[], rules: PathRules, folder: string): Promise<Mount[]> {

@@ -1,6 +1,6 @@
 import type { OciSpec } from '../bundle/spec.ts';
 
-/** Runs one program without capabilities in `root`, which needs the folders `proc` and `dev`. */
+/** Returns an OCI spec that runs one program without capabilities. The rootfs `root` must contain `proc` and `dev`. */
 export const emptyContainer = (root: string, program: string, cgroupsPath: string | undefined): OciSpec => ({
   ociVersion: '1.0.2',
   process: {

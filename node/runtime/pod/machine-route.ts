@@ -14,12 +14,12 @@ export const findMachineRoutes = 'ip -4 rule show >/dev/null && ip -4 -o route s
 /** `127.25.43.0/24 via 169.254.1.1 dev eth0` → `127.25.43.0/24` */
 export const machineRangeIn = (routes: string): string | undefined => /^127\.\S+/m.exec(routes)?.[0];
 
-/** By default the kernel drops replies from 127.0.0.0/8 that come from outside. */
+/** Without this sysctl, the kernel drops replies with a source in 127.0.0.0/8 that arrive from outside the pod. */
 export const machineSysctls: Readonly<Record<string, string>> = { 'net.ipv4.conf.all.route_localnet': '1' };
 
 /**
- * For `ip -batch` in the pod. The last rule blocks incoming packets to the pod's localhost, which the sysctl above
- * would allow. `addresses` lists the gateway's addresses, then the pod's. Only the IPv4 ones are used.
+ * Returns the lines for `ip -batch` in the pod. The last rule blocks incoming packets to the pod's localhost, which the
+ * sysctl above would allow. `addresses` lists the gateway's addresses, then the pod's. Only the IPv4 ones are used.
  */
 export function machineRoute(range: string | undefined, addresses: readonly string[]): string[] {
   const [gateway, own] = addresses.filter(isIPv4);

@@ -11,7 +11,7 @@ echo "0 $first $count" >/proc/$holder/gid_map
 mount --bind /proc/$holder/ns/user user
 kill $holder
 [ -n "$names" ] || exit 0
-# shellcheck disable=SC2016 # the inner shell expands it
+# shellcheck disable=SC2016 # the inner shell expands $$
 nsenter --user=user unshare --net --ipc sh -c "$prepare"'
 echo $$
 exec sleep 100 >/dev/null 2>&1' sh "$@" >holder 2>problem &

@@ -8,7 +8,7 @@ import { NetworkDialer } from './network-dialer.ts';
 
 const skip = ociMissing() ?? false;
 
-/** Ends its side of a connection at once, reads only after its stdin has ended, and prints the number of bytes. */
+/** A server that half-closes at once, reads the socket only after stdin has ended, and prints the byte count. */
 const slowPod = `
 const server = require('node:net').createServer({ allowHalfOpen: true, pauseOnConnect: true }, (socket) => {
   server.close();
@@ -17,7 +17,7 @@ const server = require('node:net').createServer({ allowHalfOpen: true, pauseOnCo
 });
 server.listen(80, '127.0.0.1', () => console.error('ready'));
 `;
-/** With small buffers in the kernel, the last bytes wait in the relay. */
+/** Shrinks the kernel's TCP buffers, so that the last bytes stay queued in the dialer's relay process. */
 const network = 'ip link set lo up && for m in r w; do echo 4096 4096 4096 > /proc/sys/net/ipv4/tcp_${m}mem; done';
 
 void t.test('a slow pod receives all bytes after it has half-closed the connection', { skip }, async (t) => {
@@ -28,7 +28,7 @@ void t.test('a slow pod receives all bytes after it has half-closed the connecti
   t.teardown(() => dialer.close());
   const client = await dialer.dial(80, '127.0.0.1');
   await once(client.resume().end(Buffer.alloc(30_000)), 'close');
-  await sleep(200); // the relay sees the end first
+  await sleep(200); // let the relay see the client close before the pod starts reading
   pod.stdin.end();
   t.equal(await text(pod.stdout), '30000\n');
 });

@@ -9,8 +9,8 @@ import { socketPathFor } from '../../../base/net/socket-path.ts';
 import { newId } from '../new-id.ts';
 
 /**
- * Runs in another network namespace. Clients reach it by a unix socket, because those work across namespaces. A client
- * sends the hosts and the port, and receives "ok" or an error. After "ok", the relay forwards the connection to the
+ * A script that runs in another network namespace. It listens on a unix socket, which works across namespaces. A client
+ * sends the port and the hosts, and receives "ok" or an error. After "ok", the relay forwards the connection to the
  * port.
  */
 const relay = `

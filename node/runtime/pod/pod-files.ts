@@ -17,7 +17,7 @@ export function resolvConfOf({ servers = [], searches = [], options = [] }: DnsC
 const hasSettings = ({ servers = [], searches = [], options = [] }: DnsConfig): boolean =>
   servers.length + searches.length + options.length > 0;
 
-/** `ownIpc`: false gives containers the machine's shared memory */
+/** Returns the paths of a pod's shared files. If `ownIpc` is false, its containers use the host's /dev/shm. */
 export const podFilesIn = (folder: string, ownIpc: boolean): PodFiles => ({
   hostname: join(folder, 'hostname'),
   hosts: join(folder, 'hosts'),
@@ -25,7 +25,7 @@ export const podFilesIn = (folder: string, ownIpc: boolean): PodFiles => ({
   shm: ownIpc ? join(folder, 'shm') : '/dev/shm',
 });
 
-/** Writes the files that all containers of a pod share. Without DNS settings, they get the machine's. */
+/** Writes the files that all containers of a pod share. A pod without DNS settings gets the host's resolv.conf. */
 export async function writePodFiles(
   folder: string,
   { hostname, dnsConfig, ownIpc }: { hostname: string; dnsConfig: DnsConfig | undefined; ownIpc: boolean },

@@ -22,8 +22,8 @@ const links = (namespace: string, ...lines: string[]): Promise<string> =>
   inNetwork(namespace, ['ip', '-batch', '-'], `${lines.join('\n')}\n`);
 
 /**
- * Turns off br_netfilter, which Docker loads. With it, the bridge itself applies the rules for Services, and drops
- * packets that a pod sends to itself through a Service.
+ * Turns off br_netfilter, which Docker loads. With br_netfilter on, the bridge itself applies the Service rules, and
+ * drops packets that a pod sends to itself through a Service.
  */
 const withoutBridgeFilters =
   'for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e "$file" ] || echo 0 >"$file"; done';
@@ -70,8 +70,8 @@ const routeTo = (address: string): string => `route replace ${single(address)} d
 const withoutRoute = (route: string): string[] => [`route replace ${route}`, `route delete ${route}`];
 
 /**
- * Only pods that exist have a route. Packets to other addresses in the range are refused at once, instead of after 3 s
- * of neighbor lookups. It also means that the rules for Services can end connections to pods that are gone.
+ * Makes unused addresses in the pod range unreachable (each pod has its own route). Packets to them then fail at once,
+ * not after 3 s of neighbor lookups. This also lets the Service rules end connections to deleted pods.
  */
 const unreachableRangeRoutes = ({ range, isV6 }: Gateway): string[] => [
   `route replace unreachable ${range} metric 4294967295`,
@@ -94,13 +94,13 @@ function hardwareAddressFor({ address }: Gateway): string {
  *               fd00:…:5/128                        fd00:…:1/64
  */
 export class PodNetwork {
-  /** the node's network namespace, which pods on the host's network share */
+  /** the node's network namespace, which is also used by pods with `hostNetwork` */
   readonly namespace: string;
   readonly #ownFolder: string | undefined;
   #addresses: PodAddresses | undefined;
   #gateways: readonly Gateway[] = [];
   #machineRange: string | undefined;
-  /** pods get the MTU of their node's link */
+  /** pods get the MTU of their node's eth0 */
   #mtu = '1500';
 
   private constructor(namespace: string, ownFolder: string | undefined) {
@@ -108,7 +108,7 @@ export class PodNetwork {
     this.#ownFolder = ownFolder;
   }
 
-  /** Opens the network in its own namespace, which is bind-mounted in `folder`. */
+  /** Opens the pod network in a separate network namespace, which is bind-mounted in `folder`. */
   static async own(folder: string): Promise<PodNetwork> {
     const network = new PodNetwork(join(folder, 'network'), folder);
     if (!(await hasNamespaces(folder, ['network']))) {
@@ -183,7 +183,7 @@ export class PodNetwork {
         this.namespace,
         `link add ${name} mtu ${this.#mtu} type veth peer name eth0 mtu ${this.#mtu} netns ${podNamespace}`,
         `link set ${name} master ${bridge} up`,
-        // the node may remember the hardware address of an earlier pod with this address, and would use it for seconds
+        // for several seconds, the neighbor cache may still map this IP address to the MAC address of an earlier pod
         ...addresses.map((address) => `neighbour flush to ${address} dev ${bridge}`),
         ...addresses.map(routeTo),
         // isolate the port, or pods could reach each other by link-local addresses and bypass NetworkPolicies
@@ -207,7 +207,7 @@ export class PodNetwork {
     return addresses;
   }
 
-  /** Reads the traffic of all pods, by their interfaces. */
+  /** Reads the traffic counters of all pods, keyed by interface name. */
   async traffic(): Promise<ReadonlyMap<string, Traffic>> {
     if (this.#ownFolder === undefined) return trafficIn(await readFile('/proc/self/net/dev', 'utf8'));
     const { stdout } = await promisify(execFile)('nsenter', [`--net=${this.namespace}`, 'cat', '/proc/net/dev']);
@@ -223,7 +223,7 @@ export class PodNetwork {
     this.#addresses?.release(addresses);
   }
 
-  /** Removes the namespace that `own` created. After `current` it does nothing: the bridge stays for the next start. */
+  /** Removes the namespace that `own()` created. A network from `current()` is kept for the next start. */
   async remove(): Promise<void> {
     if (this.#ownFolder !== undefined) await removeNamespaces(this.#ownFolder);
   }

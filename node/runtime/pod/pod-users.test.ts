@@ -26,7 +26,7 @@ for (const [name, [existing, wanted]] of Object.entries(cases)) {
   });
 }
 
-void t.test('howToGetIds suggests a line that provides ids for one more pod', (t) => {
+void t.test('howToGetIds suggests an /etc/subuid line with enough ids for one more pod', (t) => {
   const files = {
     uidMap: '         0       1001          1\n         1     100000      65535\n',
     passwd: 'root:x:0:0::/root:/bin/sh\nann:x:1001:1001::/home/ann:/bin/sh\n',
@@ -35,7 +35,7 @@ void t.test('howToGetIds suggests a line that provides ids for one more pod', (t
   };
   t.match(howToGetIds(ids(1, 65_535), files), /^add the line ann:231072:65536 to/);
   t.match(howToGetIds(ids(1), { ...files, subuid: '', subgid: '' }), /ann:100000:131072 /);
-  t.match(howToGetIds(ids(1, 99_999), files), /ann:231072:96608 /, 'up to the end of the next whole range');
+  t.match(howToGetIds(ids(1, 99_999), files), /ann:231072:96608 /, 'pads to a multiple of 65,536 ids');
   t.equal(howToGetIds(ids(2 ** 32 - 1), files), '', 'root already has all ids');
   t.end();
 });

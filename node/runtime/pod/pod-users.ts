@@ -9,13 +9,13 @@ export interface ExistingIds {
   readonly gids: readonly IdRange[];
 }
 
-/** the number of ids that a pod with `hostUsers: false` gets, including its root */
+/** the number of ids that a pod with `hostUsers: false` gets, including the id of its root user */
 export const idsPerPod = 65_536;
 /** The index of the first range of ids that a pod can get. Range 0 belongs to the node's own users. */
 const firstRange = 1;
 const subordinateFrom = 100_000;
 
-/** The kernel maps a range only if it lies within a single range of the parent namespace. */
+/** The kernel maps a range of ids only if it lies within a single mapped range of the parent user namespace. */
 const isInOne = (ranges: readonly IdRange[], from: number, length: number): boolean =>
   ranges.some(({ first, count }) => from >= first && from + length <= first + count);
 
@@ -54,7 +54,10 @@ const userFiles = (): UserFiles => ({
   subgid: textOf('/etc/subgid'),
 });
 
-/** Tells an ordinary user, who is root in this namespace, how to get ids for one more pod. */
+/**
+ * Returns advice on how to get subordinate ids for one more pod. The advice is for the ordinary user who is mapped to
+ * root in this user namespace.
+ */
 export function howToGetIds(ids: ExistingIds, files = userFiles()): string {
   if (isInitialUserNamespace(ids.uids)) return '';
   const [, outside = ''] = files.uidMap.trim().split(/\s+/);

@@ -59,7 +59,7 @@ export class ProcessUsages {
   }
 }
 
-/** Sums the usage in these contents of /proc/PID/stat. CPU time includes that of children that have exited. */
+/** Sums the usage of processes, given the text of each /proc/PID/stat. CPU time includes children that have exited. */
 export function usageIn(stats: readonly string[]): ProcessUsage {
   let cpuNs = 0;
   let rssBytes = 0;

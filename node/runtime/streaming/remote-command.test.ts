@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import t from 'tap';
 import { followSizes } from './remote-command.ts';
 
-void t.test('the keys of a terminal size may have any letter case, as in Go', async (t) => {
+void t.test('the JSON field names of a terminal resize message are case-insensitive, as in Go', async (t) => {
   const sizes: string[] = [];
   const stream = Readable.from([Buffer.from('{"height":24,"width":80}{"Width":90,"Height":30}')]);
   await followSizes(stream, async ({ width, height }) => void sizes.push(`${width}x${height}`));

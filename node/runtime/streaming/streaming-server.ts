@@ -24,8 +24,8 @@ const streamsMs = 30_000;
 export type StreamName = keyof CommandStreams;
 
 /**
- * A command that a client can join: the streams that the client must open, and the function that serves them.
- * That function resolves with the status to send to the client.
+ * An exec or attach session. `wanted` lists the streams that the client must open. `run` serves them, and resolves with
+ * the status to send to the client.
  */
 export interface RemoteCommand {
   readonly kind: 'exec' | 'attach';
@@ -99,7 +99,7 @@ export class StreamingServer {
     });
   }
 
-  /** Listens on its own port, or at a socket to which another process forwards a port of 127.0.0.1. */
+  /** Listens on a free port, or on the unix socket of `entrance`, to which another process forwards its port. */
   static async start(clock: Clock, entrance?: StreamingAddress): Promise<StreamingServer> {
     const streaming = new StreamingServer(clock);
     if (entrance !== undefined) {

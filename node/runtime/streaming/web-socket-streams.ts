@@ -18,7 +18,7 @@ class ChannelStream extends Duplex {
     this.on('error', () => {}); // the connection reports its errors itself
   }
 
-  /** Returns false if the read buffer is full, and then calls `wanted` once it can accept more. */
+  /** Buffers incoming data. If the buffer is now full, returns false and calls `wanted` later, when there is room. */
   receive(data: Buffer, wanted: () => void): boolean {
     if (this.readableEnded || this.destroyed || this.push(data)) return true;
     this.#wanted = wanted;

@@ -8,7 +8,9 @@ const marker = 'KUORUM_TEST_USERS';
 /** the uid and gid of the ordinary user; it needs no account, and any other non-root id works, too */
 const user = 100_000;
 
-/** How many users this process's namespace has, if `inUserNamespace` made it. */
+/**
+ * The number of uids mapped in this process's user namespace. Undefined unless `inUserNamespace` started the process.
+ */
 export const usersHere = process.env[marker];
 
 const asUser = ['setpriv', `--reuid=${user}`, `--regid=${user}`, '--clear-groups'];
@@ -25,7 +27,10 @@ export function userNamespaceMissing(): string | undefined {
   }
 }
 
-/** Runs this test file again as root of a user namespace that an ordinary user has made, with `users` mapped ids. */
+/**
+ * Runs this test file again, as root inside a user namespace that an ordinary user creates. `users` is the number of
+ * uids and gids to map into the namespace.
+ */
 export async function inUserNamespace(t: Test, users: number): Promise<void> {
   // `exit $?` keeps the shell alive as the init process, which reaps orphans
   const first = 'read -r _; exec sh -c \'ip link set lo up && mount -t proc proc /proc && "$@"; exit $?\' sh "$@"';

@@ -49,7 +49,7 @@ export const testImages: Readonly<Record<string, ImageConfig>> = {
   'obeys-int:1': { Env: ['PATH=/bin'], StopSignal: 'SIGINT', User: 'app', WorkingDir: '/tmp' },
 };
 
-/** A runtime for the duration of a test, with clients. It leaves nothing behind. */
+/** Starts a container runtime and a CRI client. The test's teardown stops both, and removes all pods and files. */
 export async function testRuntime(t: Test, network: 'own' | 'current' = 'own', podBits = 24) {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-oci-'));
   await chmod(folder, 0o711); // like /var/lib/kubelet: the pods' users must be able to traverse it

@@ -6,7 +6,7 @@ const entry = (index: number, term: number): Entry => ({ index, term, type: 'nor
 const entries = (...list: [number, number][]): Entry[] => list.map(([index, term]) => entry(index, term));
 const held = (unstable: Unstable): string => unstable.entries.map((e) => `${e.index}@${e.term}`).join(' ');
 
-void t.test('truncateAndAppend replaces from the first new entry on', (t) => {
+void t.test('truncateAndAppend replaces all entries from the index of the first new one', (t) => {
   const cases: { name: string; before: Entry[]; appended: Entry[]; offset: number; held: string }[] = [
     { name: 'after the last entry', before: entries([5, 1]), appended: entries([6, 1]), offset: 5, held: '5@1 6@1' },
     {
@@ -50,7 +50,7 @@ void t.test('handOut returns each entry once, and again only if it was overwritt
 });
 
 void t.test('acknowledge ignores entries that were replaced in the meantime', (t) => {
-  /** each write is appended and handed out; acks follow; `offset` is expected after each ack */
+  /** All writes are appended and handed out before the first ack. Each ack lists the `offset` expected after it. */
   const cases: { name: string; writes: Entry[][]; acks: [index: number, term: number, offset: number][] }[] = [
     {
       name: 'acks in order',

@@ -17,9 +17,9 @@ interface Write {
  *
  * Invariants: entries[i].index === offset + i; offset <= handedOutTo <= offset + entries.length.
  *
- * The A-B-A race: 6@1 is handed out, overwritten by 6@2, and then by 6@1 again, while the disk has finished only the
- * first write. That write's acknowledgement matches the current entry, yet the pending write of 6@2 will overwrite that
- * entry. So each write remembers how much of it is still valid, and acknowledgements consume writes in their order.
+ * The ABA race: 6@1 (index@term) is sent to disk, then replaced by 6@2, then by 6@1 again. The first write finishes.
+ * Its acknowledgement matches the current entry, yet the pending write of 6@2 will overwrite that entry on disk. So
+ * each write remembers how much of it is still valid, and writes are acknowledged in order.
  */
 export class Unstable {
   offset: LogIndex;
@@ -74,7 +74,7 @@ export class Unstable {
     this.#handedOutTo = Math.min(this.#handedOutTo, from);
   }
 
-  /** The write that ended in (index, term) is on disk. Returns whether any entries became stable. */
+  /** Records that the write whose last entry is (index, term) is on disk. Returns whether any entries became stable. */
   acknowledge(index: LogIndex, term: Term): boolean {
     const position = this.#writes.findIndex((write) => write.index === index && write.term === term);
     if (position < 0) return false;

@@ -19,10 +19,7 @@ export class Inflights {
     return this.#sent.length;
   }
 
-  /**
-   * The byte bound may be exceeded by the one message that reaches it, so that an entry larger than the bound can still
-   * be sent.
-   */
+  /** The last message added may exceed the byte limit, so that an entry larger than the limit can still be sent. */
   get full(): boolean {
     return this.#sent.length >= this.#maxMessages || (this.#maxBytes > 0 && this.#bytes >= this.#maxBytes);
   }

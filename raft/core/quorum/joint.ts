@@ -1,7 +1,7 @@
 import type { LogIndex, NodeId } from '../types.ts';
 import { majorityIndex, majorityVote, type VoteResult } from './majority.ts';
 
-/** Two majorities, both of which must agree; `outgoing` is empty outside a joint configuration. */
+/** Two sets of voters. A decision needs a majority of each; `outgoing` is empty outside a joint configuration. */
 export interface JointVoters {
   readonly incoming: ReadonlySet<NodeId>;
   readonly outgoing: ReadonlySet<NodeId>;

@@ -3,11 +3,13 @@ import type { LogIndex, NodeId } from '../types.ts';
 export type VoteResult = 'won' | 'lost' | 'pending';
 
 /**
- * The largest index a majority has acknowledged: in descending order, the one at position ⌊n/2⌋.
+ * Returns the largest index that a majority has acknowledged. It is at position ⌊n/2⌋ if the n voters' indexes are
+ * sorted in descending order.
  *
- *     acknowledged 9 7 4 2 0 -> 4: three of five hold it
+ *     acknowledged 9 7 4 2 0 -> 4: three of the five voters have entry 4
  *
- * For an empty set it returns the largest possible index, so an empty half never limits a joint configuration.
+ * Without voters it returns the largest possible index. So if one half of a joint configuration is empty, the other
+ * half alone decides the commit index.
  */
 export function majorityIndex(voters: ReadonlySet<NodeId>, acked: (id: NodeId) => LogIndex): LogIndex {
   if (voters.size === 0) return Number.MAX_SAFE_INTEGER;
@@ -22,7 +24,7 @@ export function majorityIndex(voters: ReadonlySet<NodeId>, acked: (id: NodeId) =
   return sorted[Math.floor(sorted.length / 2)]!;
 }
 
-/** `votes` returns true, false, or undefined while a voter has not answered. */
+/** Tallies a vote. `votes` returns whether a voter has granted its vote, or undefined if it has not answered yet. */
 export function majorityVote(voters: ReadonlySet<NodeId>, votes: (id: NodeId) => boolean | undefined): VoteResult {
   if (voters.size === 0) return 'won';
   const needed = Math.floor(voters.size / 2) + 1;

@@ -231,7 +231,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a commit that is on one disk only',
+    'a committed entry that is on only one disk',
     'committed is never lost',
     ({ checks, one }) => {
       one.commit = 2;

@@ -1,8 +1,8 @@
 import type { Entry, LogIndex, NodeId, Role, Term } from '../types.ts';
 
 /**
- * The state of a member for the checks, such as `RawNode.inspection`. It must be live, because the checks keep it and
- * read it again when another member commits. A test that simulates the disk can supply the real `durableIndex`.
+ * The checks' view of a member, such as `RawNode.inspection`. It must be live, not a copy, because the checks
+ * reread it when another member commits. A test that simulates the disk can supply the real `durableIndex`.
  */
 export interface MemberView {
   readonly id: NodeId;
@@ -21,6 +21,6 @@ export interface MemberView {
   /** returns the term of the entry at `index`, which may be `firstIndex - 1` */
   termAt(index: LogIndex): Term | undefined;
   entryAt(index: LogIndex): Entry | undefined;
-  /** for a leader: returns the last index that it believes another member to have */
+  /** on a leader: returns the match index, the last index known to be replicated to member `id` */
   matchOf?(id: NodeId): LogIndex;
 }

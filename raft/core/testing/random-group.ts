@@ -86,7 +86,7 @@ const events: readonly Event[] = [
 const ticks: Event = { weight: 90, run: (g, r) => g.member(someId(g, r)).node.tick() };
 const applies: Event = { weight: 100, run: (g, r) => g.completeApply(someId(g, r)) };
 
-/** Events with frequent changes of the leader, so that logs diverge. */
+/** Events that cause frequent leader changes, so that logs diverge. */
 const eagerEvents: readonly Event[] = [
   { weight: 20, run: (g, r) => g.member(someId(g, r)).node.campaign('random') },
   { weight: 20, run: (g, r) => cut(g, r) },
@@ -187,7 +187,7 @@ function makeProgress(group: CheckedGroup): void {
     const leader = [...group.members.values()].find(({ node }) => node.status().role === 'leader');
     if (!leader) continue;
     leader.node.propose(new Uint8Array([1]));
-    // The driver stops a removed leader that does not step down.
+    // In production, the Raft driver stops a removed leader that does not step down. The restart simulates that.
     if (leader.node.refusal === 'not-member') group.restart(leader.id);
     group.settle();
     const { voters, votersOutgoing, autoLeave } = leader.node.status().confState;

@@ -35,13 +35,13 @@ const meaning: Readonly<Record<string, string>> = {
 const generalAdvice =
   'Nothing written since the last successful sync was acknowledged. Repair the disk, then start the member again.';
 const advice: Readonly<Record<string, string>> = {
-  ENOSPC: 'Nothing unsynced was acknowledged. Free space on its file system, then start the member again.',
-  EDQUOT: 'Nothing unsynced was acknowledged. Raise the quota or free space, then start the member again.',
-  EACCES: 'Give the user of this process read and write access to it, then start the member again.',
-  EPERM: 'Give the user of this process read and write access to it, then start the member again.',
-  EROFS: 'Mount its file system read-write, then start the member again.',
+  ENOSPC: 'Nothing unsynced was acknowledged. Free space on the file system, then start the member again.',
+  EDQUOT: 'Nothing unsynced was acknowledged. Raise the quota or free some space, then start the member again.',
+  EACCES: 'Give the user of this process read and write access to that path, then start the member again.',
+  EPERM: 'Give the user of this process read and write access to that path, then start the member again.',
+  EROFS: 'Mount the file system read-write, then start the member again.',
   EMFILE: 'Raise the limit of open files (ulimit -n), then start the member again.',
-  ENOENT: 'The data directory was removed or replaced under a running member; restore it, or replace the member.',
+  ENOENT: 'The data directory was removed or replaced while the member ran. Restore it, or replace the member.',
 };
 
 /** The file's content is damaged, so the member must not start from it. */

@@ -38,7 +38,7 @@ export interface Disk {
   unlink(file: string): Promise<void>;
   /** makes created, renamed and removed names in `dir` durable */
   syncDir(dir: string): Promise<void>;
-  /** claims a data directory, and creates it if it is missing */
+  /** locks a data directory for this process, and creates it if it is missing */
   lock(dir: string): Promise<DataDirLock>;
 }
 
@@ -105,7 +105,7 @@ function writeTo(
   });
 }
 
-/** An O_DSYNC write is as durable as a sync only on Linux; on macOS it may stay in the disk's cache. */
+/** Only on Linux is an O_DSYNC write as durable as a sync. On macOS the data may stay in the disk's cache. */
 const syncsWrites = process.platform === 'linux';
 
 async function openFile(file: string, flags: 'r' | 'r+' | 'w'): Promise<SystemFile> {

@@ -65,7 +65,7 @@ export class LeaderHistory {
     return this.#byReason;
   }
 
-  /** the time when the last leader was lost, by the monotonic clock */
+  /** the time on the monotonic clock at which the last leader was lost */
   get lostAtMs(): number {
     return this.#lostAtMs;
   }

@@ -8,14 +8,14 @@ import type { LeadershipHost } from './leadership-host.ts';
 
 /**
  * The number of `tickEarly` calls per heartbeat interval.
- * With an interval of 100 ms, the first member campaigns 5 ms after the leader's connection closes.
+ * With an interval of 100 ms, the member with the lowest id campaigns 5 ms after the leader's connection closes.
  */
 const earlyStepsPerHeartbeat = 20;
 
 /**
  * The delay before the first campaign of a member that is connected to a quorum and has never heard of a leader.
- * Undefined without a quorum, or if the member is not a voter. The delay depends on the member's rank, so members do
- * not split the vote. This campaign never disturbs an existing leader: the member hears from the leader first, and the
+ * Undefined without a quorum, or if the member is not a voter. Members with higher ids wait longer, so they do not
+ * split the vote. This campaign never disturbs an existing leader: the member hears from the leader first, and the
  * others refuse the pre-vote.
  */
 function firstCampaignDelayMs(
@@ -41,7 +41,7 @@ export class Leadership {
   #stopEarly: (() => void) | undefined;
   #cancelFirstCampaign: (() => void) | undefined;
   #campaignLogged = false;
-  /** the term in which this member leads but has not committed yet */
+  /** this member's term as leader, until the first entry of that term is committed; otherwise 0 */
   #uncommittedTerm: Term = 0;
 
   constructor(host: LeadershipHost) {
@@ -91,7 +91,7 @@ export class Leadership {
     });
   }
 
-  /** Resolves when `to` leads. '' lets a leader choose the best successor. */
+  /** Transfers leadership, and resolves when `to` is the leader. If `to` is '', the leader picks the best successor. */
   transfer(to: NodeId, timeoutMs: number, reason = ''): Promise<void> {
     const { raw, clock } = this.#host;
     const before = raw.status();

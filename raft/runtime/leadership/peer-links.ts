@@ -10,7 +10,7 @@ const settledTicks = 8;
 export class PeerLinks {
   readonly #clock: Clock;
   readonly #since = new Map<NodeId, number>();
-  /** the tick of each peer's last message. Unlike clock time, ticks exclude the time when this process was suspended */
+  /** the tick of each peer's last message. Unlike the clock, ticks stand still while this process is suspended */
   readonly #heardAt = new Map<NodeId, number>();
   #ticks = 0;
   /** undefined if this member does not lead */

@@ -37,7 +37,7 @@ export interface RaftReport {
   readonly notes: readonly string[];
 }
 
-/** Checks a snapshot's image; throws if the state machine cannot have written it. */
+/** Checks the state machine's data in a snapshot; throws if the data is invalid. */
 export type CheckImage = (chunks: AsyncIterable<Uint8Array>) => Promise<void>;
 
 function faultOf(path: string, error: unknown): RaftFault {

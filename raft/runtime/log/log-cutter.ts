@@ -8,13 +8,16 @@ import type { Wal } from '../wal/wal.ts';
 
 /** The log is compacted when it takes more memory than this, even if it has few entries. */
 const logBytesMax = 64 * 1024 * 1024;
-/** the memory limit while a follower receives a snapshot and will need the entries after it */
+/** The higher memory limit that applies while a follower receives a snapshot, because it needs all later entries. */
 const neededBytesMax = 512 * 1024 * 1024;
-/** Entries expire after one to two of these periods, because followers rarely lag by more than one period. */
+/**
+ * The length of a period. An entry expires (may be dropped) when it is between one and two periods old, because
+ * followers rarely lag by more than one period.
+ */
 const freshMs = 20_000;
 /**
- * The log keeps its newest entries up to this size, even if they have expired. It drops expired entries only once it is
- * twice this size.
+ * The log keeps this many bytes of its newest entries, even if they have expired. Expired entries trigger a compaction
+ * only when the log exceeds twice this size.
  */
 const oldBytesMax = 2 * 1024 * 1024;
 
@@ -31,7 +34,7 @@ export interface CutterParts {
 }
 
 /**
- * Compacts ("cuts") the log. It drops only entries that the state machine holds durably:
+ * Compacts ("cuts") the log. It drops only entries that the state machine has applied and persisted:
  *
  *     logStart ... mark ......... durable .. applied ... last
  *              \___ kept for slow followers ___/
@@ -70,7 +73,10 @@ export class LogCutter {
     this.#cut(index, expired);
   }
 
-  /** Ends the current period if it is over, and returns the index up to which entries have expired; otherwise 0. */
+  /**
+   * If the current period is over, starts a new one and returns the index up to which entries have expired. Otherwise
+   * returns 0.
+   */
   #maybeEndPeriod(index: LogIndex): LogIndex {
     const ms = this.#parts.clock.monotonicMs();
     const ended = this.#period;
@@ -80,8 +86,8 @@ export class LogCutter {
   }
 
   /**
-   * Suspends cutting until the state machine has restored a received snapshot, because the log must not get an older
-   * mark after the snapshot's mark.
+   * Suspends compaction while the state machine restores a received snapshot. Otherwise a compaction could append a
+   * mark with a lower index after the snapshot's mark.
    */
   pause(): void {
     this.#pauses++;

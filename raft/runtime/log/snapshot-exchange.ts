@@ -8,8 +8,8 @@ import type { PeerTransport } from '../platform.ts';
 import type { StateMachine } from '../types.ts';
 
 /**
- * The maximum number of snapshots sent at the same time; a further one is reported as failed, and the core offers it
- * again later.
+ * The maximum number of snapshots sent at the same time; any further one is reported as failed, and the Raft core
+ * retries it later.
  */
 const sendsMax = 2;
 /** For this long after sending a snapshot, the leader keeps the entries that follow it (as in etcd). */
@@ -25,7 +25,7 @@ export interface SnapshotExchangeHost {
   /** undefined for entries that the log no longer has */
   termAt(index: LogIndex): Term | undefined;
   report(peer: NodeId, outcome: 'finished' | 'failed'): void;
-  /** a received image is durable */
+  /** called once a received snapshot is durably stored */
   onReceived(offer: Message): void;
   readonly clock: Clock;
   readonly log: Log;
@@ -36,7 +36,7 @@ export interface SnapshotExchangeHost {
 export class SnapshotExchange {
   readonly #host: SnapshotExchangeHost;
   readonly #sending = new Map<NodeId, Promise<void>>();
-  /** by follower, the index of the snapshot that is being sent to it or has just arrived */
+  /** for each follower, the index of the snapshot that it is receiving or has just received */
   readonly #imageIndexes = new Map<NodeId, LogIndex>();
   readonly #cancelFollowUps = new Map<NodeId, () => void>();
   #receiving = false;
@@ -80,7 +80,7 @@ export class SnapshotExchange {
     if (!this.#stopped) this.#host.onReceived(offer);
   }
 
-  /** The log must keep all entries after this one, because a snapshot is useless without the entries that follow it. */
+  /** The log must keep all entries after this index, because followers need them to catch up from their snapshots. */
   get neededFrom(): LogIndex {
     return Math.min(Infinity, ...this.#imageIndexes.values());
   }
@@ -110,8 +110,8 @@ export class SnapshotExchange {
     const appliedTerm = this.#host.termAt(applied);
     const image = await machine.openSnapshot();
     try {
-      // No-op entries are never passed to the state machine, so an image that includes the last passed entry also
-      // covers the no-ops after it.
+      // No-op entries are never passed to the state machine, so a snapshot that includes the last entry passed to it
+      // also covers the no-ops after that entry.
       const index = image.index >= given ? Math.max(image.index, applied) : image.index;
       const term = index === applied ? appliedTerm : this.#host.termAt(index);
       if (term === undefined) throw new Error(`the snapshot ends at entry ${index}, which is no longer in the log`);

@@ -54,7 +54,7 @@ void t.test('snapshots that the state machine has persisted, and leftovers of a 
   t.strictSame(await readdir(dir), ['000000000000012c.snap']);
 });
 
-void t.test('a snapshot with any flipped byte or truncation is refused, naming file and offset', async (t) => {
+void t.test('a corrupt or truncated snapshot is refused, and the error names the file and offset', async (t) => {
   const { store } = await openStore(t);
   const file = await store.save(metaAt(7), chunksOf('first chunk', 'second chunk'));
   const whole = await readFile(file);

@@ -1,3 +1,3 @@
-/** Copies a message without its undefined fields. The decoder sets all fields, so that all messages have one shape. */
+/** Copies a message without its undefined fields, for comparisons. The decoder sets absent fields to undefined. */
 export const definedFields = (message: object): object =>
   Object.fromEntries(Object.entries(message).filter(([, value]) => value !== undefined));

@@ -98,7 +98,7 @@ void t.test('malformed messages from a peer are refused with the reason, and nev
   t.strictSame(messages.map(definedFields), [good], 'valid messages are still delivered');
 });
 
-void t.test('a peer with another protocol or cluster, or without a name, is refused at once', async (t) => {
+void t.test('a peer with a wrong or missing protocol, cluster ID or member ID is refused at once', async (t) => {
   const { url, messages } = await listen(t);
   const changed = (name: string, value: string): grpc.Metadata => {
     const metadata = identityMetadata(stranger, 'b', 'urgent');

@@ -3,7 +3,7 @@ import type { Entry, EntryType, Message, MessageType, SnapshotMeta } from '../..
 import { messageOf } from '../../../base/message-of.ts';
 
 /**
- * Encodes batches of messages as msgpack arrays, with positions instead of names and numbers for types.
+ * Encodes batches of messages as msgpack arrays. A field is identified by its position, and a type by a number.
  * Append new fields and types at the end; readers treat missing fields as absent.
  */
 const messageTypes: readonly MessageType[] = [
@@ -81,7 +81,7 @@ function snapshotOf(wire: Partial<SnapshotMeta>): SnapshotMeta {
 }
 
 /**
- * Checks each field, because the core does not.
+ * Validates each field, because the Raft core does not.
  * The fields are in the same order as in `wholeMessage`, so that V8 uses one shape for all messages.
  */
 function fromWire(wire: unknown): Message {

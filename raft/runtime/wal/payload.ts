@@ -1,7 +1,7 @@
 import type { ConfState, Entry, EntryType, HardState, LogIndex, NodeId, Term } from '../../core/types.ts';
 import { recordHeaderBytes } from './record.ts';
 
-/** The log's owner; the first record of every segment. */
+/** Identifies the member and cluster that the log belongs to. It is the first record of every segment. */
 export interface WalMetadata {
   readonly nodeId: NodeId;
   readonly clusterId: string;
@@ -37,7 +37,7 @@ function writeU64(out: Buffer, value: number, at: number): void {
 
 const readU64 = (from: Buffer, at: number): number => from.readUInt32LE(at) + from.readUInt32LE(at + 4) * twoTo32;
 
-/** Encodes entries as records, each with room for its header. */
+/** Encodes entries as records. Each record begins with unfilled space for the record header. */
 export function encodeEntries(entries: readonly Entry[]): Buffer[] {
   const records: Buffer[] = [];
   for (let from = 0; from < entries.length;) {

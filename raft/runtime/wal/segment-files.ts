@@ -3,7 +3,10 @@ import type { LogIndex } from '../../core/types.ts';
 import { DiskError } from '../disk/disk-error.ts';
 import type { Disk, DiskFile } from '../disk/disk.ts';
 
-/** `0000000000000002-0000000000000065.wal`: the sequence, and the expected index of the first entry. */
+/**
+ * A segment's file name, such as `0000000000000002-0000000000000065.wal`, holds two hex numbers: the segment's sequence
+ * number, and the expected index of its first entry.
+ */
 export interface SegmentName {
   readonly file: string;
   readonly sequence: number;
@@ -27,7 +30,7 @@ export async function listSegments(disk: Disk, dir: string): Promise<SegmentName
   return segments.sort((a, b) => a.sequence - b.sequence);
 }
 
-/** Makes created, renamed and deleted names in `dir` durable. */
+/** Fsyncs `dir`, so that the creation, renaming and deletion of its files survive a crash. */
 export async function syncDir(disk: Disk, dir: string): Promise<void> {
   try {
     await disk.syncDir(dir);

@@ -73,7 +73,7 @@ void t.test('a reopened log returns the entries of all its segments', async (t) 
   await second.wal.close();
 });
 
-void t.test('an entry replaces all entries from its index on', async (t) => {
+void t.test('a new entry at an existing index replaces the entry there and all later ones', async (t) => {
   const options = optionsFor(await tempDir(t));
   const { wal } = await openWal(options);
   await write(wal, { entries: range(2, 9) });
@@ -157,7 +157,7 @@ void t.test('a tail of zeros after a crash is repaired', async (t) => {
 });
 
 void t.test(
-  'small writes overwrite preallocated zeros, and opening the log after a crash accepts those without a warning',
+  'small writes go into preallocated zeros, and the unused zeros cause no warning after a crash',
   async (t) => {
     const dir = await tempDir(t);
     const file = segmentFile(join(dir, 'wal'), 1, 2);
@@ -207,7 +207,7 @@ void t.test('a shorter record written over a torn one leaves no remains of it', 
   await last.close();
 });
 
-void t.test('a batch with a missing sector is cut at its first hole', async (t) => {
+void t.test('if the last batch lacks a sector, the log is truncated at the first incomplete record', async (t) => {
   const dir = await tempDir(t);
   const opened = await openWal(optionsFor(dir));
   await write(opened.wal, { entries: range(2, 3) });
@@ -302,42 +302,39 @@ void t.test('a log of another cluster, another member or a newer version is refu
   await t.rejects(openWal(optionsFor(dir)), WrongDataDirError);
 });
 
-void t.test(
-  'a write that fails ends the log: nothing is acknowledged after it, and the error names the file',
-  async (t) => {
-    const dir = await tempDir(t);
-    // Every write to /dev/full fails with ENOSPC, as on a full disk.
-    const { open } = await import('node:fs/promises');
-    const { Wal } = await import('./wal.ts');
-    const handle = await open('/dev/full', 'r+').catch(() => undefined);
-    if (handle === undefined) {
-      t.pass('no /dev/full on this machine');
-      return;
-    }
-    const head = {
-      metadata: { nodeId: 'a', clusterId: 'c' },
-      mark: boot,
-      hardState: { term: 1, vote: '', commit: 1 },
-      lastIndex: 1,
-    };
-    const segment = { file: '/dev/full', sequence: 1, firstIndex: 2 };
-    const wal = new Wal(
-      { dir, fsync: true, segmentBytes: 1e6, disk: systemDisk, clock: systemClock, random: systemRandom },
-      head,
-      [segment],
-      {
-        handle,
-        salt: 1,
-        size: 0,
-        olderBytes: 0,
-      },
-    );
-    let acknowledged = 0;
-    wal.append({ entries: [entry(2)] }, true, () => acknowledged++);
-    const error = await wal.failed;
-    t.match(error.message, /write of \/dev\/full failed: no space left on device \(ENOSPC\)\. .*Free space/);
-    wal.append({ entries: [entry(3)] }, true, () => acknowledged++);
-    await wal.close();
-    t.equal(acknowledged, 0);
-  },
-);
+void t.test('after a failed write, the log acknowledges no more writes, and the error names the file', async (t) => {
+  const dir = await tempDir(t);
+  // Every write to /dev/full fails with ENOSPC, as on a full disk.
+  const { open } = await import('node:fs/promises');
+  const { Wal } = await import('./wal.ts');
+  const handle = await open('/dev/full', 'r+').catch(() => undefined);
+  if (handle === undefined) {
+    t.pass('no /dev/full on this machine');
+    return;
+  }
+  const head = {
+    metadata: { nodeId: 'a', clusterId: 'c' },
+    mark: boot,
+    hardState: { term: 1, vote: '', commit: 1 },
+    lastIndex: 1,
+  };
+  const segment = { file: '/dev/full', sequence: 1, firstIndex: 2 };
+  const wal = new Wal(
+    { dir, fsync: true, segmentBytes: 1e6, disk: systemDisk, clock: systemClock, random: systemRandom },
+    head,
+    [segment],
+    {
+      handle,
+      salt: 1,
+      size: 0,
+      olderBytes: 0,
+    },
+  );
+  let acknowledged = 0;
+  wal.append({ entries: [entry(2)] }, true, () => acknowledged++);
+  const error = await wal.failed;
+  t.match(error.message, /write of \/dev\/full failed: no space left on device \(ENOSPC\)\. .*Free space/);
+  wal.append({ entries: [entry(3)] }, true, () => acknowledged++);
+  await wal.close();
+  t.equal(acknowledged, 0);
+});

@@ -13,12 +13,12 @@ import { createDurably, segmentFile, syncDir } from './segment-files.ts';
 import type { SegmentName } from './segment-files.ts';
 
 export const defaultSegmentBytes = 16 * 1024 * 1024;
-/** The approximate limit of one write and sync, so that the first waiting caller does not wait long. */
+/** Queued writes are batched up to about this size, so that the first caller in a batch does not wait long. */
 const groupBytesMax = 16 * 1024 * 1024;
 /**
- * A write that extends a file must also sync the file system's journal, which doubles its time. So a small write that
- * extends the file preallocates this many zero bytes, which later writes overwrite. Large writes preallocate nothing,
- * because that would double the bytes written.
+ * A write that extends a file must also sync the file system's journal, so it takes twice as long. A small write that
+ * extends the file therefore preallocates this many zero bytes, which later writes overwrite. Large writes preallocate
+ * nothing, because that would double the bytes written.
  */
 const spareBytesMax = 256 * 1024;
 const smallWriteBytesMax = 16 * 1024;
@@ -54,7 +54,7 @@ export interface WalOptions {
   readonly clock: Clock;
   readonly random: Random;
   /**
-   * For tests and fault injection. The log awaits it before each operation, and treats its errors as those of the disk.
+   * For tests and fault injection. Awaited before each write and sync. An error that it throws counts as a disk error.
    */
   readonly diskFault?: DiskFault;
   readonly faultPoint?: ReachFaultPoint;
@@ -130,7 +130,7 @@ export class Wal {
     return { lastMs: this.#syncLastMs, maxMs: this.#syncMaxMs, count: this.#syncs };
   }
 
-  /** Calls `done` when this write and all earlier ones have finished, in order. With `sync`, they are durable then. */
+  /** Calls `done`, in order, once this write and all earlier ones have finished. With `sync`, it waits for fsync. */
   append(write: WalWrite, sync: boolean, done: () => void): void {
     if (this.#ended) return;
     const records = recordsOf(write);
@@ -165,7 +165,7 @@ export class Wal {
     if (removed) await this.#options.faultPoint?.('raftAfterWALRelease');
   }
 
-  /** Finishes all queued writes, and frees the unused space. */
+  /** Finishes all queued writes, and truncates the preallocated zeros. */
   async close(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
     const hasSpare = !this.#ended && this.#spareTo > this.#size;

@@ -6,7 +6,7 @@ import type { Sim } from './sim-program.ts';
 
 const secondsPerSeed = 20;
 
-/** Runs the first seeds and checks that none has a violation. Returns the counters of all. */
+/** Runs seeds 1 to `seeds` and checks that none has a violation. Returns their counters, summed. */
 export async function checkSeeds(t: Test, sim: Sim, seeds: number): Promise<Counts> {
   const argv = ['--seeds', String(seeds), '--seconds', String(secondsPerSeed), '--json'];
   const results = resultsOf((await sim(...argv)).output);

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { createSimulator } from '../simulator.ts';
 
 /**
- * Returns a hash of the trace of a short run with load and faults of every layer.
- * Run as a script, it prints the hash for a given seed.
+ * Runs a short simulation with client load, network faults, a crash and a pause, and returns a hash of its trace. When
+ * run as a script, this file prints the hash for the seed in its first argument.
  */
 export function hashOfRun(seed: number): string {
   const hash = createHash('sha256');

@@ -10,12 +10,12 @@ export interface Gap {
 }
 
 /**
- * In a power failure, a machine can keep a later part of an unsynced log and lose an earlier one. LevelDB skips such
- * a gap and reads on. Then our index of applied entries could be newer than the
- * data. So we delete everything after a gap, and the member replays the deleted writes from Raft's log.
+ * Truncates LevelDB's write-ahead log at its first gap. A power failure can lose an earlier part of an unsynced log and
+ * keep a later one. LevelDB would skip the gap, so the stored applied index could be ahead of the data. After the
+ * truncation, the member replays the deleted writes from Raft's log.
  *
- * Call it before you open the database. If another process has the database open, there is no gap, and nothing
- * changes.
+ * Call it before you open the database. It is harmless if another process has the database open, because a log in use
+ * has no gap.
  */
 export async function cutAtGap(database: string): Promise<Gap | undefined> {
   const names = await readdir(database).catch((error: NodeJS.ErrnoException) => {
@@ -27,9 +27,9 @@ export async function cutAtGap(database: string): Promise<Gap | undefined> {
     const file = join(database, name);
     const { fault, atEnd } = scanLevelLog(await readFile(file));
     const later = logs.slice(i + 1);
-    // a log that ends within a record is valid up to that point
+    // an incomplete record at the end of the last log is not a gap
     if (fault === undefined || (atEnd && later.length === 0)) continue;
-    // delete from the end, so that the gap stays visible if this is interrupted
+    // delete the newest log first and truncate last, so that a retry after a crash still finds the gap
     for (const next of later.toReversed()) await rm(join(database, next));
     await syncDirectory(database);
     const handle = await open(file, 'r+');

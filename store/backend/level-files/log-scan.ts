@@ -13,11 +13,11 @@ const wholeType = 1;
 const lastType = 4;
 
 export interface LogScan {
-  /** the content of the complete records before the first fault; a record can have several parts */
+  /** the payloads of the complete records before the first fault; a fragmented record has one for each fragment */
   readonly payloads: readonly Buffer[];
   /** the first damaged record */
   readonly fault: { readonly offset: number; readonly what: string } | undefined;
-  /** no valid data follows the fault, so a crash interrupted a write; LevelDB ignores that part */
+  /** true if no valid data follows the fault, as after a crash during a write; LevelDB ignores such a torn tail */
   readonly atEnd: boolean;
 }
 

@@ -25,7 +25,7 @@ for (const seed of [1, 2, 3]) {
     );
     const keys = Array.from({ length: 900 }, (_, i) => bytes(i === 0 ? 40_000 : 1 + random.below(12), 4));
     const model = new Map<string, string>();
-    // each start adds a table, and LevelDB merges tables once there are four
+    // each open of the database adds a table file, and LevelDB merges them once there are four
     for (let start = 0; start < 12; start++) {
       const backend = await LevelBackend.open(directory);
       const check = async (when: string): Promise<void> => {

@@ -41,7 +41,7 @@ const noBytes = new Uint8Array(0);
 export class BlockCursor {
   key: Uint8Array = noBytes;
   value: Uint8Array = noBytes;
-  /** the current key and its tag */
+  /** the current key, followed by its 8-byte tag (type and sequence number) */
   #tagged = Buffer.alloc(0);
   #decompressed = Buffer.alloc(0);
   #reader = new WireReader(noBytes);
@@ -130,5 +130,5 @@ export function tableFault(table: Buffer): TableFault | undefined {
   }
 }
 
-/** Locates the blocks of entries in a table without faults. */
+/** Returns the locations of the data blocks. The table must have passed `tableFault`. */
 export const dataBlocks = (table: Buffer): Handle[] => listedIn(table, listsOf(table)[1]);

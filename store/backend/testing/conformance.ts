@@ -26,7 +26,7 @@ export async function runConformanceSuite(t: Test, backend: Backend): Promise<vo
   t.equal(await dump(backend), '', 'begins empty');
   t.equal(await backend.get(b('a')), undefined);
   await backend.write([put('b', '1'), put('a', '2'), put('c', ''), put('\u{10ffff}', 'last')]);
-  t.equal(await dump(backend), 'a=2 b=1 c= \u{10ffff}=last', 'in the order of bytes');
+  t.equal(await dump(backend), 'a=2 b=1 c= \u{10ffff}=last', 'keys are sorted bytewise');
   t.equal(await dump(backend, { gte: b('b'), lt: b('d') }), 'b=1 c=');
   await backend.write([del('c'), put('b', '9'), del('nothing'), del('\u{10ffff}')]);
   const snapshot = backend.snapshot();

@@ -45,7 +45,7 @@ for (const grpcServer of ['lean', 'grpc-js'] as const) {
       const put = (key: string) => ({ key: bytes(key), value: bytes('v') });
       t.equal(await refusal(u.call('KV/Put', put('mine/a'))), 'accepted');
       t.equal(await refusal(u.call('KV/Put', put('x'))), denied);
-      t.equal(await refusal((await clientOf('cert')).call('KV/Put', put('mine/b'))), 'accepted', 'without a password');
+      t.equal(await refusal((await clientOf('cert')).call('KV/Put', put('mine/b'))), 'accepted', 'passwordless user');
       t.equal(await refusal(stranger.call('KV/Put', put('mine/a'))), denied);
       t.equal(await refusal(stranger.call('Auth/UserList', {})), '9 etcdserver: user name not found');
       t.equal(

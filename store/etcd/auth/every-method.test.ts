@@ -11,7 +11,7 @@ const fails = /^[A-Z_]+: (?!.*(?:permission denied|user name is empty))/;
 const key = bytes('secret');
 const id = 4711n;
 
-/** The responses to an anonymous user and to a user without permissions. */
+/** A request, with the responses expected for an anonymous user and for a user without permissions. */
 type Row = readonly [method: string, request: object, anonymous: string | RegExp, withoutRights: string | RegExp];
 /** matches every response except an access error */
 const any = /^OK$|^[A-Z_]+: (?!.*(?:permission denied|user name is empty))/;
@@ -105,8 +105,8 @@ void t.test('with authentication, every method checks permissions (CVE-2023-3208
     const shown = JSON.stringify(request, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value));
     t.match(said, typeof want === 'string' ? new RegExp(`^${want}$`) : want, `${who}: ${method} ${shown}`);
   };
-  for (const row of all) await told(row[2], row, {}, 'without a name');
-  for (const row of all) await told(row[3], row, u, 'without rights');
+  for (const row of all) await told(row[2], row, {}, 'anonymous');
+  for (const row of all) await told(row[3], row, u, 'without permissions');
   for (const row of all) {
     const [method] = row;
     if (method === 'Auth/Authenticate') continue; // takes no token
@@ -124,6 +124,6 @@ void t.test('with authentication, every method checks permissions (CVE-2023-3208
   );
   await told(any, ['Maintenance/HashKV', {}, any, any], root, 'root');
   await client.call('Auth/AuthDisable', {}, root);
-  await told('OK', ['KV/Range', { key }, any, any], {}, 'without a name, when authentication is off');
+  await told('OK', ['KV/Range', { key }, any, any], {}, 'anonymous, when authentication is off');
   await told('OK', ['KV/Range', { key }, any, any], { token: 'garbage' }, 'a bad token, when authentication is off');
 });

@@ -31,7 +31,7 @@ function parse(text: string): { kind: string; options: Map<string, string> } {
 
 const jwtOptionNames = ['sign-method', 'pub-key', 'priv-key', 'ttl'];
 
-/** Returns the names of the options of --auth-token that have no effect. As in etcd, they are no error. */
+/** Returns the names of the options of --auth-token that have no effect. As in etcd, they cause no error. */
 export function unknownTokenOptions(text: string): string[] {
   const { kind, options } = parse(text);
   return [...options.keys()].filter((name) => kind !== 'jwt' || !jwtOptionNames.includes(name));

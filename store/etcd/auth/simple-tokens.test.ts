@@ -19,7 +19,7 @@ function make() {
   return { tokens, fixture };
 }
 
-void t.test('simple tokens are 16 random letters and the index of their entry', (t) => {
+void t.test('the prefix of a simple token is 16 random letters', (t) => {
   const { tokens } = make();
   const prefixes = new Set(Array.from({ length: 100 }, () => tokens.prefix()));
   t.equal(prefixes.size, 100);
@@ -49,7 +49,7 @@ void t.test('a deleted user’s tokens are invalid, and others stay valid', asyn
   t.equal(await tokens.owner('b.2', 1), undefined);
 });
 
-void t.test('a token of an unapplied entry waits once for the store, and a malformed one does not', async (t) => {
+void t.test('owner catches up once for a token with an unapplied index, and not for a malformed token', async (t) => {
   const { tokens, fixture } = make();
   tokens.given('u', 'a.15');
   t.hasStrict(await tokens.owner('a.15', 1), { user: 'u' });

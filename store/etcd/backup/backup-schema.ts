@@ -1,9 +1,9 @@
 /**
- * The layout of etcd's data in bbolt, which we use to write and read backups.
+ * The layout of etcd's data in a bbolt file. We write and read backups in this layout.
  *
  *     bucket            key                                       value
- *     key               revision u64 '_' sub u64, 't' after it    mvccpb.KeyValue; only the key for a deletion
- *                       for a deletion; big-endian
+ *     key               revision u64 '_' sub u64, big-endian;     mvccpb.KeyValue; a deletion sets only its `key`
+ *                       a deletion has the suffix 't'
  *     lease             id u64                                    leasepb.Lease
  *     meta              consistent_index, term                    u64
  *                       finishedCompactRev, scheduledCompactRev   a revision, as in `key`
@@ -15,7 +15,7 @@
  *     auth              authEnabled, authRevision                 one byte, u64
  *     authUsers         name                                      authpb.User
  *     authRoles         name                                      authpb.Role
- *     cluster           (versions that the members agreed on)     left out: real etcd of any version can start on it
+ *     cluster           (versions that the members agreed on)     omitted, so that any etcd version accepts a backup
  *
  * https://github.com/etcd-io/etcd/tree/main/server/storage/schema
  */
@@ -60,7 +60,7 @@ export interface EtcdLease {
   ID: bigint;
   /** seconds */
   TTL: number;
-  /** the remaining seconds at the last checkpoint; 0 without one */
+  /** the remaining seconds at the last checkpoint; 0 if the lease has no checkpoint */
   RemainingTTL: number;
 }
 export const leaseCodec = loaded.codec<EtcdLease>('leasepb.Lease');

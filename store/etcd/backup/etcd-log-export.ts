@@ -9,8 +9,8 @@ import { idToHex } from '../options/member-ids.ts';
 import { etcdLog, frameHeadBytes, recordsIn, recordType } from './real-etcd-log.ts';
 
 /**
- * One of our log entries holds many commands, but an etcd entry holds one. So each of our entries is exported as
- * exactly this many etcd entries, which gives a command the same index on all members.
+ * One of our log entries holds many commands, but an etcd entry holds one. So each of our entries is padded to exactly
+ * this many etcd entries, which gives a command the same index on all members.
  */
 const commandsPerEntryMax = 32;
 const nothing = new Uint8Array(0);
@@ -24,8 +24,8 @@ function requestOf(command: Uint8Array | undefined): Uint8Array {
 
 /**
  * Writes each command that the state machine applies to `<dataDir>/member/wal` in etcd's format, because etcd's
- * robustness suite reads the history there. The file grows without a bound, so this is only for tests. A snapshot
- * leaves a gap, which the suite fills from the other members.
+ * robustness suite reads the history there. The file grows without a bound, so this is only for tests. Restoring a
+ * snapshot leaves a gap in the file, which the suite fills from the other members' files.
  */
 export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
   const folder = join(dataDir, 'member', 'wal');

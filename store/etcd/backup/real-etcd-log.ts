@@ -7,8 +7,8 @@ import { loadProto } from '../../../wire/proto/load.ts';
 import type { LooseCommand } from '../state-machine/command.ts';
 
 /**
- * Reads the log of a real etcd, `member/wal` beside `member/snap/db`. etcd writes its database shortly after it has
- * answered. So after a kill, some acknowledged changes are only in the log.
+ * Reads the write-ahead log of a real etcd (`member/wal`). etcd acknowledges a write before it commits that write to
+ * its database (`member/snap/db`). So after a kill, some acknowledged changes are only in the log.
  *
  *     frame:   | length u56, padding u8 | record | padding … |      little-endian; a length of 0 marks the end of data
  *     record:  type 2 is an entry; type 4 sets the running checksum, which covers the data of all records
@@ -118,7 +118,7 @@ function segmentsAfter(folder: string, applied: number): string[] {
   return segments.slice(Math.max(0, begin)).map((name) => join(folder, name));
 }
 
-/** The entries after `applied`. If a new leader replaced an index, the later entry wins. */
+/** The entries after `applied`. If a new leader has overwritten an entry, the one that was written later wins. */
 function entriesAfter(folder: string, applied: number): readonly WalEntry[] {
   const entries: WalEntry[] = [];
   for (const file of segmentsAfter(folder, applied)) {
@@ -143,9 +143,9 @@ function commandOf(request: Request): LooseCommand | undefined {
 }
 
 /**
- * Returns the changes of keys and leases that are in a real etcd's log but not yet in its database `file`, whose last
- * entry is `applied`. There are none if the file is a snapshot or was copied without the log. Throws if those entries
- * change users or roles: etcd must then be started and stopped once, so that it writes them to its database.
+ * Returns the changes of keys and leases that are in a real etcd's log but not yet in its database `file`, whose
+ * applied index is `applied`. Returns none if the file is a snapshot or was copied without the log. Throws if an
+ * unapplied entry changes users or roles: etcd must then be started and stopped once, to apply that entry.
  */
 export function unappliedChanges(file: string, applied: number): readonly LooseCommand[] {
   const folder = join(dirname(file), '..', 'wal');
@@ -155,7 +155,7 @@ export function unappliedChanges(file: string, applied: number): readonly LooseC
     const request = etcdLog.request.decode(data);
     if (isAuth(request)) {
       throw new Error(
-        `${file} lacks changes of users or roles that are in the log of etcd: start etcd once, stop it with SIGTERM, and do this again`,
+        `${file} lacks changes of users or roles that are in etcd's log: start etcd once, stop it with SIGTERM, and repeat this command`,
       );
     }
     return commandOf(request) ?? [];

@@ -32,18 +32,18 @@ import type { MetaRecord } from '../state-machine/store-state.ts';
 
 export interface RestoreOptions {
   readonly file: string;
-  /** must not exist, or be empty */
+  /** must be missing or empty */
   readonly dataDir: string;
   /** the identity of the new member and of all others */
   readonly bootstrap: Bootstrap;
   /** accepts files with a wrong or missing hash */
   readonly skipHashCheck?: boolean;
   /**
-   * the amount to add to the revision. All earlier revisions then count as compacted.
-   * Clients that saw revisions newer than the backup's then get a compaction error, and read everything again
+   * the amount to add to the backup's revision. All revisions below the sum count as compacted, so a client that is
+   * ahead of the backup gets a compaction error, and reads everything again
    */
   readonly bumpRevision?: number;
-  /** if this revision is higher than the backup's, `bumpRevision` is added to it instead */
+  /** `bumpRevision` is added to this revision or to the backup's, whichever is higher */
   readonly bumpFrom?: number;
   /** distinguishes this cluster from others that are restored from the same file */
   readonly salt?: string;
@@ -54,16 +54,16 @@ export interface Restored {
   readonly clusterId: string;
   readonly revision: number;
   readonly compactRevision: number;
-  /** the number of records; a key has one for each stored value */
+  /** the number of key records: one for each stored revision of each key */
   readonly records: number;
   readonly leases: number;
-  /** the number of changes that came from a real etcd's log */
+  /** the number of changes that the file lacked, and that were replayed from a real etcd's write-ahead log */
   readonly fromLog: number;
 }
 
 /** the log of a new cluster starts after this index, which stands for the restored data */
 const firstIndex = 1;
-/** Revisions are exact only up to 2^53. This leaves room for the writes after a restore. */
+/** JavaScript numbers are exact only up to 2^53. This limit leaves room below that for writes after a restore. */
 const bumpedRevisionMax = 9e15;
 const batchEntries = 1000;
 const kvCodec = etcd.codec<{ key: Uint8Array; modRevision: number }>('mvccpb.KeyValue');
@@ -166,7 +166,7 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
 /**
  * Creates the data directory of a new cluster's member from a backup. All members must use the same file. The cluster
  * ID depends on the file, so members of the old cluster, or of a cluster restored from another file, cannot join by
- * mistake. The store appears only when it is complete.
+ * mistake. The directory is built under a temporary name, and renamed when it is complete.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<Restored> {
   const dataDir = resolve(options.dataDir);

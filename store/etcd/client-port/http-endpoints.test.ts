@@ -20,7 +20,7 @@ async function get(url: string, method = 'GET'): Promise<Answer> {
   return { status: response.status, text: await response.text() };
 }
 
-/** over HTTP/2, grpc-js serves only gRPC */
+/** whether the client port answers plain HTTP requests over HTTP/2. With grpc-js, HTTP/2 is used only for gRPC */
 const plainHttp2 = grpcServerFrom(process.env) === 'lean';
 
 /** Sends a GET over HTTP/2 without an upgrade, like `curl --http2-prior-knowledge`. */
@@ -74,7 +74,7 @@ void t.test('the client port also serves HTTP: health, probes, version and metri
     healthy,
     'the serializable health check passes without a quorum',
   );
-  // each responds only after its read has waited the full request timeout for a leader
+  // send both requests in parallel, because each one waits for a leader until the request timeout ends
   const [alone, notReady] = await Promise.all([get(`${url}/health`), get(`${url}/readyz`)]);
   t.equal(alone.status, 503);
   t.match(alone.text, /^\{"health":"false","reason":"(RAFT NO LEADER|RANGE ERROR:etcdserver: .*)"\}\n$/);
@@ -146,7 +146,7 @@ void t.test('listenMetricsUrls serve only health and metrics', async (t) => {
   for (const path of ['/version', '/v3/kv/range', '/']) t.match(await get(`${url}${path}`), { status: 404 }, path);
 });
 
-void t.test('listenClientHttpUrls take over plain HTTP, and unclean paths are redirected', async (t) => {
+void t.test('listenClientHttpUrls moves plain HTTP off the client port; paths with // are redirected', async (t) => {
   const url = `http://127.0.0.1:${await freePort()}`;
   const cluster = await TestCluster.start(1, { listenClientHttpUrls: [url] });
   t.teardown(() => cluster.stop());
@@ -163,7 +163,7 @@ void t.test('listenClientHttpUrls take over plain HTTP, and unclean paths are re
   );
 });
 
-void t.test('/readyz waits while the log is stuck, and /livez does not', async (t) => {
+void t.test('while a write to the Raft log hangs, /readyz blocks and /livez still answers', async (t) => {
   const { options, remove } = await reserveOptions(1);
   let stuck: Promise<void> | undefined;
   let release = (): void => {};

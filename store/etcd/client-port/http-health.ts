@@ -21,7 +21,7 @@ async function logWritten({ node, clock }: MemberContext): Promise<void> {
   const deadlineMs = clock.monotonicMs() + logTimeoutMs;
   const wanted = node.status().lastIndex;
   for (let now = node.status(); now.durable < Math.min(wanted, now.lastIndex); now = node.status()) {
-    if (clock.monotonicMs() >= deadlineMs) throw new Error('the disk of the log does not respond');
+    if (clock.monotonicMs() >= deadlineMs) throw new Error('the disk with the Raft log does not respond');
     await sleep(logPollMs, clock);
   }
 }

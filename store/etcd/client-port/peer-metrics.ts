@@ -4,7 +4,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 /** etcd's labels have ids without leading zeros. */
 export const idLabel = (id: string): string => id.replace(/^0+/, '');
 
-/** The traffic between members, with etcd's names and labels. */
+/** Returns the metrics of the traffic between members, with etcd's metric names and labels. */
 export function peerMetrics({ node, machine }: MemberContext): string {
   const Local = idLabel(node.id);
   const peers = [...node.peerTraffic].map(([id, traffic]) => ({ id, label: idLabel(id), traffic }));

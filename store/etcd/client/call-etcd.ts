@@ -1,11 +1,11 @@
-/** Calls to one member's etcd API. They reject with a GrpcError, and are not retried. */
+/** Calls to one member's etcd API. A failed call rejects with a GrpcError, and is not retried. */
 import type { GrpcClient } from '../../../wire/grpc/frames/grpc-client.ts';
 import type { ProtoMethod } from '../../../wire/proto/load.ts';
 import { etcd } from '../state-machine/command.ts';
 
 export type Metadata = Readonly<Record<string, string>>;
 
-/** `method` is `KV/Range`, for example. */
+/** Looks up a gRPC method by a name such as `KV/Range`. */
 export function methodOf(method: string): ProtoMethod {
   const found = etcd.methods.get(`/etcdserverpb.${method}`);
   if (found === undefined) throw new Error(`etcd has no method ${method}`);

@@ -24,8 +24,8 @@ function fingerprint(): number {
 }
 
 /**
- * Identifies the hash algorithm by the hash of a small fixed store. A peer with another algorithm reports another
- * value, so its different hashes do not count as corruption.
+ * The hash of a small fixed store, which identifies the hash algorithm. If a peer reports another value, it uses
+ * another algorithm, so a mismatch with its hashes does not count as corruption.
  */
 export const hashScheme = fingerprint();
 
@@ -40,7 +40,7 @@ export async function waitForCompactionCleanup(machine: MemberContext['machine']
 
 /**
  * Returns this member's hash at the revision that a peer requests. Throws if this member does not reach the revision in
- * time, or has compacted to a later revision than the peer.
+ * time, or has already compacted past that revision.
  */
 export async function answerHash(context: MemberContext, request: HashRequest): Promise<HashAnswer> {
   const { machine, clock, node, clusterId } = context;
@@ -51,7 +51,7 @@ export async function answerHash(context: MemberContext, request: HashRequest): 
     return revision < request.revision || compactRevision < request.compactRevision || compactPending;
   };
   while (behind() && !machine.stopped && clock.monotonicMs() < deadlineMs) await sleep(pollMs, clock);
-  // finishing the clean-up now would block all other work
+  // `hash` would first finish the clean-up synchronously, which would block all other work
   if (machine.state.mvcc.compactPending) throw new GrpcError(grpcCode.unavailable, 'a compaction is under way');
   const { hash, revision, compactRevision } = machine.state.mvcc.hash(request.revision);
   return { id: node.id, hash, revision, compactRevision, scheme: hashScheme };

@@ -5,7 +5,7 @@ import { bytes, TestClient } from '../testing/test-client.ts';
 import { reserveOptions } from '../testing/test-cluster.ts';
 
 void t.test(
-  'a member that does not have its cluster’s data yet delays calls, and is ready only with a quorum',
+  'a new member without data neither answers calls nor becomes ready until a quorum is running',
   async (t) => {
     const { options, remove } = await reserveOptions(3, { electionMs: 5000 });
     const members = [await startEtcdMember(options[0]!)];

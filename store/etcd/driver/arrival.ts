@@ -19,11 +19,11 @@ export interface JoinTrackerOptions {
 
 /**
  * Tracks whether a member has "arrived" in its cluster. The member publishes its client URLs through the log. It has
- * arrived once its own store contains them: it then has all commits from before its first start. Until then its store
- * is empty or partial, and must not be used to serve clients.
+ * arrived once its own store contains these URLs, because by then it has applied all entries that were committed before
+ * its first start. Until then its store is empty or partial, and must not be used to serve clients.
  */
 export class JoinTracker {
-  /** resolves when the member has arrived and a quorum has answered since its start */
+  /** resolves when the member has arrived and has reached a quorum at least once since it started */
   readonly ready: Promise<void>;
   readonly #options: JoinTrackerOptions;
   readonly #waiting = new Set<() => void>();
@@ -40,14 +40,14 @@ export class JoinTracker {
     return this.#isDone;
   }
 
-  /** Call it at the start, and after each change of the store's members. */
+  /** Checks whether the member has arrived. Call it at startup, and after each change of the member list. */
   check(): void {
     const { id, state } = this.#options;
     this.#isDone ||= (state().members.get(id)?.clientUrls.length ?? 0) > 0;
     if (this.#isDone) for (const wake of this.#waiting) wake();
   }
 
-  /** Resolves at the arrival, or rejects after the request timeout. */
+  /** Resolves when the member has arrived, or rejects after the request timeout. */
   wait(): Promise<void> {
     if (this.#isDone) return Promise.resolve();
     const { clock, timeoutMs } = this.#options;

@@ -1,5 +1,5 @@
 /**
- * Sends one request to a peer port and returns its response. Rejects with a GrpcError, or if no response comes in time.
+ * Sends one request to a peer port and returns its response. Rejects on a GrpcError or a timeout.
  */
 export type CallPeer = (url: string, path: string, request: object, timeoutMs: number) => Promise<object>;
 
@@ -16,7 +16,7 @@ export interface LeaseTimeAnswer {
 export interface HashRequest {
   readonly clusterId: string;
   readonly revision: number;
-  /** the peer answers only after it has applied this compaction and cleaned up */
+  /** the peer answers only after it has compacted to this revision and deleted the old versions */
   readonly compactRevision: number;
   /** how long the peer may wait to reach both revisions; the peer caps it at 5 s */
   readonly waitMs: number;
@@ -26,7 +26,7 @@ export interface HashRequest {
 export interface MemberHash {
   readonly id: string;
   readonly hash: number;
-  /** the revision of the hash */
+  /** the revision at which the data was hashed */
   readonly revision: number;
   /** two hashes are comparable only if their compaction revisions are equal */
   readonly compactRevision: number;
@@ -35,14 +35,14 @@ export interface MemberHash {
 /** A member's requests to its peers. */
 export interface AskPeer {
   /**
-   * Returns true after the promotion, and false if the peer is not the leader or does not answer.
-   * Throws if the leader refuses.
+   * Asks `leader` to promote the learner `id`, and returns true on success. Returns false if that peer is not the
+   * leader or does not answer. Throws if the leader refuses the promotion.
    */
   promote(leader: string, id: string): Promise<boolean>;
   /** undefined if the peer is not the leader or does not answer */
   leaseTime(leader: string, id: bigint): Promise<LeaseTimeAnswer | undefined>;
   /** the hash of a peer's data; undefined if the peer does not answer, or if its hash is not comparable */
   hash(id: string, request: HashRequest): Promise<MemberHash | undefined>;
-  /** false if the platform has no way to ask peers */
+  /** false if the platform provides no `CallPeer`, so that no requests can be sent */
   readonly canAsk: boolean;
 }

@@ -32,7 +32,7 @@ const heartbeatSecondsMax = 60;
  *
  *     keep-alive ──▶ a quorum confirms our leadership ──▶ all earlier entries are applied: does the lease still exist?
  *
- * - If it was revoked before the keep-alive, it no longer exists (etcd 20271).
+ * - If it was revoked before the keep-alive, it no longer exists (etcd issue 20271).
  * - Any later leader was elected after the quorum's answer, and counts the TTL from then.
  * - If this leader has proposed the revocation and the outcome is unknown, the renewal goes through the log too.
  */
@@ -86,7 +86,7 @@ export class Lessor {
     for (const lease of this.#options.leases().values()) this.#restart(lease);
   }
 
-  /** whole seconds; undefined if the lease has expired or does not exist */
+  /** the remaining TTL in whole seconds; undefined if the lease has expired or does not exist */
   remainingS(id: bigint): number | undefined {
     const atMs = this.#expiresAtMs.get(id);
     if (atMs === undefined) return undefined;
@@ -108,7 +108,7 @@ export class Lessor {
       // a suspended leader may have lost its leadership (etcd PR 17425)
       await this.#options.confirm();
       if (this.#options.leadingTerm() !== term) return;
-      // check again, because clients may have renewed some
+      // list the expired leases again, because clients may have renewed some meanwhile
       await Promise.allSettled(this.#expired().map((lease) => this.#revoke(lease, term)));
     } catch (error) {
       this.#options.log.debug({ err: error }, 'could not confirm leadership; expired leases are not revoked yet');
@@ -135,7 +135,7 @@ export class Lessor {
   async #revoke({ id, renewals }: Lease, term: number): Promise<void> {
     this.#revoking.add(id);
     await this.#options.revoke(id, { term, renewals });
-    this.#revoking.delete(id); // applied or refused as outdated; after an error the outcome is unknown
+    this.#revoking.delete(id); // skipped on an error, because the revocation may still be in the log
   }
 
   #expired(): Lease[] {

@@ -69,8 +69,7 @@ export class Membership {
   /** all members to connect to */
   get peers(): PeerAddress[] {
     const { members } = this.options.state();
-    // a joining member's state does not list all members yet, so it also uses the list that it received when
-    // joining
+    // while this member joins, its state does not list all members yet, so add those that it was given when it joined
     const known = members.has(this.options.id) ? members : new Map([...this.options.known, ...members]);
     const current = [...known].map(addressOf);
     const ids = new Set(current.map(({ id }) => id));

@@ -26,7 +26,7 @@ interface PendingEntry {
   readonly waiters: readonly Waiter[];
   readonly deadlineMs: number;
   readonly leaderChangesBefore: number;
-  /** the number of its latest proposal; 0 while it waits to be proposed, or proposed again */
+  /** the number of this entry's latest proposal; 0 while the entry waits for its first proposal or for a retry */
   proposal: number;
   proposedAtMs: number;
   repeats: number;
@@ -39,7 +39,7 @@ export const pendingCommandsMax = 8192;
 /** the maximum number of entries in flight; half the session window, so that duplicates are always detected */
 const pendingEntriesMax = sessionWindow / 2;
 const entryBytesMax = 512 * 1024;
-/** the size limit of all waiting commands */
+/** the maximum total size of the pending commands */
 const pendingBytesMax = 128 * 1024 * 1024;
 const sweepEveryMs = 250;
 /** The delay before the first timeout check. Most entries have an outcome by then. */
@@ -49,12 +49,13 @@ const repeatAfterMs = 1500;
 
 /**
  * Proposes commands and returns their outcomes. Commands of the same turn of the event loop share an
- * entry. An entry that may be lost with a leader is proposed again with the same sequence number, and applied once
- * (see Sessions). So when the leader fails, the clients of the remaining members notice only a delay.
+ * entry. An entry that may have been lost when the leader changed is proposed again with the same sequence number, and
+ * is still applied only once (see Sessions). So when the leader fails, the clients of the remaining members notice only
+ * a delay.
  *
- * Proposals reach the log in order. So a proposal is lost if a later one is applied first. We retry it then, or after a
- * change of leader. On a timer we retry only the oldest entry, because duplicates of proposals that are merely slow
- * would slow down everything. Proposals wait in order while the log is full.
+ * Proposals reach the log in order. So a proposal is lost if a later one is applied first. We retry a proposal when
+ * that happens, and after a change of leader. After a timeout we retry only the oldest entry: the others may just be
+ * slow, and duplicates of them would add to the load. While the log is full, proposals wait in a queue.
  */
 export class Proposer {
   readonly #options: ProposerOptions;
@@ -148,8 +149,9 @@ export class Proposer {
   }
 
   /**
-   * Handles a duplicate of an entry that was applied before. If its callers still wait, the first copy arrived inside a
-   * snapshot. A snapshot has no outcomes, so the callers get an error.
+   * Handles a duplicate of an entry that was applied before. If its callers are still waiting, this member never
+   * applied the first copy itself, but received its effect in a snapshot. A snapshot has no outcomes, so the callers
+   * get an error.
    */
   repeated(session: bigint, { sequence, proposal }: EntryIdentity): void {
     if (session !== this.#options.session) return;
@@ -159,7 +161,8 @@ export class Proposer {
   }
 
   /**
-   * Queues all in-flight proposals before `proposal` for a retry. They would have been applied first, so they are lost.
+   * Queues all in-flight proposals before `proposal` for a retry. They must be lost, because otherwise they would have
+   * been applied before `proposal`.
    */
   #markLostBefore(proposal: number): void {
     for (const [number, entry] of this.#inFlight) {
@@ -224,8 +227,7 @@ export class Proposer {
       entry.ownTerm = this.#ownTerm();
       this.#inFlight.set(proposal, entry);
     } catch {
-      // without a leader, or with a full log, try again after the next election, the next applied entry or the next
-      // sweep
+      // There is no leader, or the log is full. Try again after the next election, applied entry or sweep.
       this.#hasBacklog = true;
       this.#sweeps.expect(this.#clock.monotonicMs() + sweepEveryMs);
     }
@@ -241,7 +243,7 @@ export class Proposer {
     }
   }
 
-  /** the term that this member leads; 0 if it does not lead */
+  /** the current term if this member is the leader; otherwise 0 */
   #ownTerm(): number {
     const standing = this.#node?.standing;
     return standing?.role === 'leader' ? standing.term : 0;
@@ -267,7 +269,7 @@ export class Proposer {
       now - oldest.proposedAtMs < repeatAfterMs * 2 ** oldest.repeats
     )
       return;
-    // While we lead, our log keeps the entry, so it is slow but not lost.
+    // If we appended the entry as leader of the current term, it is still in our log: it is slow, but not lost.
     const ownTerm = this.#ownTerm();
     if (ownTerm > 0 && oldest.ownTerm === ownTerm) return;
     oldest.repeats++;

@@ -3,7 +3,7 @@ export const servingStatus = { unknown: 0, serving: 1, notServing: 2, serviceUnk
 export type ServingStatus = (typeof servingStatus)[keyof typeof servingStatus];
 
 /**
- * The status of each service, and the listeners for changes. Like etcd, we support only '', which means all services.
+ * Each service's status, and its listeners. As in etcd, the only service name is '', which means the whole server.
  */
 export class ServingStatuses {
   readonly #byService = new Map<string, ServingStatus>([['', servingStatus.serving]]);
@@ -17,7 +17,7 @@ export class ServingStatuses {
     return this.#byService;
   }
 
-  /** call it before the member stops, so that watching clients use other members */
+  /** call it before the member stops, so that clients that watch its health switch to other members */
   stopServing(): void {
     for (const service of this.#byService.keys()) this.#byService.set(service, servingStatus.notServing);
     for (const listener of this.#listeners) listener();

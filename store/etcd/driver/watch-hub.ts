@@ -15,11 +15,11 @@ export interface WatchOptions {
   readonly noDelete: boolean;
 }
 
-/** The receiver of a watcher's events: a stream that watchers can share. */
+/** The stream that receives a watcher's events. Several watchers can share one stream. */
 export interface WatchOutlet {
-  /** Returns false if the transport's buffer is full. Then `drained` tells when to continue. */
+  /** Returns false if the transport's buffer is full. The hub then waits for `drained` before it sends more. */
   deliver(watcher: Watcher, events: readonly StoreEvent[], revision: number): boolean;
-  /** the watcher's next revision is compacted, so the hub removes it */
+  /** called when the watcher's next revision has been compacted; the hub then removes the watcher */
   compacted(watcher: Watcher, compactRevision: number): void;
   /** all watchers of the outlet have everything up to `revision`; called after `requestProgress` */
   progress(revision: number): void;
@@ -29,7 +29,7 @@ export interface WatchOutlet {
 export class Watcher {
   readonly options: WatchOptions;
   readonly outlet: Outlet;
-  /** the next revision to report; for a synced watcher, this can be a future start revision */
+  /** the next revision to report; for a synced watcher only a lower bound, which can be in the future */
   next: number;
   /** synced watchers get each commit; others catch up from the history */
   synced = false;
@@ -73,7 +73,7 @@ const turnBytesMax = 4 * 1024 * 1024;
 const eventBytes = (event: StoreEvent): number =>
   event.kv.key.length + event.kv.value.length + (event.prevKv?.value.length ?? 0) + 64;
 
-/** The missed events that a lagging watcher gets in one turn. */
+/** The missed events that a lagging watcher gets in one turn of the event loop. */
 interface Missed {
   readonly events: StoreEvent[];
   bytes: number;
@@ -90,7 +90,7 @@ export class WatchHub {
   readonly #store: () => MvccStore;
   readonly #clock: Clock;
   readonly #synced = new WatcherIndex<Watcher>();
-  /** lagging watchers in the order of their turns */
+  /** lagging watchers, in the round-robin order in which they are served */
   readonly #lagging = new Set<Watcher>();
   #feeding = false;
   #outlets = new Set<Outlet>();
@@ -179,8 +179,8 @@ export class WatchHub {
   }
 
   /**
-   * Call it after a snapshot. Watchers catch up from the restored store's history; those that start at a future
-   * revision still wait.
+   * Call it after the store was restored from a snapshot. Watchers catch up from the restored history; those that start
+   * at a future revision keep waiting.
    */
   restored(): void {
     for (const outlet of this.#outlets) {
@@ -269,8 +269,8 @@ export class WatchHub {
       const { outlet, next } = watcher;
       if (outlet.blocked) continue;
       if (next < store.compactRevision) {
-        // notify before cancelling: without this watcher the outlet may count as up to date and report progress, which
-        // would be wrong for this watcher
+        // report the compaction first: `cancel` can trigger a progress notification, which would wrongly tell the
+        // client that this watcher is up to date
         outlet.sink.compacted(watcher, store.compactRevision);
         this.cancel(watcher);
         continue;
@@ -288,8 +288,8 @@ export class WatchHub {
   }
 
   /**
-   * Collects missed events until each watcher, or all together, reach the size limit for this turn.
-   * Returns the last revision it read.
+   * Collects missed events, up to `feedBytesMax` per watcher and `turnBytesMax` in total. Returns the last revision
+   * that it read.
    */
   #gather(index: WatcherIndex<Watcher>, missed: ReadonlyMap<Watcher, Missed>, from: number, until: number): number {
     const store = this.#store();
@@ -337,6 +337,6 @@ export class WatchHub {
 }
 
 function addEvent(found: Map<Watcher, StoreEvent[]>, watcher: Watcher, change: Change, revision: number): void {
-  // a watcher that starts in the future gets no older events (etcd 20221)
+  // a watcher that starts in the future gets no older events (etcd issue 20221)
   if (revision >= watcher.next && watcher.wants(change)) addToGroup(found, watcher, change.event);
 }

@@ -48,7 +48,7 @@ export class StreamFailure extends Error {
   }
 }
 
-/** The response to a request that failed before the first output. */
+/** Returns the HTTP response for a request that failed before any part of its response was sent. */
 export function errorAnswer(error: unknown): HttpAnswer {
   const isOfStream = error instanceof StreamFailure;
   const { code, message } = gatewayStatus(isOfStream ? error.cause : error);

@@ -7,7 +7,7 @@ import { TestClock } from '../testing/test-clock.ts';
 
 const minuteMs = 60_000;
 
-/** a store whose revision is the current minute; records each compacted revision and its minute */
+/** Fakes a store whose revision equals the elapsed minutes. Records each compaction as `minute:revision`. */
 function setUp(t: { teardown(fn: () => void): unknown }, mode: AutoCompaction) {
   const clock = new TestClock();
   const state = { leads: true, fails: undefined as Error | undefined, compacted: [] as string[] };
@@ -50,7 +50,7 @@ void t.test('periodic compaction with a period above an hour runs every hour', a
     const [at, revision] = entry.split(':').map(Number);
     t.ok(at! - revision! >= 114 && at! - revision! <= 126, `${entry}: about two hours old`);
   }
-  t.ok(state.compacted.length >= 3, 'each hour');
+  t.ok(state.compacted.length >= 3, 'a compaction runs each hour');
 });
 
 void t.test('compaction by revision runs every five minutes', async (t) => {

@@ -21,7 +21,7 @@ async function everything(client: TestClient): Promise<Map<string, string>> {
   return new Map(kvs.map((kv) => [text(kv.key), text(kv.value)]));
 }
 
-void t.test('each of three members accepts writes, and reads see the last one', async (t) => {
+void t.test('each of three members accepts writes, and reads see the latest write', async (t) => {
   const { cluster, clients } = await three(t);
   for (let i = 0; i < 30; i++) {
     await clients[i % 3]!.call('KV/Put', { key: bytes('k'), value: bytes(String(i)) });
@@ -90,7 +90,7 @@ void t.test('each member renews leases, and returns their remaining time', async
   const left = async (ID: bigint): Promise<number> =>
     (await clients[other]!.call<LeaseTimeToLiveResponse>('Lease/LeaseTimeToLive', { ID })).TTL;
   const leases = [await grant(), await grant()] as const;
-  // the TTL must drop so far that a pause between the renewal and the query cannot hide the renewal
+  // let the remaining TTL drop by several seconds, so that a renewal is still visible if the query after it is delayed
   await eventually('part of the TTL has elapsed', async () => (await left(leases[1])) < 95);
   for (const [ID, keeper] of [
     [leases[0], leader],

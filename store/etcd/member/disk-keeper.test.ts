@@ -14,7 +14,7 @@ void t.test('isWasteful is true if the files exceed twice the used size plus a f
   t.end();
 });
 
-void t.test('startDiskReclaimer rewrites wasteful files, but not repeatedly without an effect', async (t) => {
+void t.test('startDiskReclaimer rewrites wasteful files, but not again if that freed no space', async (t) => {
   const clock = new TestClock();
   const state = { mvcc: { sizeBytes: 10 * mib, compactPending: true } };
   let disk = 500 * mib;
@@ -40,7 +40,7 @@ void t.test('startDiskReclaimer rewrites wasteful files, but not repeatedly with
     }
     return runs;
   };
-  t.equal(await pass(60_000), 0, 'not while a compaction cleans up');
+  t.equal(await pass(60_000), 0, 'no rewrite while a compaction is still deleting records');
   state.mvcc.compactPending = false;
   t.equal(await pass(10_000), 1);
   t.equal(await pass(3_600_000), 1, 'not repeated if disk usage did not drop');

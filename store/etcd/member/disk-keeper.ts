@@ -13,7 +13,7 @@ export const isWasteful = (diskBytes: number, inUseBytes: number): boolean =>
 
 /**
  * Reclaims disk space after compactions, in the background. LevelDB reclaims space by itself only in key ranges that
- * get new writes; this covers the other ranges.
+ * get new writes; this function handles the other ranges.
  */
 export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberContext): () => void {
   let lastMs = -Infinity;

@@ -7,7 +7,7 @@ export interface EtcdMember {
   /** 16 hex digits */
   readonly id: string;
   readonly clusterId: string;
-  /** the URLs for clients, with real ports instead of 0 */
+  /** the URLs for clients, with port 0 replaced by the port that was assigned */
   readonly clientUrls: readonly string[];
   status(): NodeStatus;
   describe(): MemberDescription;

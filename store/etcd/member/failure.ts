@@ -1,4 +1,4 @@
-/** Resolves with the first failure of any part. */
+/** `promise` resolves with the first error that any component of the member reports through `tell`. */
 export class Failure {
   readonly promise: Promise<Error>;
   #resolve: (error: Error) => void = () => {};

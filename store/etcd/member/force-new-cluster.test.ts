@@ -29,7 +29,7 @@ const steps = (of: Survivor): string[] =>
     return `${index}@${term} ${changes.join() || 'leave joint'}`;
   });
 
-void t.test('entriesForNewCluster leaves one member', (t) => {
+void t.test('entriesForNewCluster removes all members but the survivor', (t) => {
   t.strictSame(steps(survivor('a', { voters: ['a', 'b', 'c'] }, [5, 2])), ['6@9 remove b', '7@9 remove c']);
   t.strictSame(steps(survivor('a', { voters: ['a'] }, [5, 2])), [], 'no entries if it is the only member');
   t.strictSame(steps(survivor('l', { voters: ['a', 'b'], learners: ['l'] }, [5, 2])), [
@@ -81,7 +81,7 @@ void t.test('after the loss of a quorum, one survivor continues alone, and other
 
   const member = await cluster.startMember(left);
   t.equal(member.id, found.memberId);
-  t.equal(member.clusterId, found.clusterId, 'it is the same cluster, as with etcd');
+  t.equal(member.clusterId, found.clusterId, 'the cluster id stays the same, as in etcd');
   await cluster.leader();
   const { kvs } = await client(left).call<RangeResponse>('KV/Range', { key: bytes('k19') });
   t.equal(text(kvs[0]?.value), '19');
@@ -97,7 +97,7 @@ void t.test('after the loss of a quorum, one survivor continues alone, and other
     await cluster.stopMember(back);
   });
 
-  await t.test('new members complete the cluster', async (t) => {
+  await t.test('new members bring the cluster back to three', async (t) => {
     await grow(cluster, client(left));
     const last = await grow(cluster, client(left));
     await eventually('it takes writes', async () => {
@@ -109,7 +109,7 @@ void t.test('after the loss of a quorum, one survivor continues alone, and other
   });
 });
 
-void t.test('a member whose peers are removed only by uncommitted entries can start after the recovery', async (t) => {
+void t.test('recovery works even if the log already has uncommitted removals of the other members', async (t) => {
   const { cluster } = await start(t, 3);
   await cluster.settled();
   await Promise.all([0, 1, 2].map((i) => cluster.stopMember(i)));

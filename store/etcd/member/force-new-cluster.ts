@@ -39,9 +39,9 @@ export function entriesForNewCluster(survivor: Survivor, term: number, session: 
 }
 
 /**
- * Makes a stopped member the only one of its cluster: it declares the whole log committed and removes the others
- * permanently. Pass the highest term of the other survivors as `termAbove`: the new term is above it, so their data
- * cannot count as newer.
+ * Makes a stopped member the only one of its cluster: marks its whole log as committed, and removes the other members
+ * permanently. The new term exceeds `termAbove`. Pass the highest term of the other surviving members, so that their
+ * data cannot count as newer.
  */
 export async function forceNewCluster(dataDir: string, log: Log, termAbove = 0): Promise<Survivor> {
   const raftDir = join(dataDir, 'raft');

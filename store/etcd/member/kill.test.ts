@@ -87,7 +87,7 @@ void t.test('after kill -9 of the leader and then of all members, each acknowled
   const found = await clients[0]!.call<RangeResponse>('KV/Range', { key: zero, rangeEnd: zero });
   const keys = new Set(found.kvs.map((kv) => text(kv.key)));
   const lost = acknowledged.filter((key) => !keys.has(key));
-  t.strictSame(lost, [], `of ${acknowledged.length} acknowledged writes`);
+  t.strictSame(lost, [], `none of ${acknowledged.length} acknowledged writes is lost`);
   t.equal(found.header?.revision, keys.size + 1, 'each write made one revision');
   const revision = found.header!.revision;
   const hashes = new Set<number>();

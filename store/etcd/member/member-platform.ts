@@ -22,7 +22,7 @@ export interface MemberPlatform extends PortPlatform {
   /** sends requests between members outside Raft; without it, no member can join a running cluster */
   callPeer?(tls: TlsFiles | undefined): CallPeer;
   readonly holdPorts?: HoldPorts;
-  /** without it, peer URLs are compared as strings */
+  /** resolves host names to compare peer URLs by address; if absent, they are compared as strings */
   readonly resolveHost?: ResolveHost;
   /** default: bcrypt */
   readonly passwords?: PasswordHasher;

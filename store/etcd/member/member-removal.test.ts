@@ -7,7 +7,7 @@ import { start, refusal, idOf, peerUrlOf, grow, zero } from '../testing/test-mem
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-void t.test('a dead member is replaced while others write, and no write fails', async (t) => {
+void t.test('a dead member is replaced while clients write to the others, and no write fails', async (t) => {
   const { cluster, client } = await start(t, 3);
   const dead = await cluster.leader();
   const survivors = [0, 1, 2].filter((i) => i !== dead);
@@ -52,7 +52,7 @@ void t.test('a dead member is replaced while others write, and no write fails', 
   const described = await cluster.settled();
   t.equal(new Set(described.map(({ hash }) => hash)).size, 1);
 
-  await t.test('a removed member without its disk is refused', async (t) => {
+  await t.test('a removed member with a wiped disk cannot rejoin', async (t) => {
     await t.rejects(cluster.startMember(dead), /has already been bootstrapped/);
   });
 });
@@ -70,7 +70,7 @@ void t.test('a removed member stops with a reason, and does not start again', as
     await t.rejects(cluster.startMember(gone), /the member has been permanently removed from the cluster/);
   });
 
-  await t.test('a leader that removes itself answers and hands over', async (t) => {
+  await t.test('a leader that removes itself answers the request and transfers leadership', async (t) => {
     const stays = (leader + 2) % 3;
     const member = cluster.members[leader]!;
     t.equal(await refusal(client(leader).call('Cluster/MemberRemove', { ID: idToBigint(member.id) })), 'accepted');
@@ -86,7 +86,7 @@ void t.test('a removed member stops with a reason, and does not start again', as
   });
 });
 
-void t.test('a member that was removed while down learns it from its peers', async (t) => {
+void t.test('a member that was removed while down learns of its removal from its peers', async (t) => {
   const { cluster, client } = await start(t, 3);
   const leader = await cluster.leader();
   const gone = (leader + 1) % 3;

@@ -147,7 +147,7 @@ void t.test('an expired lease deletes its keys', async (t) => {
   const { client, cluster } = await single(t, { electionMs: 300, heartbeatMs: 30 });
   const shortest = await client.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL: 0 });
   t.equal(shortest.TTL, 1, 'the TTL is at least an election timeout');
-  // long enough for the next steps, even on a busy machine
+  // this TTL outlasts the next two calls, even on a busy machine
   const { ID } = await client.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL: 5 });
   await client.call('KV/Put', { key: bytes('k'), lease: ID });
   t.match(await client.call('Lease/LeaseTimeToLive', { ID, keys: true }), { grantedTTL: 5, keys: { length: 1 } });
@@ -176,7 +176,7 @@ void t.test('above the quota, writes are refused until space is free and the ala
   t.equal(await refused(put(3000)), 'ok', 'writes succeed again without defragmentation');
 });
 
-void t.test('Describe is JSON, and the metrics are Prometheus text', async (t) => {
+void t.test('the Describe RPC returns JSON, and the metrics use the Prometheus text format', async (t) => {
   const { client, cluster } = await single(t);
   const described = JSON.parse((await client.raw('/kuorum.Member/Describe')).toString()) as object;
   t.match(described, {

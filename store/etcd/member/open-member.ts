@@ -41,7 +41,7 @@ import { WatchHub } from '../driver/watch-hub.ts';
 /** etcd's request timeout is this plus two election timeouts */
 const requestTimeoutBaseMs = 5000;
 const measureEveryMs = 10_000;
-/** A removed member keeps running for this many election timeouts, but at least as long as in etcd. */
+/** A removed member keeps running for this many election timeouts, but at least `lingerMsMin` (etcd's delay). */
 const lingerElections = 3;
 const lingerMsMin = 1000;
 const stopGraceMs = 200;

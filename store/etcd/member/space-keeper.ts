@@ -10,10 +10,10 @@ const checkEveryMs = 1000;
 const clearBelow = 0.9;
 
 /**
- * Clears the NOSPACE alarm once there is space again; etcd leaves that to an operator. It proposes a command, so all
+ * Clears the NOSPACE alarm once there is space again; in etcd an admin must do that. Clearing goes through Raft, so all
  * members clear the alarm at the same log index. The member that raised the alarm clears it based on its own quota.
- * That member may be gone or restarted, so the leader clears it too, if the store was nearly full by the leader's
- * quota. Alarms raised by clients stay, because they do not mean that the store was full.
+ * That member may be gone or restarted, so the leader also clears the alarm, provided that the store had come near the
+ * leader's own quota. Alarms raised by clients stay, because they do not mean that the store was full.
  */
 export function startNoSpaceAlarmClearer(context: MemberContext): () => void {
   const { clock, machine, node, limits, log, proposer, space } = context;

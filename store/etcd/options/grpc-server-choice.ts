@@ -3,7 +3,7 @@ export const grpcServers = ['lean', 'grpc-js'] as const;
 export type GrpcServerName = (typeof grpcServers)[number];
 
 /**
- * Reads the choice from the environment, for processes without a flag, such as the replicas of `kuorum up`.
+ * Reads the choice from ETCD_GRPC_SERVER, for processes that have no flag for it, such as the replicas of `kuorum up`.
  * Throws for an unknown name.
  */
 export function grpcServerFrom(environment: Readonly<Record<string, string | undefined>>): GrpcServerName {

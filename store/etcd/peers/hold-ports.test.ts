@@ -7,7 +7,7 @@ import { reserveOptions } from '../testing/test-cluster.ts';
 
 const portOf = (urls: readonly string[]): number => Number(new URL(urls[0]!).port);
 
-void t.test('a new member closes connections to its peer port while it waits for a silent peer', async (t) => {
+void t.test('while a new member waits for a silent peer, it closes incoming peer connections', async (t) => {
   const { options, remove } = await reserveOptions(2);
   const [own, other] = options;
   const asked: { destroy(): void }[] = [];
@@ -21,7 +21,7 @@ void t.test('a new member closes connections to its peer port while it waits for
 
   silent.close();
   for (const socket of asked) socket.destroy();
-  const member = await starting; // succeeds only if the held port was freed for the real listener
+  const member = await starting; // succeeds only if the placeholder listener has freed the port
   await member.stop();
   await remove();
 });

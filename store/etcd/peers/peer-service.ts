@@ -1,4 +1,4 @@
-/** Requests between members outside Raft, on the peer port. Messages are JSON. */
+/** The non-Raft requests that members send to each other on the peer port. Messages are JSON. */
 import { GrpcError, grpcCode, type GrpcCode, type Method } from '../../../wire/grpc/server.ts';
 import { promoteHere } from '../services/cluster-service.ts';
 import { type HashAnswer, answerHash, hashPath, hashScheme } from '../corruption/peer-hash.ts';
@@ -15,7 +15,7 @@ const promotePath = '/kuorum.store.v1.Peer/Promote';
 /** The response of `Members`, for a joining member. */
 export interface ClusterInfo {
   readonly clusterId: string;
-  /** only in a restored cluster: the cluster id that the flags yield. `clusterId` is the id that the restore created */
+  /** only in a restored cluster: the id derived from the flags. `clusterId` is the new id from the restore */
   readonly restoredFor?: string;
   readonly members: readonly (MemberRecord & { readonly id: string })[];
   readonly removed: readonly string[];

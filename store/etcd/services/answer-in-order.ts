@@ -2,7 +2,7 @@ import type { ServerStream } from '../../../wire/grpc/server.ts';
 
 /**
  * Handles up to `max` requests of a stream at the same time, and sends the responses in the order of the requests.
- * If a request fails, it rejects after sending the earlier responses.
+ * If a request fails, sends the earlier responses and then rejects.
  */
 export async function answerInOrder<Req, Res>(
   stream: ServerStream<Req, Res>,

@@ -21,7 +21,7 @@ void t.test('a long range response that is built in slices is complete and consi
     client.call<RangeResponse>('KV/Range', { key: bytes('k'), rangeEnd: bytes('l'), ...more });
   const namesOf = ({ kvs }: RangeResponse): string[] => kvs.map(({ key }) => text(key));
 
-  // writes continue meanwhile, and are not part of the response
+  // a write that commits while the response is being built must not affect the response
   const [all] = await Promise.all([list(), client.call('KV/DeleteRange', { key: bytes('k000001') })]);
   const first = all.header!.revision === keys / opsMax + 1 ? names : names.toSpliced(1, 1);
   const last = await list();
@@ -33,7 +33,7 @@ void t.test('a long range response that is built in slices is complete and consi
   t.match(some, { count: keys - 1, more: true, header: { revision: keys / opsMax + 2 } });
   t.ok(some.kvs.every(({ value }) => value.length === 0));
 
-  // a negative revision also means the current one
+  // like 0, a negative revision means the current revision
   const lastKey = bytes(names.at(-1)!);
   const [current] = await Promise.all([list({ revision: -1 }), client.call('KV/Put', { key: lastKey })]);
   t.ok(current.kvs.every(({ modRevision }) => modRevision <= current.header!.revision));

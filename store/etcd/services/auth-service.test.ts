@@ -116,7 +116,7 @@ void t.test('CVE-2021-28235: no password is written to the data directory in pla
     );
 });
 
-void t.test('many logins succeed during changes of users', async (t) => {
+void t.test('concurrent logins succeed while roles are being added', async (t) => {
   const { client } = await start(t, 3, { auth });
   const root = await enableAuth(client(0));
   await addUser(client(0), 'u', 'mine/', 2, root);

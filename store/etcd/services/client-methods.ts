@@ -28,8 +28,8 @@ const services = [
 ];
 
 /**
- * Delays a call until the member has the cluster's data. That data includes the users, so this wait comes before the
- * access check.
+ * Delays a call until a newly joined member has received the cluster's data. That data includes the users, so this wait
+ * comes before the access check.
  */
 function afterArrival({ arrival, node }: MemberContext, method: Method): Method {
   const handle = method.handle as (first: unknown, call?: CallContext) => unknown;

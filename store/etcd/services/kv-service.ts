@@ -56,13 +56,13 @@ async function readTxn(context: MemberContext, t: TxnRequest, call: Caller): Pro
   return context.auth.enabled ? context.auth.read(call, (access) => access.txn(t), act) : act();
 }
 
-/** The interval at which a physical compaction checks if the clean-up is complete. */
+/** How often a Compact request with `physical` checks whether the old revisions have been deleted. */
 const compactPollMs = 5;
 
 async function compact(context: MemberContext, request: CompactionRequest, call: Caller): Promise<object> {
   const result = await propose(context, call, { compact: request });
-  // read the state again each time, because a snapshot may replace the store, and a stopped store never finishes the
-  // compaction
+  // look up `mvcc` on each poll, because a snapshot may replace it. Give up if the store stops, because the compaction
+  // would never finish
   while (request.physical && !context.machine.stopped && context.machine.state.mvcc.compactPending) {
     await new Promise<void>((resolve) => context.clock.after(compactPollMs, resolve));
   }

@@ -20,7 +20,7 @@ import { type MemberContext, headerOf, withHeader } from '../driver/member-conte
 import { streaming, unary, unlessLeaderLost } from './service.ts';
 
 const leaseBytes = 1024;
-/** the TTL of a missing lease */
+/** the TTL that LeaseTimeToLive reports for a lease that does not exist */
 const goneTtl = -1;
 
 /**
@@ -54,7 +54,7 @@ async function timeToLive(context: MemberContext, request: LeaseTimeToLiveReques
 }
 
 async function renew(context: MemberContext, id: bigint, call: Caller): Promise<Loose<LeaseKeepAliveResponse>> {
-  // with authentication, the renewal goes through the log, because permissions are checked when it is applied
+  // with authentication, the renewal goes through the log, because permissions are checked when entries are applied
   const TTL = context.auth.enabled ? undefined : await context.lessor.renew(id);
   if (TTL !== undefined) return { header: headerOf(context), ID: id, TTL };
   try {

@@ -30,7 +30,7 @@ type Voters = readonly (readonly [string, MemberRecord])[];
 
 function faultOfAdding(view: ClusterView, voters: Voters, { learner }: MemberChange): EtcdErrorName | undefined {
   if (learner !== true) {
-    // a cluster of one may grow although the new member is not running yet
+    // a one-member cluster may add a voter, although it then has no quorum until the new member starts
     const growsFromOne = voters.length === 1 && started(voters) === 1;
     if (!growsFromOne && started(voters) < quorumOf(voters.length + 1)) return 'not-enough-started';
   }

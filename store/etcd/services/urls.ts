@@ -1,11 +1,12 @@
-/** The parts after the scheme of an http URL: host with port, then a path. */
+/** Matches an http or https URL, and captures the scheme, the host with its port, and the path. */
 const http = /^(https?):\/\/(?:[^/?#@]*@)?([^/?#]*)([^?#]*)/i;
 const hostAndPort = /^(?:\[[^[\]]*\]|[^:[\]]*):\d*$/;
 const unix = /^unixs?:/i;
 
 /**
- * Reads a member's URL like etcd (`types.NewURLs`): it needs a port and no path, and its scheme becomes lower case.
- * Unix sockets are `unix:///run/s.sock`, with TLS `unixs:///run/s.sock`. Throws an Error with etcd's message.
+ * Parses a member's URL as etcd does (`types.NewURLs`). It must have a port and no path. Its scheme is lowercased.
+ * A Unix socket is written as `unix:///run/s.sock`, or as `unixs:///run/s.sock` for TLS. For an invalid URL, throws an
+ * Error with etcd's message.
  */
 export function readUrl(given: string): string {
   const text = given.trim();
@@ -20,5 +21,5 @@ export function readUrl(given: string): string {
   return spelled;
 }
 
-/** Reads URLs and drops duplicates. */
+/** Parses URLs and drops duplicates. */
 export const readUrls = (texts: readonly string[]): string[] => [...new Set(texts.map(readUrl))];

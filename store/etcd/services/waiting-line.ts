@@ -8,7 +8,7 @@ import type { WatchHub, WatchOptions } from '../driver/watch-hub.ts';
 
 /**
  * A place in the queue of a lock or an election. The queue has the same keys as in etcd's client library: each waiting
- * client has a key under its prefix, bound to a lease, and the oldest key holds the lock.
+ * client has a leased key under the queue's prefix, and the oldest key holds the lock.
  *
  *     lock "a", leases 1f and 2c            a/1f   created at 7   holds
  *                                           a/2c   created at 9   waits until nothing older than 9 is left
@@ -21,7 +21,7 @@ export interface Place {
   readonly lease: bigint;
 }
 
-/** the TTL in seconds of the lease for clients without one */
+/** the TTL in seconds of the lease that is granted if a request names no lease */
 const ownLeaseTtl = 60;
 const compareEqual = 0;
 const compareCreate = 1;
@@ -50,7 +50,7 @@ export async function leaseOf(calls: LocalCalls, lease: bigint, call: CallContex
   return lease === 0n ? (await calls.leaseGrant({ TTL: ownLeaseTtl }, call)).ID : lease;
 }
 
-/** Adds a key to the queue. If the lease already has a key there, it keeps that key, and `found` is the key's value. */
+/** Adds a key to the queue. If the lease already has a key there, that key is reused, and `found` is its value. */
 export async function enter(
   calls: LocalCalls,
   wanted: { name: Uint8Array; lease: bigint; value: Uint8Array },
@@ -126,7 +126,7 @@ function throwIfAborted(signal: AbortSignal): void {
 }
 
 /**
- * Resolves with the first event of any watch; undefined means that events may be lost, so the caller must read again.
+ * Resolves with the first event of any watch. Undefined if a compaction may have removed events: read the keys again.
  */
 export function nextEvent(
   hub: WatchHub,

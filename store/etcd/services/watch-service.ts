@@ -14,7 +14,7 @@ import type { WatchAnswer } from './watch-response.ts';
 
 type Stream = ServerStream<WatchRequest, WatchAnswer>;
 
-/** the id in progress notifications for the whole stream, and after a failed creation */
+/** the watch id of a stream-wide progress notification, and of the response to a refused create request */
 const noWatchId = -1;
 const zeroKey = new Uint8Array(1);
 const filter = { noPut: 0, noDelete: 1 } as const;
@@ -127,14 +127,14 @@ class WatchCall implements WatchOutlet {
       // read the next request only after the client has read our responses
       await this.#stream.drained();
     }
-    // the client has finished its requests, but still reads
+    // the client has half-closed the stream, but still reads events
     if (this.#byId.size > 0) await untilAborted(this.#stream.signal);
   }
 
   /** Checks permissions only when a watch starts. Running watches continue, as in etcd. */
   async #createIfPermitted(request: WatchCreateRequest): Promise<void> {
     const key = request.key.length === 0 ? zeroKey : request.key;
-    // like etcd, report a negative revision (in `#create`) rather than a missing permission
+    // as in etcd, the error for a negative revision (from `#create`) takes precedence over "permission denied"
     const check = (access: Access): void => {
       if (request.startRevision >= 0) access.range({ key, rangeEnd: request.rangeEnd });
     };
@@ -187,7 +187,7 @@ class WatchCall implements WatchOutlet {
     if (registered === undefined) return;
     this.#forget(registered);
     this.#stream.send({ header: headerOf(this.#context, this.#context.hub.revision), watchId: id, canceled: true });
-    // do this last: a progress notification that waited for this watcher must come after its cancellation
+    // do this last: it may send a pending progress notification, which must follow the cancel response
     this.#context.hub.cancel(registered.watcher);
   }
 
@@ -196,7 +196,7 @@ class WatchCall implements WatchOutlet {
     this.#byWatcher.delete(watcher);
   }
 
-  /** Sends progress to watchers without recent events. */
+  /** Sends a progress notification to each up-to-date watcher that asked for them and has had no recent events. */
   #notifyProgress(): void {
     const { hub } = this.#context;
     for (const { id, watcher, progressNotify } of this.#byId.values()) {

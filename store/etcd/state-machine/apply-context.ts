@@ -8,7 +8,7 @@ import type { StoreState } from './store-state.ts';
 export type AuthEvent =
   | { readonly kind: 'records' }
   | { readonly kind: 'token'; readonly user: string; readonly token: string }
-  /** the user was deleted or has another password */
+  /** drops the user's tokens, because the user was deleted or the password has changed */
   | { readonly kind: 'forget'; readonly user: string }
   | { readonly kind: 'disabled' };
 

@@ -10,7 +10,7 @@ import type { ApplyContext } from './apply-context.ts';
 const outOfSpace = (state: StoreState): boolean => isRaised(state, alarmKind.noSpace);
 
 const corrupt = (state: StoreState): boolean => isRaised(state, alarmKind.corrupt);
-/** commands that are refused while the data of members may differ */
+/** commands that are refused while the CORRUPT alarm is raised */
 const refusedWhenCorrupt: ReadonlySet<keyof Command> = new Set([
   'put',
   'deleteRange',
@@ -51,7 +51,7 @@ function changeAlarm({ state, observer }: ApplyContext, { action, alarm, memberI
 function publish({ state, observer }: ApplyContext, p: Publish): object {
   const known = state.members.get(p.id);
   if (known === undefined) return {}; // the member was removed in the meantime
-  // only a membership change sets the peer URLs
+  // keep the peer URLs, because only a membership change may set them
   state.members.set(p.id, { ...known, name: p.name, clientUrls: p.clientUrls });
   observer.memberChanged(p.id);
   return {};

@@ -1,4 +1,4 @@
-/** The backend's records of users and roles. They are etcd's own messages, so backups can contain them unchanged. */
+/** The backend's records of users and roles. They use etcd's protobuf format, so backups copy them as is. */
 import { createHash } from 'node:crypto';
 import type { PermissionRecord, RoleRecord, UserRecord } from '../../../wire/proto/etcd-auth-types.ts';
 import type { AuthChange, AuthStore } from '../../auth/auth-store.ts';
@@ -12,7 +12,7 @@ const roleCodec = etcd.codec<RoleRecord>('authpb.Role');
 const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(value));
 const nameOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 
-/** the record with the revision, and whether authentication is enabled */
+/** The key of the record that holds the auth revision and whether authentication is enabled. */
 export const authKey = text('x auth');
 
 /** Encodes a user as in etcd's database. */

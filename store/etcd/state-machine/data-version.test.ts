@@ -49,7 +49,7 @@ void t.test(
 );
 
 void t.test(
-  'checkDataVersion returns undefined for an empty folder, and the first version if the version file is missing',
+  'checkDataVersion returns undefined for an empty folder, and version 0.1.0 for data without a version file',
   async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'kuorum-version-'));
     t.teardown(() => rmSync(directory, { recursive: true, force: true }));

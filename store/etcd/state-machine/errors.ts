@@ -3,7 +3,7 @@ import { RaftUnavailableError } from '../../../raft/runtime/types.ts';
 import { AuthError } from '../../auth/types.ts';
 import { type MvccErrorKind, MvccError } from '../../mvcc/types.ts';
 
-/** etcd's errors by our own names. Clients recognize them by the exact text. */
+/** etcd's errors, keyed by our own short names. Clients recognize an error by its exact message. */
 const registry = {
   'empty-key': [grpcCode.invalidArgument, 'etcdserver: key is not provided'],
   'key-not-found': [grpcCode.invalidArgument, 'etcdserver: key not found'],
@@ -42,7 +42,7 @@ const registry = {
   'unhealthy-cluster': [grpcCode.unavailable, 'etcdserver: unhealthy cluster'],
   'not-for-learners': [grpcCode.failedPrecondition, 'etcdserver: rpc not supported for learner'],
   'bad-transferee': [grpcCode.failedPrecondition, 'etcdserver: bad leader transferee'],
-  // our own error: etcd does not respond at all until it has joined its cluster
+  // etcd has no such error, because it does not respond at all until it has joined its cluster
   'not-joined': [grpcCode.unavailable, 'etcdserver: this member has not joined its cluster yet'],
   stopped: [grpcCode.unavailable, 'etcdserver: server stopped'],
   timeout: [grpcCode.unavailable, 'etcdserver: request timed out'],

@@ -7,7 +7,7 @@ export class OperationCounts {
   range = 0;
   txn = 0;
 
-  /** Counts a transaction with its ranges. Its writes are counted when their records are stored. */
+  /** Counts a transaction and the range requests in it. Its writes are counted when their records are stored. */
   ranTxn({ responses }: TxnResult): void {
     this.txn++;
     for (const { responseRange } of responses) if (responseRange !== undefined) this.range++;

@@ -1,6 +1,6 @@
 /**
- * The records in the backend. The first letter of a key is the record's kind, and the `r` records sort by revision. A
- * new kind, like a new command in the log, must increase `storeFormatVersion` (data-version.ts), so that older programs
+ * The records in the backend. The first letter of a key is the record's kind, and the `r` records sort by revision. If
+ * you add a kind of record or a log command, increase `storeFormatVersion` (data-version.ts), so that older releases
  * refuse the data instead of ignoring records.
  *
  *     r <revision 8 bytes> <sub 4 bytes>   a value, or a tombstone (version 0)

@@ -1,9 +1,6 @@
-/** the maximum number of a session's entries in flight; also limits how far later ones may overtake an entry */
+/** the maximum number of a session's entries in flight. An entry this far behind an applied one is never applied */
 export const sessionWindow = 4096;
-/**
- * the maximum number of remembered sessions. Each run of a member is one session; the least recently used are dropped
- * first
- */
+/** the maximum number of remembered sessions (one per start of a member); the least recently used are dropped */
 const sessionsMax = 64;
 
 interface Session {

@@ -49,7 +49,7 @@ export interface MachineListener {
   batchDone(): void;
   leaseStarted(lease: Lease): void;
   leaseEnded(id: bigint): void;
-  /** the list of members has changed, by `change` or because a member published its name and URLs */
+  /** the members have changed: `change` was applied, or a member published its name and URLs */
   membersChanged(change?: ProposedChange): void;
   /** tokens were issued or revoked */
   auth?(event: AuthEvent): void;
@@ -201,7 +201,7 @@ export class StoreMachine implements StateMachine {
     return full;
   }
 
-  /** Stops writing if a change fails half-way, because the state then matches no index. */
+  /** Stops all backend writes if `change` throws, because a half-changed state matches no log index. */
   #abandonOnError(change: () => void): void {
     try {
       change();
@@ -265,8 +265,8 @@ export class StoreMachine implements StateMachine {
   }
 
   /**
-   * Opens a snapshot that is at least as new as the last `apply`; close it after use. `swept` is true if the clean-up
-   * after the last compaction is complete in it.
+   * Opens a snapshot that is at least as new as the last `apply`; close it after use. `swept` is true if the snapshot
+   * has no records left that the last compaction made obsolete.
    */
   async openBackup(): Promise<{ snapshot: BackendSnapshot; swept: boolean }> {
     await this.#writer.flush();
@@ -352,9 +352,9 @@ export class StoreMachine implements StateMachine {
   }
 
   /**
-   * Returns the records that end a batch: the changed sessions and the store's position, with the applied index last.
-   * We write them once per batch, because they change with every entry, and a session's record can be large: while
-   * one of its proposals is missing, it lists each later one that was applied.
+   * Returns the records that end a batch: the changed sessions, the store's revisions, and finally the applied index.
+   * They change with every entry, but we write them only once per batch, because a session's record can be large: while
+   * one proposal is missing, the record lists each later proposal that was applied.
    */
   #closing(index: number): WriteOp[] {
     const { mvcc, sessions } = this.#state;

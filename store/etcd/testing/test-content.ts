@@ -1,4 +1,4 @@
-/** For tests: sample content of all kinds, and a client's complete view of it. */
+/** For tests: fills a store with sample data of all kinds, and reads back everything that a client can see. */
 import type { LeaseLeasesResponse, LeaseTimeToLiveResponse, RangeResponse } from '../../../wire/proto/etcd-types.ts';
 import { bytes, text } from './test-client.ts';
 import type { TestClient } from './test-client.ts';
@@ -25,7 +25,7 @@ export async function fill(client: TestClient): Promise<void> {
 export const rangeAt = (client: TestClient, revision = 0): Promise<RangeResponse> =>
   client.call<RangeResponse>('KV/Range', { key: zero, rangeEnd: zero, revision });
 
-/** Everything that a client can see of the content. */
+/** Reads back what `fill` wrote: current and past keys, leases, and the error for a compacted revision. */
 export async function contentOf(client: TestClient) {
   const { kvs, header } = await rangeAt(client);
   const past = await Promise.all([22, 23, 24, 25].map((revision) => rangeAt(client, revision)));

@@ -4,7 +4,10 @@ import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import { recordHash } from '../../mvcc/record-hash.ts';
 import type { Write } from './write-effects.ts';
 
-/** A write whose revision is known, because its key and value occur exactly once in the log and once in the store. */
+/**
+ * A write whose revision is known, because its key-value pair occurs exactly once in the Raft log and exactly once in
+ * the store's history.
+ */
 export interface Anchor {
   /** the write's position among the log's writes */
   readonly place: number;

@@ -5,7 +5,7 @@ import type { KeyName } from '../../mvcc/key-name.ts';
 import type { MvccStore } from '../../mvcc/mvcc-store.ts';
 import type { KeyValue } from '../../mvcc/types.ts';
 
-/** The change that a command must have made to a key. Without a value, it deleted the key. */
+/** The change that a command is expected to have made to a key. A missing `value` means a deletion. */
 export interface Expected {
   readonly name: KeyName;
   readonly value?: Uint8Array;
@@ -26,7 +26,7 @@ class View {
     this.#revision = revision;
   }
 
-  /** the values at the revision */
+  /** Reads a range at the view's revision, without the transaction's own changes. */
   before(key: Uint8Array, rangeEnd?: Uint8Array): readonly KeyValue[] {
     return this.#mvcc.range({ key, ...(rangeEnd && { rangeEnd }), revision: this.#revision }).kvs;
   }
@@ -58,13 +58,13 @@ class View {
   }
 }
 
-/** Chooses the operations of all nested transactions by the state before the transaction. */
+/** Returns the operations that a transaction runs. All comparisons, even nested ones, see the state before it began. */
 function operationsOf(view: View, { compare, success, failure }: TxnRequest): RequestOp[] {
   const succeeded = compare.every((c) => compareHolds(c, view.before(c.key, c.rangeEnd)));
   return (succeeded ? success : failure).flatMap((op) => (op.requestTxn ? operationsOf(view, op.requestTxn) : [op]));
 }
 
-/** The changes that the command makes to the store at `revision`, in order. The revision must not be compacted. */
+/** The changes, in order, that the command makes if it runs on the state at `revision`, which must not be compacted. */
 export function expectedChanges(mvcc: MvccStore, revision: number, command: Partial<RequestOp>): readonly Expected[] {
   const view = new View(mvcc, revision);
   const operations = command.requestTxn ? operationsOf(view, command.requestTxn) : [command];

@@ -8,14 +8,14 @@ import { changesSameKeys, differenceFrom, expectedOf } from './write-effects.ts'
 import type { Write } from './write-effects.ts';
 
 /**
- * Finds the revisions that a log's entries created, without knowing the store before the first entry.
+ * Finds the revisions that the entries of a Raft log created, without knowing the store's state before the first entry.
  *
  *     log     17 put a=1     18 txn: if b is at 40, put b=2     19 delete c     20 put a=3
  *     store   41 a=1         (the comparison failed)            42 c is gone    43 a=3
  *
- * The store has all data at each revision since its compaction. So we can replay each command on the revision before
- * it, and must get exactly the store's next revision. The log starts at the one revision from which the replay matches
- * the store up to the end.
+ * The store has all data at each revision since its compaction. So we can replay each command on the preceding
+ * revision, and the result must equal the store's next revision. We search for the start revision from which the whole
+ * replay matches the store.
  */
 export interface Explanation {
   /** the number of writes that are older than the store's history */
@@ -28,8 +28,8 @@ export interface Explanation {
 
 interface Attempt extends Explanation {
   /**
-   * the number of faults, plus the anchors (writes whose revision is known) that this attempt puts at another revision.
-   * The correct start has the fewest
+   * the number of faults, plus the number of anchors (writes whose revision is known) to which this attempt assigns a
+   * different revision. The correct start has the lowest value
    */
   readonly doubts: number;
 }
@@ -55,7 +55,7 @@ export const writes = ({ success, failure }: TxnRequest): boolean =>
       requestPut !== undefined || requestDeleteRange !== undefined || (requestTxn !== undefined && writes(requestTxn)),
   );
 
-/** The start of a comparison: after this many writes, the store is at this revision. */
+/** A candidate start for the replay: after the log's first `skipped` writes, the store is at `revision`. */
 interface Start {
   readonly skipped: number;
   readonly revision: number;

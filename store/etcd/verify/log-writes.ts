@@ -35,7 +35,7 @@ class WriteReader {
 
   add({ index, data }: Entry): void {
     const { session, sequence, commands, proposal } = entryCodec.decode(data);
-    // skip copies, because an entry is applied only once
+    // skip duplicates from retries, because the store applies an entry only once
     const name = `${session}/${sequence}`;
     if (this.#seen.has(name)) return;
     this.#seen.add(name);
@@ -62,7 +62,7 @@ class WriteReader {
     this.writes.push({ ...entry, operation, certain });
   }
 
-  /** True if the store cannot refuse the operation in any state. */
+  /** True if the operation succeeds whatever keys the store contains. */
   #cannotFail({ requestPut: put, requestRange: range, requestTxn: txn }: RequestOp): boolean {
     if (put) return !put.ignoreValue && !put.ignoreLease && (put.lease === 0n || this.#leases.has(put.lease));
     if (range) return range.revision === 0;
@@ -70,7 +70,7 @@ class WriteReader {
   }
 }
 
-/** `state` is the store after all entries. */
+/** Returns the writes in `entries`. The second argument is the store's state after it applied all of them. */
 export function writesOf(entries: readonly Entry[], { mvcc, alarms }: StoreState): readonly Write[] {
   const commands = entries.filter(({ type, data }) => type === 'normal' && data.length > 0);
   // the store may refuse writes during an alarm

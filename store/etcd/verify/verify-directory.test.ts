@@ -28,7 +28,7 @@ import { verifyDirectory } from './verify-directory.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-/** Lists all files recursively with their sizes and modification times, which a check must not change. */
+/** Lists all files recursively with their sizes and modification times, to show that verifying changes nothing. */
 function listing(directory: string): string[] {
   return readdirSync(directory, { withFileTypes: true, recursive: true })
     .filter((entry) => entry.isFile())
@@ -37,7 +37,7 @@ function listing(directory: string): string[] {
     .sort();
 }
 
-/** A stopped member's data; with a small `snapshotCount` its log is truncated. */
+/** Returns the data directory of a stopped member. With `cutAt`, waits until the log is truncated past that index. */
 async function stoppedMember(t: Test, more = {}, cutAt?: number): Promise<string> {
   const cluster = await TestCluster.start(1, more);
   t.teardown(() => cluster.stop());
@@ -87,7 +87,7 @@ void t.test('verifying an intact member reads every part and changes nothing', a
   t.strictSame(readdirSync(dataDir).sort(), ['raft', 'store', 'version.json']);
 });
 
-void t.test('a flipped bit in the log, a table or the store’s own log is reported with file and offset', async (t) => {
+void t.test('a flipped bit in the Raft log or in LevelDB’s log is reported with file and offset', async (t) => {
   const dataDir = await stoppedMember(t);
   const flip = (path: string, at: number): void => {
     const content = readFileSync(path);
@@ -204,7 +204,7 @@ void t.test('verify finds a store that contradicts the log', async (t) => {
   t.match(await faultsOf(behind), [{ what: /^the store is at revision 87, but the log puts it at \d\d?$/ }]);
 });
 
-void t.test('verify compares the last puts of a truncated log', async (t) => {
+void t.test('if the log is truncated, verify compares the last put of each key with the store', async (t) => {
   const dataDir = await stoppedMember(t, { snapshotCount: 20, catchUpEntries: 15 }, 70);
   const sound = await verifyDirectory(dataDir, 'member');
   t.strictSame(sound.faults, []);
@@ -224,7 +224,7 @@ void t.test('verify compares the last puts of a truncated log', async (t) => {
 });
 
 void t.test(
-  'verify refuses a running member, and finds a restored one intact before and after its first start',
+  'verify refuses a running member, and reports no faults for a restored one before or after its first start',
   async (t) => {
     const cluster = await TestCluster.start(1);
     const client = new TestClient(cluster.clientUrl(0));

@@ -26,7 +26,7 @@ export interface StoreReport {
   readonly identity: Identity | undefined;
   /** the member knows that it was removed from its cluster */
   readonly removed?: boolean;
-  /** undefined if it is unreadable */
+  /** undefined if the store cannot be loaded */
   readonly state: StoreState | undefined;
 }
 

@@ -19,7 +19,7 @@ export interface CallOutlet {
   finish(call: Call, code: GrpcCode, message: string): void;
 }
 
-/** The start of a call. */
+/** What is known about a call once its headers have arrived. */
 export interface CallRequest {
   /** the called method; its path is '' for plain HTTP */
   readonly method: Method;
@@ -45,7 +45,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   receiveWindow = streamWindow;
   /** received bytes that are not yet acknowledged with a window update */
   owedBytes = 0;
-  /** the bytes of an incomplete message, which count toward the connection's total */
+  /** the received bytes of an incomplete message; the connection limits their sum over all calls */
   pendingBytes = 0;
   /** true if the client has finished its request */
   halfClosed = false;
@@ -121,7 +121,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
     return this.hasRoom;
   }
 
-  /** Tells the handler that the client no longer waits. */
+  /** Aborts the handler's signal, because the client no longer waits for a response. */
   abort(): void {
     if (this.#cancelled || this.closed) return;
     this.#cancelled = true;

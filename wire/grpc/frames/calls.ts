@@ -14,7 +14,7 @@ import { wholeMessage } from './message-assembler.ts';
 import { plainMethod } from './plain-http.ts';
 import type { PlainHead } from './plain-http.ts';
 
-/** The maximum size of incomplete messages in all calls of a connection. */
+/** The maximum total size of partly received messages on one connection. */
 const assemblingBytesMax = 64 * 1024 * 1024;
 /**
  * The maximum size of the responses queued for a client. Above that, we refuse new calls if the client has stopped
@@ -24,8 +24,8 @@ const assemblingBytesMax = 64 * 1024 * 1024;
 const queuedBytesMax = 32 * 1024 * 1024;
 const queuedBytesHardMax = 1024 * 1024 * 1024;
 /**
- * A client counts as not reading after this many checks by `expire` (about two seconds) without progress. A paused
- * server runs no checks, so its pauses do not count.
+ * A client counts as not reading after this many checks by `expire` (about two seconds) without progress. We count
+ * checks rather than time, so that a pause of the server is not blamed on the client.
  */
 const idleChecksMax = 20;
 
@@ -141,7 +141,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     this.done(call);
   }
 
-  /** `frameBytes` counts against the window and includes the padding. */
+  /** Handles a DATA frame. `frameBytes` is its size with padding, which counts against the flow-control window. */
   receive(call: Call, data: Buffer, frameBytes: number, end: boolean): void {
     call.receiveWindow -= frameBytes;
     if (call.receiveWindow < 0) {
@@ -194,7 +194,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     if (call.closed) return;
     if (takesStream(call)) call.requests.push(decoded(call.method, message), message.length);
     else if (call.unaryRequest === undefined) call.unaryRequest = message;
-    // like grpc-go, use the first message of a unary request
+    // like grpc-go, ignore any further messages of a unary request
   }
 
   #endOfRequest(call: Call): void {
@@ -203,7 +203,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     const whole = call.assembler.end();
     if (takesStream(call) && !whole) call.refuse(new GrpcError(grpcCode.internal, 'unexpected EOF'));
     else if (!takesStream(call) && call.unaryRequest === undefined) {
-      // the same messages as grpc-go
+      // the same error messages as grpc-go
       call.refuse(new GrpcError(grpcCode.unknown, whole ? 'EOF' : 'unexpected EOF'));
     } else if (takesStream(call)) call.requests.end();
     else call.run();

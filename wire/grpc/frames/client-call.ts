@@ -5,7 +5,7 @@ import type { StreamListener } from '../in-process.ts';
 
 /** A listener that may read messages more slowly than they arrive. */
 export interface CallListener extends StreamListener {
-  /** the bytes of unread messages; absent if the listener keeps none */
+  /** the total size of unread messages; absent if the listener does not buffer messages */
   readonly backlogBytes?: number;
 }
 

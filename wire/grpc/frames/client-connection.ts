@@ -38,7 +38,7 @@ export interface ClientConnectionOptions {
   readonly messageBytesMax?: number;
   /**
    * Schedules a write of the buffered output.
-   * The default is the end of the event loop turn, so that all its requests go out in one write.
+   * The default is the end of the event loop turn, so that all requests of that turn go out in one write.
    */
   readonly soon?: (write: () => void) => void;
 }
@@ -120,7 +120,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     else if (this.#calls.has(call.id)) this.#writer.end(call);
   }
 
-  /** Call it when a listener with a backlog has read a message. */
+  /** Replenishes the call's flow-control window. Call it whenever the listener has read a buffered message. */
   taken(call: ClientCall): void {
     if (this.#calls.has(call.id)) this.#writer.giveBack(call, streamWindow);
   }
@@ -157,7 +157,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     this.#socket.destroy();
   }
 
-  // The connection calls the methods below.
+  // The methods below implement StreamTable, and are called by `#connection`.
 
   get size(): number {
     return this.#calls.size;

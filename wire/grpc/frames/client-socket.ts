@@ -6,7 +6,7 @@ import { addressOf } from '../../../base/net/host-port.ts';
 import type { ClientTls } from '../tls.ts';
 import { needsTls, unixPathOf } from '../unix-path.ts';
 
-/** A custom dialer. The result emits `connect` when it is open. */
+/** A custom dialer. The stream that it returns must emit `connect` once the connection is open. */
 export type Dial = (place: { readonly host: string; readonly port: number }) => Duplex;
 
 /**

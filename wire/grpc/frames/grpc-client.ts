@@ -9,9 +9,9 @@ import { CallError, ClientConnection } from './client-connection.ts';
 import { openSocket, type Dial } from './client-socket.ts';
 import { MessageQueue } from './message-queue.ts';
 
-/** grpc-timeout has at most eight digits. */
+/** The value of the grpc-timeout header may have at most eight digits. */
 const timeoutMax = 99_999_999;
-/** The maximum number of cached header blocks. They depend on the method and the timeout. */
+/** The maximum number of cached header blocks. There is one block for each combination of method and timeout. */
 const blocksMax = 64;
 
 function grpcTimeout(timeoutMs: number): string {
@@ -44,7 +44,7 @@ class UnaryAnswer implements StreamListener {
 /**
  * A client for one gRPC server, ours or any other. Like our server, it writes frames directly to the socket. The first
  * call opens a connection, and so does the first call after a disconnect.
- * If the server limits the streams, the client opens more connections.
+ * When all connections have reached the server's limit of concurrent streams, the client opens another one.
  */
 export class GrpcClient {
   readonly #url: string;
@@ -54,7 +54,7 @@ export class GrpcClient {
   readonly #connections = new Set<ClientConnection>();
   readonly #deadlines = new DeadlineTimer(systemClock, (nowMs) => this.#expire(nowMs));
   #closed = false;
-  /** counts the bytes from the server on all connections */
+  /** the total number of bytes received from the server, over all connections */
   receivedBytes = 0;
 
   /** `url` is `http://h:1`, `https://h:1` or `unix:///run/s.sock`. */
@@ -164,7 +164,7 @@ export class GrpcClient {
   #expire(nowMs: number): number {
     let nextMs = Infinity;
     for (const connection of this.#connections) {
-      // after a pause of this process, first read the responses that have arrived
+      // expire the calls a moment later: if this process was paused, their responses may be waiting in the socket
       if (connection.nextDeadlineMs(-Infinity) <= nowMs) systemClock.soon(() => connection.expire(nowMs));
       nextMs = Math.min(nextMs, connection.nextDeadlineMs(nowMs));
     }

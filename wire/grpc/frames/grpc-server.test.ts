@@ -69,11 +69,11 @@ void t.test('HPACK: invalid blocks end the connection with a reason', (t) => {
     t.throws(() => new HpackDecoder(10_000).decode(bytesOfHex(block)), { name: 'ConnectionError', message }, name);
   }
   const big = Buffer.concat(Array.from({ length: 50 }, () => literalField('name', 'v'.repeat(100))));
-  t.throws(() => new HpackDecoder(5000).decode(big), { code: errorCode.enhanceYourCalm }, 'a list over the bound');
+  t.throws(() => new HpackDecoder(5000).decode(big), { code: errorCode.enhanceYourCalm }, 'too many headers');
   t.end();
 });
 
-void t.test('Huffman: the code is complete, and 400 strings that node:http2 encoded decode correctly', async (t) => {
+void t.test('Huffman: the code table is complete, and it decodes 400 strings encoded by node:http2', async (t) => {
   t.equal(codeLengths.length, 257);
   t.equal(
     codeLengths.reduce((sum, bits) => sum + 2 ** -bits, 0),
@@ -127,7 +127,7 @@ void t.test('plain HTTP/2 on the same port reaches the handler, or gets 415 with
       });
       stream.end();
     });
-  const body = 'x'.repeat(300_000); // more than any window
+  const body = 'x'.repeat(300_000); // larger than any flow-control window
   const { url } = await serve(t, {
     http: ({ method, path }) => ({ status: 200, headers: {}, body: Buffer.from(`${method} ${path} ${body}`) }),
   });
@@ -173,7 +173,7 @@ const openCall = (id: number): Buffer => {
 };
 const reset = (id: number): Buffer => frame(frameType.rstStream, 0, id, Buffer.from([0, 0, 0, 8]));
 
-void t.test('floods end the connection with ENHANCE_YOUR_CALM, while others are served', async (t) => {
+void t.test('a flood ends its connection with ENHANCE_YOUR_CALM, and other connections are still served', async (t) => {
   const { port } = await serve(t);
   const many = (count: number, one: (i: number) => Buffer): Buffer =>
     Buffer.concat([hello, ...Array.from({ length: count }, (_, i) => one(i))]);
@@ -198,7 +198,7 @@ void t.test('data on a stream that the server has reset is ignored', async (t) =
   const { port } = await serve(t);
   const trailers = (id: number): Buffer => frame(frameType.headers, 0x5, id, literalField('a', 'b'));
   const badPing = frame(frameType.ping, 0, 0, Buffer.alloc(7));
-  // a window increment of 0 is only a stream error
+  // a window increment of 0 makes the server reset the stream, but keep the connection
   const provoked = frame(frameType.windowUpdate, 0, 1, Buffer.alloc(4));
   const late = [frame(frameType.data, 0, 1, Buffer.alloc(5)), trailers(1), openCall(3)];
   const bytes = Buffer.concat([hello, openCall(1), provoked, ...late, badPing]);
@@ -228,11 +228,11 @@ void t.test(
       });
     const started = performance.now();
     for (let i = 0; i < 3000; i++) await call();
-    t.ok(asked > 100, `${asked} in ${Math.round(performance.now() - started)} ms`);
+    t.ok(asked > 100, `${asked} PINGs in ${Math.round(performance.now() - started)} ms`);
   },
 );
 
-void t.test('a client without an HPACK dynamic table gets literals', async (t) => {
+void t.test('a client that disables the HPACK dynamic table gets literal header fields', async (t) => {
   const { url } = await serve(t);
   const session = http2.connect(url, { settings: { headerTableSize: 0 } });
   t.teardown(() => session.destroy());
@@ -282,7 +282,7 @@ void t.test('h2spec passes', { skip: skipUnlessInstalled('h2spec') }, async (t) 
     await Promise.race([wholeBody(request, 1 << 20), sleep(1000)]);
     return plainText(200, 'an answer of some bytes');
   };
-  // one h2spec case exceeds the limit of calls, which takes too long on a busy machine with the default of 100,000
+  // one h2spec case exceeds the stream limit. With the default limit of 100,000, that takes too long on a busy machine
   const { port } = await serve(t, { http, limits: { maxConcurrentCalls: 100 } });
   const args = ['-h', '127.0.0.1', '-p', String(port), '-o', '30'];
   const { stdout } = await promisify(execFile)(findPeer('h2spec')!, args, { maxBuffer: 1e7 }).catch(

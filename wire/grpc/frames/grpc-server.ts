@@ -16,7 +16,7 @@ import { CallTable } from './calls.ts';
 import { KeepAlive } from './keep-alive.ts';
 import type { KeepAliveLimits } from './keep-alive.ts';
 
-/** The longest time between two checks of a connection: whether its client is alive and reads its responses. */
+/** The longest interval between checks that a connection's client is alive and reads its responses. */
 const checkIntervalMsMax = 2_000;
 /** The defaults of etcd's --grpc-keepalive-interval and -timeout. */
 const silenceMsDefault = 2 * 60 * 60 * 1000;
@@ -121,7 +121,7 @@ class SocketServer implements GrpcServer {
 
   #peerOf(socket: Socket): Peer {
     const nowMs = (): number => systemClock.monotonicMs();
-    // write after all resolved promises, so that their responses go out in one write
+    // flush after the pending promise callbacks have run, so that their responses go out in one write
     const soon = (action: () => void): void => process.nextTick(action);
     const writer = new AnswerWriter(socket, soon, (call) => calls.done(call));
     let name: { readonly of: string | undefined } | undefined;
@@ -170,7 +170,7 @@ class SocketServer implements GrpcServer {
   }
 }
 
-/** Serves `methods` on every URL. If one cannot be bound, rejects and binds none. */
+/** Serves `methods` on every URL. If listening on any URL fails, closes the other listeners and rejects. */
 export async function serveGrpc(options: GrpcServerOptions): Promise<GrpcServer> {
   const server = new SocketServer(options);
   await server.listen(options);

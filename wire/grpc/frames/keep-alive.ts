@@ -38,7 +38,7 @@ export class KeepAlive {
       this.#pingedAtMs = nowMs;
       this.#connection.ping();
     } else if (answerMs > 0 && nowMs - this.#pingedAtMs > answerMs) {
-      // check again after pending input is read, because the response may have arrived during a pause
+      // check again after pending input is read, because the response may have arrived while this process was stalled
       systemClock.soon(() => {
         if (this.#waits) this.#onLost();
       });

@@ -116,7 +116,7 @@ for (const [name, open] of Object.entries({ 'HTTP/1.1': overHttp1, 'HTTP/2': ove
       seen = made;
       return before === made && made > 0;
     });
-    t.ok(seen < 1000, `${seen} parts of 64 KiB were made for a client that reads nothing`);
+    t.ok(seen < 1000, `${seen} parts of 64 KiB were generated for a client that reads nothing`);
     exchange.destroy();
     await eventually('the handler is aborted', () => ended && signal?.aborted === true);
   });

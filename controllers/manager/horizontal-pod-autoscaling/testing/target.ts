@@ -12,9 +12,9 @@ import { autoscalerDefaults } from '../settings.ts';
 export const nowMs = Date.parse('2026-01-02T03:04:05Z');
 
 export interface PodState {
-  /** thousandths of a CPU; absent if the pod has no metrics */
+  /** CPU usage in millicores; absent if the pod has no metrics */
   readonly use?: number;
-  /** thousandths of a CPU; null if the container has no request */
+  /** CPU request in millicores; null if the container has no request */
   readonly request?: number | null;
   readonly phase?: string;
   readonly isReady?: boolean;
@@ -64,15 +64,15 @@ export const cpuShare = (averageUtilization: number): MetricSpec => ({
 
 export interface Situation {
   readonly pods?: readonly PodState[];
-  /** default: as many as there are pods */
+  /** the scale target's spec.replicas; default: the number of pods */
   readonly wanted?: number;
   readonly present?: number;
   readonly spec?: Partial<NonNullable<HorizontalPodAutoscaler['spec']>>;
   readonly status?: HorizontalPodAutoscaler['status'];
-  /** by the position of the metric; default: samples of the pods */
+  /** the fetched values of each metric, in the order of spec.metrics; default: the pods' `use` values */
   readonly fetched?: readonly FetchedMetric[];
   readonly history?: History;
-  /** how many seconds after `nowMs` */
+  /** the current time, in seconds after `nowMs` */
   readonly later?: number;
 }
 

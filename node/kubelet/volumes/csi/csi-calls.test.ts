@@ -32,7 +32,7 @@ const podWith = (uid: string, claimName: string): Pod => ({
 
 type Handle = (call: string, volumeId: string, targetPath: string) => Promise<void>;
 
-/** Starts the CSI part of a kubelet. `plug` starts a driver that mounts nothing, at a path below `plugins_registry`. */
+/** Starts the CSI part of a kubelet. `plug` starts a mock driver with its socket below `plugins_registry`. */
 async function start(test: Test, handle: Handle = () => Promise.resolve()) {
   const server = new FakeApiServer([nodes, csiNodes, csiDrivers]);
   const client = createKubeClient({ servers: [await server.listen()] });

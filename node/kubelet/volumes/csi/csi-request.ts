@@ -6,12 +6,12 @@ import type { PodSources } from '../../sources/pod-sources.ts';
 import { accessMode, nodeCapability } from './csi-proto.ts';
 import type { VolumeCapability } from './csi-proto.ts';
 
-/** A volume that a pod needs from a driver: a persistent one, or one in the pod's spec. */
+/** A volume that a pod needs from a CSI driver: a PersistentVolume or an inline volume. */
 export interface WantedVolume {
   /** the name of the PersistentVolume or of the inline volume. It also names the volume's folder in the pod's folder */
   readonly name: string;
   readonly source: CSIPersistentVolumeSource;
-  /** undefined if the volume is in the pod's spec */
+  /** undefined for an inline volume */
   readonly claim?: PersistentVolumeClaim;
   readonly isBlock: boolean;
   readonly readonly: boolean;
@@ -22,7 +22,7 @@ export interface WantedVolume {
 function accessModeOf(mode: string, capabilities: ReadonlySet<number>): number {
   if (mode === 'ReadOnlyMany') return accessMode.multiNodeReaderOnly;
   if (mode === 'ReadWriteMany') return accessMode.multiNodeMultiWriter;
-  // older drivers have only one mode for a single node
+  // older drivers support only one single-node write mode
   if (!capabilities.has(nodeCapability.singleNodeMultiWriter)) return accessMode.singleNodeWriter;
   return mode === 'ReadWriteOncePod' ? accessMode.singleNodeSingleWriter : accessMode.singleNodeMultiWriter;
 }
