@@ -3,6 +3,8 @@ import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import { Counts, histograms, metric, Series } from '../../../base/metrics/metrics-text.ts';
 
 const durationBounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
+/** Caps the code at 600, because each distinct code creates a new series. */
+const codeLabel = (code: number): string => String(Math.min(code, 600));
 
 export interface WebhookCall {
   readonly name: string;
@@ -21,13 +23,11 @@ export class WebhookMetrics {
   called({ name, type, operation, code, rejected }: WebhookCall, seconds: number): void {
     const labels = { name, type, operation, rejected: String(rejected) };
     this.#duration.update(labels, (known) => known ?? new DurationHistogram(durationBounds)).add(seconds);
-    this.#total.add({ name, type, operation, code: String(code), rejected: String(rejected) });
+    this.#total.add({ name, type, operation, code: codeLabel(code), rejected: String(rejected) });
   }
 
   rejected({ name, type, operation }: Omit<WebhookCall, 'code' | 'rejected'>, errorType: string, code: number): void {
-    // cap the code at 600, because each distinct code creates a new series
-    const shown = code > 600 ? 600 : code;
-    this.#rejections.add({ name, type, operation, error_type: errorType, rejection_code: String(shown) });
+    this.#rejections.add({ name, type, operation, error_type: errorType, rejection_code: codeLabel(code) });
   }
 
   failedOpen(name: string, type: string): void {
