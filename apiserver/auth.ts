@@ -1,4 +1,4 @@
-/** The public entry: creates authentication and authorization from a few options. */
+/** The entry point that builds the server's authentication and authorization from a few options. */
 import type { Features } from '../api/schema/features.ts';
 import { silentLog, type Log } from '../base/log.ts';
 import { clientPemNow } from '../base/crypto/client-pem.ts';
@@ -45,7 +45,7 @@ export interface AuthOptions extends AuthSettings {
   /** tells the Node authorizer which objects a node's pods need; without it, no object counts as related to a node */
   readonly nodePaths?: NodePaths;
   readonly log?: Log;
-  /** queues requests between authentication and authorization */
+  /** the priority and fairness stage, which queues requests after authentication and before authorization */
   readonly fairness?: Stage;
 }
 

@@ -18,7 +18,7 @@ export const changeGatePath = '/kuorum/change-gate';
 const closedMsMax = 10_000;
 /** How long closing the gate waits for writes that are in flight. */
 const drainMsMax = 1_000;
-/** The time for clients' watches to process the restored state. It is fixed, because we cannot see their progress. */
+/** How long to wait for watch clients to process the restored state. It is fixed, as we cannot see their progress. */
 const watchersCatchUpMs = 20;
 const cachesCatchUpMs = 5_000;
 
@@ -38,7 +38,7 @@ const newRestoreConflict = (): StatusError =>
   new StatusError(409, 'Conflict', 'a snapshot is being restored; read the object again and retry');
 
 /**
- * Refuses writes that are based on the state before the restore of a snapshot.
+ * Refuses writes from clients that have not yet seen all of a restored snapshot.
  * Otherwise a controller that has seen a restored ReplicaSet, but not its pods yet, would create more pods.
  *
  *     close            new writes get 409; writes in flight may finish
@@ -100,11 +100,11 @@ export class ChangeGate {
 
   /**
    * Opens the gate, and resolves when writes are accepted again.
-   * `version` is that of the last restored object, or 0 if nothing was written.
+   * `version` is the resourceVersion of the last restored object, or 0 if nothing was written.
    */
   async open(version: number): Promise<void> {
     if (version > 0) {
-      await this.#catalog.catchUp(); // restored definitions have new caches
+      await this.#catalog.catchUp(); // creates the watch caches for restored CRDs
       const caches = [...this.#storages.caches()];
       await Promise.all(caches.map((cache) => cache.waitFor(version, cachesCatchUpMs)));
       for (const cache of caches) cache.announceProgress();

@@ -49,7 +49,7 @@ const cases: readonly Case[] = [
     { message: /value out of range/ },
   ],
   ['a limit that overflows', 'GET', `${nodes}?limit=99999999999999999999`, {}, { code: 400 }],
-  ['a continue token of an infinite version', 'GET', `${nodes}?continue=${token}`, {}, { code: 400 }],
+  ['a continue token whose resourceVersion is Infinity', 'GET', `${nodes}?continue=${token}`, {}, { code: 400 }],
   [
     'YAML with excessive alias expansion',
     'POST',

@@ -59,7 +59,7 @@ void t.test('two API servers on one store', async (t) => {
     t.strictSame(json['data'], { n: '30' });
   });
 
-  await t.test('patches without a version never conflict', async (t) => {
+  await t.test('patches without a resourceVersion never conflict', async (t) => {
     const patches = Array.from({ length: 20 }, (_, i) =>
       (i % 2 === 0 ? one : two).admin.request('PATCH', `${configMaps}/n`, {
         body: { data: { [`k${i}`]: 'v' } },
@@ -95,7 +95,7 @@ void t.test('two API servers on one store', async (t) => {
     );
   });
 
-  await t.test('the Service kubernetes lists both servers as endpoints, and drops one that stops', async (t) => {
+  await t.test('the `kubernetes` Service lists both servers as endpoints, and drops one that stops', async (t) => {
     const path = '/api/v1/namespaces/default/endpoints/kubernetes';
     const ports = async (): Promise<number[]> => {
       const { json } = await one.admin.request('GET', path);

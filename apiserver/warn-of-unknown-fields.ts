@@ -7,7 +7,7 @@ const list = (item: Shape): Shape => ({ '[]': item });
 const prefixedClaim = leaves('claim', 'prefix', 'expression');
 const cipher = { keys: list(leaves('name', 'secret')) };
 
-/** The fields of each flag's file, besides `apiVersion` and `kind`. */
+/** The known fields of each configuration file, by the flag that names it. `apiVersion` and `kind` are implied. */
 const shapes = {
   'admission-control-config-file': { plugins: list(leaves('name', 'path', 'configuration')) },
   'audit-policy-file': {
@@ -58,7 +58,7 @@ const shapes = {
   },
 } satisfies Record<string, Shape>;
 
-/** Logs each unknown field of a flag's file. It does not throw, because earlier releases accepted such files. */
+/** Logs each unknown field of a configuration file. It does not throw, because earlier releases accepted them. */
 export function warnOfUnknownFields(
   flag: keyof typeof shapes,
   document: unknown,

@@ -5,7 +5,7 @@ export function addToGroup<K, T>(groups: Map<K, T[]>, key: K, item: T): void {
   else group.push(item);
 }
 
-/** Returns the items by their key, in their order. Node.js 20 has no `Map.groupBy`. */
+/** Groups the items by key, and keeps their order. Node.js 20 has no `Map.groupBy`. */
 export function grouped<K, T>(items: Iterable<T>, keyOf: (item: T) => K): Map<K, T[]> {
   const groups = new Map<K, T[]>();
   for (const item of items) addToGroup(groups, keyOf(item), item);

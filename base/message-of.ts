@@ -1,6 +1,6 @@
 /**
- * The message of any thrown value. For an AggregateError without a message, which Node.js throws if a connection failed
- * at each of several addresses, it joins the inner messages.
+ * Returns the message of any thrown value. If an AggregateError has no message, joins those of its inner errors.
+ * Node.js throws such an error when it cannot connect to any of a host's addresses.
  */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);

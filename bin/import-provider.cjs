@@ -15,7 +15,7 @@ function requireTypeScript(file) {
     return tsx.require(file, __filename);
   }
   throw new Error(
-    `Node.js ${process.version} does not run TypeScript. Use Node.js 22.18 or newer, install the package tsx beside the file, or name a JavaScript file`,
+    `Node.js ${process.version} does not run TypeScript. Use Node.js 22.18 or newer, install the package tsx beside the file, or use a JavaScript file`,
   );
 }
 

@@ -1,4 +1,4 @@
-/** Runs the examples in docs/guides/chaos.md. nodes.slow.test.ts runs its scenario with real containers. */
+/** Runs the examples in docs/guides/chaos.md. The one that needs real containers runs in nodes.slow.test.ts. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

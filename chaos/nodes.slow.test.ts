@@ -1,4 +1,4 @@
-/** Faults of nodes and pods, while real containers serve. */
+/** Injects node and pod faults while real containers serve requests. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +20,7 @@ async function passedRun(t: Test, name: string): Promise<RunResult> {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-chaos-nodes-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
-  // the load, not the faults, takes most of the CPU time
+  // keep the load light, because it takes most of the CPU time
   const light = ['--replicas', '1', '--clients', '1', '--period', '250ms'];
   const args = ['--scenario', join(folder, name), '--seed', '2', ...light, '--report', folder];
   const { code, stdout, stderr } = await kuorum(['chaos', ...args], 700_000);
@@ -31,7 +31,7 @@ async function passedRun(t: Test, name: string): Promise<RunResult> {
 if (!hasOwnNetwork) void t.test('chaos of nodes and pods', options, (t) => inOwnNetwork(t, 800_000));
 else {
   t.jobs = 2; // run both tests at once, since they mostly wait
-  void t.test('containers outlive their kubelet, and pods of a dead node serve elsewhere', options, async (t) => {
+  void t.test('containers outlive their kubelet, and pods of a dead node move to others', options, async (t) => {
     const { faults } = await passedRun(t, 'nodes.yaml');
     t.strictSame(
       faults.map(({ fault }) => fault),

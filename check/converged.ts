@@ -10,7 +10,7 @@ export interface LivenessLimits {
 }
 
 /**
- * Checks that all members end at the same revision, and that members with the same compaction have the same content.
+ * Checks that all members end at the same revision, and that those with equal compact revisions have equal hashes.
  */
 export function checkConverged(members: readonly MemberState[], findings: Findings): void {
   const [first, ...others] = [...members].sort((a, b) => b.revision - a.revision);

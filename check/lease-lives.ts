@@ -46,7 +46,7 @@ function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> 
  *
  *     keep-alive |---|ok, 3 s                 an end before call + 3 s is too early, unless a client revoked it
  *     end                  * revision 7
- *     keep-alive              |---|ok         too late: it had ended (etcd 20271)
+ *     keep-alive              |---|ok         too late: the lease had ended (etcd issue 20271)
  *
  * A successful keep-alive that overlaps the expiry is always wrong: if it came first, it would have prevented the
  * expiry, and otherwise it came too late. A lease that is gone must have no keys. Leases whose id was granted twice are

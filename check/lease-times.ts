@@ -1,7 +1,7 @@
 import { noLease } from './history.ts';
 import type { History, LeaseName, Operation, Time } from './history.ts';
 
-/** A grant of a lease, possibly of unknown outcome. */
+/** A lease grant that succeeded, or whose outcome is unknown. */
 export interface Grant {
   readonly lease: LeaseName;
   readonly operation: Operation;
@@ -12,7 +12,7 @@ export interface Grant {
   readonly endEarliest: Time;
 }
 
-/** Derives from a history when each lease can have expired. */
+/** Computes the earliest possible expiry of each lease in a history. */
 export class LeaseTimes {
   readonly #grants = new Map<LeaseName, Grant[]>();
 

@@ -4,7 +4,7 @@ import type { Findings } from './report.ts';
 import type { Timeline } from './timeline.ts';
 
 /**
- * Checks that each client that got a lock has the oldest key under the lock's name, at the answer's revision. Nobody
+ * Checks that at the revision of each Lock response, the client's key is the oldest under the lock's prefix. Nobody
  * else can hold the lock before that key is deleted, since no older key can appear later.
  */
 export function checkLocks(locks: readonly LockTaken[], timeline: Timeline, findings: Findings): void {

@@ -10,7 +10,7 @@ interface Stage {
   readonly kv: Kv | undefined;
 }
 
-/** Counts the items whose value `of` is at most `limit`. The items must be sorted by that value. */
+/** Counts the items for which `of(item) <= limit`. The items must be sorted by `of(item)`. */
 function countUpTo<T>(items: readonly T[], limit: number, of: (item: T) => number): number {
   let low = 0;
   let high = items.length;

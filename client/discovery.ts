@@ -10,7 +10,7 @@ export interface DiscoveredResource extends ResourceRef {
 }
 
 export interface Discovery {
-  /** the core group first, then in the server's order of groups */
+  /** ordered by API group: the core group first, then the others in the server's order */
   readonly resources: DiscoveredResource[];
   /** group versions that did not respond, with the reason. Their resources are unknown, not absent */
   readonly failures: { groupVersion: string; message: string }[];

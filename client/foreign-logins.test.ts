@@ -69,7 +69,7 @@ void t.test(
     t.equal(
       await authorizationBy(write({ server: url }, {}, { token: 'own' })),
       'Bearer own',
-      'a token takes precedence',
+      'a token in the kubeconfig takes precedence over the plugin',
     );
   },
 );

@@ -23,7 +23,7 @@ function impersonationHeaders({ user = '', uid, groups = [], extra = {} }: Imper
   };
 }
 
-/** Returns the headers that identify the user. It reads a `tokenFile` again every minute. */
+/** Returns a function that builds the headers that identify the user. It rereads `tokenFile` once a minute. */
 export function identityHeaders(config: ClientConfig, clock: Clock): () => Headers {
   const { token, tokenFile, impersonate, basic } = config;
   const fixed = {

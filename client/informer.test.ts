@@ -118,7 +118,7 @@ void t.test('informer reports a delete and an add if a relist finds a new uid fo
   test.strictSame(log, ['+a', '-a', '+a']);
 });
 
-void t.test('informer notices a silent watch', async (test) => {
+void t.test('informer restarts a watch that stays silent', async (test) => {
   const { informer, watches } = await start(test, { watchIdleMsMax: 100 });
   informer.start();
   await informer.synced();
@@ -248,7 +248,7 @@ void t.test('informer warns once when a failure has lasted a minute', async (tes
   const warnedAtMs: number[] = [];
   const log: Log = { ...silentLog, child: () => log, warn: () => void warnedAtMs.push(nowMs) };
   const { server, informer } = await start(test, { log, clock: { ...systemClock, monotonicMs: () => nowMs, after } });
-  // lists fail for 50 seconds, and watches always
+  // list requests fail for the first 50 seconds, and watch requests always fail
   server.intercept = () =>
     nowMs < 50_000 || server.requests.at(-1)?.includes('watch=true')
       ? new FakeStatus(403, 'Forbidden', 'denied')

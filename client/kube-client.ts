@@ -38,7 +38,7 @@ const metadataAccept = {
 const tableType = 'application/json;as=Table;g=meta.k8s.io;v=v1,application/json';
 const tableAccept = { object: tableType, list: tableType };
 
-/** Creates a client with one identity and keep-alive TLS connections. It uses whichever server responds. */
+/** Creates a client with one identity and keep-alive TLS connections. It fails over between the configured servers. */
 export function createKubeClient(config: ClientConfig, clock: Clock = systemClock): KubeClient {
   const transport = new Transport(config, clock);
   return clientOf(transport, undefined, () => transport.close());
@@ -167,7 +167,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
     return this.#path(object.metadata?.namespace, object.metadata?.name, subresource);
   }
 
-  /** Adds apiVersion and kind, which items of lists lack, but request bodies need. */
+  /** Adds apiVersion and kind. Request bodies need them, but objects that come from a list lack them. */
   #typed(object: T): T {
     return { ...object, apiVersion: apiVersionOf(this.ref), kind: this.ref.kind };
   }

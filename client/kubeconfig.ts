@@ -57,8 +57,8 @@ export class KubeconfigError extends Error {
 }
 
 /**
- * Reads the connection of a kubeconfig's current context (or of `contextName`). Relative paths are resolved from the
- * kubeconfig's folder, as in kubectl. Throws KubeconfigError naming the file and what is missing in it.
+ * Reads the connection settings of a kubeconfig's current context (or of `contextName`). Relative paths are resolved
+ * from the kubeconfig's folder, as in kubectl. Throws KubeconfigError naming the file and what is missing in it.
  */
 export function loadKubeconfig(path: string, contextName?: string): ClientConfig {
   return parseKubeconfig(textOf(path), path, contextName);
@@ -114,7 +114,7 @@ export function parseKubeconfig(text: string, path: string, contextName?: string
 }
 
 /**
- * Returns the connection of a context. `allowsPrograms` also accepts users that log in with a program or a password.
+ * Returns a context's connection settings. Login by exec, auth-provider or password needs `allowsPrograms`.
  */
 export function connectionOf(
   config: Kubeconfig,

@@ -19,7 +19,7 @@ export interface LeaderElectionOptions {
   readonly name: string;
   /** unique among all candidates, even across restarts */
   readonly identity: string;
-  /** how long others wait for a silent leader; default 15 s */
+  /** how long other candidates wait after the last renewal before they take over; default 15 s */
   readonly leaseDurationMs?: number;
   /** a leader steps down if it cannot renew for this time; default 10 s; must be less than the lease's duration */
   readonly renewDeadlineMs?: number;
@@ -46,8 +46,8 @@ export interface LeaderElector {
 
 const jitterFactor = 1.2;
 /**
- * The timeout for releasing the Lease if `witness` is set. It is short, because the other candidates then take over
- * without a release, and because a release hangs without a quorum, such as when the whole cluster stops.
+ * The timeout for releasing the Lease if `witness` is set. It is short, because the witness lets the other candidates
+ * take over anyway, and because a release hangs if the store has no quorum, as when the whole cluster stops.
  */
 const witnessedReleaseMs = 1000;
 /**
@@ -281,7 +281,7 @@ class Campaign {
     return false;
   }
 
-  /** the remaining time of the lease without a renewal */
+  /** the time until the lease expires, unless it is renewed */
   get #validMs(): number {
     const durationMs = (this.observed.leaseDurationSeconds ?? 0) * 1000;
     return this.#observedAtMs + durationMs - this.#clock.monotonicMs();
@@ -349,7 +349,7 @@ class Campaign {
   ): Promise<Lease> {
     const { client, namespace, name } = this.#options;
     const timeout = new AbortController();
-    // A leader must know by its deadline if it still leads, even if the server is slow.
+    // Time out at the renew deadline at the latest, so that a leader steps down in time even if the server is slow.
     const leftMs = this.#leading ? this.#renewedAtMs + this.#deadlineMs - this.#clock.monotonicMs() : Infinity;
     const timeoutMs = Math.max(1, Math.min(leftMs, limitMs, Math.max(1_000, this.#deadlineMs / 2)));
     const cancel = this.#clock.after(timeoutMs, () => timeout.abort(new Error(`no answer within ${timeoutMs} ms`)));

@@ -13,7 +13,7 @@ void t.test('byIndex returns exactly the objects that have the index value', (t)
   cache.addIndex('label', ({ metadata }) => Object.values(metadata?.labels ?? {}));
   t.strictSame(namesIn(cache, 'red'), []);
   cache.set(pod('a', { color: 'red', again: 'red' }));
-  t.strictSame(namesIn(cache, 'red'), ['a'], 'an object that has the value twice is there once');
+  t.strictSame(namesIn(cache, 'red'), ['a'], 'an object with the value twice is listed once');
   cache.set(pod('b', { color: 'red' }));
   cache.set(pod('c', { color: 'red' }));
   t.strictSame(namesIn(cache, 'red'), ['a', 'b', 'c']);

@@ -17,7 +17,7 @@ export interface RestRequest {
   readonly body?: unknown;
   readonly contentType?: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** for the whole response; for a watch, only until the headers arrive */
+  /** the time limit for the whole response; for a watch, only for the headers */
   readonly timeoutMs?: number;
 }
 
@@ -92,7 +92,7 @@ export class RestClient {
     ]);
     const status = answer.statusCode;
     const isGzipped = answer.headers['content-encoding'] === 'gzip';
-    // the reader of the result gets the pipeline's error
+    // the callback ignores errors, because whoever reads the body gets them
     const content = isGzipped ? pipeline(answer.body, createGunzip(), () => {}) : answer.body;
     return new Response(statusesWithoutBody.has(status) ? null : content, { status, headers });
   }

@@ -30,11 +30,11 @@ export interface TransportRequest {
   readonly accept?: string;
   readonly contentType?: string;
   readonly body?: string;
-  /** any of them aborts the request */
+  /** the request is aborted when any of these signals aborts */
   readonly signals?: readonly (AbortSignal | undefined)[];
 }
 
-/** The chunks of a watch. It ends when the server ends it, and throws if the connection breaks or `signal` aborts. */
+/** The body of a watch response. Iterating over it throws if the connection breaks or the request is aborted. */
 export type ByteStream = AsyncIterable<Uint8Array>;
 
 /** Error codes of undici and the system for failures before the request was sent. */
@@ -92,8 +92,8 @@ export class Transport {
   }
 
   /**
-   * A login may wait for the user, so it does not count towards the request's timeout.
-   * After a 401, this method tries once more with a new token.
+   * Gets a token before the request's timeout starts, because a login may wait for user input. After a 401, tries once
+   * more with a new token.
    */
   async #afterLogin(request: TransportRequest, credentials: CredentialSource): Promise<unknown> {
     for (let attempt = 1; ; attempt++) {

@@ -42,7 +42,7 @@ function withProxy(config: ClientConfig, environment: NodeJS.ProcessEnv): Client
 
 /**
  * Returns the cluster that kubectl would use with these files ($KUBECONFIG or ~/.kube/config), even if its credentials
- * come from an exec plugin. In a pod without a kubeconfig, it is the pod's cluster. Throws a KubeconfigError.
+ * come from an exec plugin. In a pod without a kubeconfig, returns the pod's own cluster. Errors are KubeconfigErrors.
  */
 export function loadUsersCluster(
   paths: readonly string[],

@@ -53,7 +53,7 @@ void t.test('work queue limits the number of workers', async (test) => {
   await queue.stop();
 });
 
-void t.test('work queue retries a failed key with growing delays and resets them after a success', async (test) => {
+void t.test('work queue retries a failed key with backoff, and resets the backoff after a success', async (test) => {
   const retried: string[] = [];
   const queue = new WorkQueue({ name: 'q', baseDelayMs: 1, metrics: { retried: (name) => retried.push(name) } });
   let runs = 0;
@@ -67,7 +67,7 @@ void t.test('work queue retries a failed key with growing delays and resets them
   await queue.stop();
 });
 
-void t.test('work queue uses the earliest of several delays', async (test) => {
+void t.test('work queue uses the shortest of several delays for one key', async (test) => {
   const queue = new WorkQueue({ name: 'test' });
   const seen: string[] = [];
   queue.start(async (key) => void seen.push(key));

@@ -184,10 +184,10 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     ),
   ],
   'a suspended Job': [job({}, { suspend: true })],
-  'a Job that is held by parallelism 0': [job({}, { parallelism: 0 })],
+  'a Job that is paused by parallelism 0': [job({}, { parallelism: 0 })],
   'a suspended CronJob': [cronJob({ suspend: true })],
   'a CronJob that forbids overlapping runs': [cronJob(), eventOf('CronJob/backup', 'JobAlreadyActive', '', 'Normal')],
-  'a pod that a shutdown of its node left behind': [
+  'a failed pod left over from a node shutdown': [
     ...workload(),
     pod('old', ownedBy('ReplicaSet', 'web'), { podStatus: { phase: 'Failed', reason: 'Terminated' } }),
   ],
@@ -198,17 +198,17 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     ...workload({ container: { readinessProbe: { httpGet: { port: 8080 } } } }),
     eventOf('Pod/web-0', 'Unhealthy', 'Readiness probe failed: connection refused'),
   ],
-  'a pod that drains for an hour': [pod('old', { deletionTimestamp: ago(-3000), deletionGracePeriodSeconds: 3600 })],
+  'a pod in a 1 h grace period': [pod('old', { deletionTimestamp: ago(-3000), deletionGracePeriodSeconds: 3600 })],
   'a small emptyDir for a socket': workload({
     podSpec: { volumes: [{ name: 'run', emptyDir: { sizeLimit: '64Ki' } }] },
   }),
   'an optional Secret': workload({ container: { envFrom: [{ secretRef: { name: 'extra', optional: true } }] } }),
-  'a pull Secret that public images do not need': workload({ podSpec: { imagePullSecrets: [{ name: 'none' }] } }),
+  'a missing pull Secret, with a public image': workload({ podSpec: { imagePullSecrets: [{ name: 'none' }] } }),
   'a binding for a service account that does not exist yet': [
     objectOf('rbac.authorization.k8s.io/v1/ClusterRole', 'view'),
     binding('view', 'prometheus'),
   ],
-  'a binding to a role of another distribution': [binding('psp:restricted', 'default')],
+  'a binding to a role that only other distributions have': [binding('psp:restricted', 'default')],
   'a claim that waits for its first pod': [
     objectOf('storage.k8s.io/v1/StorageClass', 'local', { volumeBindingMode: 'WaitForFirstConsumer' }),
     objectOf('v1/PersistentVolumeClaim', 'data', { spec: { storageClassName: 'local' }, status: { phase: 'Pending' } }),

@@ -15,14 +15,14 @@ const notInherited = { NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined };
 
 const linesRead = 50;
 /**
- * Returns why the cluster exited, from its log. The log may be missing: a temporary cluster deletes its folder.
+ * Finds in the cluster's log why it exited. The log may be missing: a temporary cluster deletes its folder.
  */
 function exitReasonIn(logFile: string): string {
   const lines = existsSync(logFile) ? readFileSync(logFile, 'utf8').trimEnd().split('\n') : [];
   return exitMessage(lines.slice(-linesRead)) ?? 'its log shows no error';
 }
 
-/** The process of a cluster. It exits when this process does, and does not keep this process alive. */
+/** The child process that hosts a cluster. It exits when its parent does, and does not keep the parent alive. */
 export class ClusterHost {
   readonly #process: ChildProcess;
   readonly #waiting = new Map<number, Waiting>();

@@ -1,7 +1,7 @@
 import type { ObjectRequest } from './testkit/messages.ts';
 import type { ClusterOptions, Manifest, ReplicatedCluster } from './types.ts';
 
-/** The messages between the library and its cluster's process. */
+/** The messages between the library and the child process that runs its cluster. */
 
 /** The connection details of a cluster that is ready. */
 export type Place = Pick<ReplicatedCluster, 'kubeconfig' | 'server'>;
@@ -31,7 +31,7 @@ export interface HostCalls {
   heal: ReplicatedCluster['heal'];
   start: ReplicatedCluster['start'];
   scale: ReplicatedCluster['scale'];
-  /** The folder stays when the cluster ends, even if it is a temporary one. */
+  /** Keeps `dataDir` after the cluster ends, even if `isTemporary` is set. */
   keepFolder(): Promise<void>;
 }
 

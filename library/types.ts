@@ -1,5 +1,5 @@
 /// <reference lib="esnext.disposable" />
-// The build joins this file, testkit/types.ts and shake-types.ts into the package's types, and drops the import.
+// The build joins this file, testkit/types.ts and shake-types.ts into the package's types, and drops the import below.
 import type { ObjectHelpers } from './testkit/types.ts';
 
 /** Options for `startCluster()`. */
@@ -126,8 +126,8 @@ export interface ReplicatedCluster extends RunningCluster {
   pause(component?: string): Promise<string>;
   resume(component: string): Promise<void>;
   /**
-   * Cuts a replica's store member off from the other members. The default is the leader.
-   * The others elect a new leader. Needs three replicas. Resolves with its name, for `heal()`.
+   * Cuts the store member of a replica, by default the leader, off from the other members.
+   * The others elect a new leader. Needs three replicas. Resolves with the replica's name, for `heal()`.
    */
   partition(replica?: string): Promise<string>;
   /** Reconnects a replica to the others. */

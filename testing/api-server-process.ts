@@ -18,7 +18,7 @@ export interface KubeApiserver extends LoggedProcess {
 }
 
 export interface KubeApiserverOptions {
-  /** the path of a program with the flags of kube-apiserver, or `kuorum` */
+  /** `kuorum`, or the path of a program that accepts the flags of kube-apiserver */
   readonly program: string;
   /** the folder for its files */
   readonly folder: string;
@@ -39,7 +39,7 @@ async function isReady(rest: RestClient): Promise<boolean> {
   return true;
 }
 
-/** Starts kube-apiserver, or ours with the same flags. Resolves when it is ready and has its namespaces. */
+/** Starts kube-apiserver or `kuorum apiserver`. Resolves when it is ready and has its namespaces. */
 export async function startKubeApiserver(options: KubeApiserverOptions): Promise<KubeApiserver> {
   const { program, folder, etcdServers, etcdCertificates: etcd, flags = [] } = options;
   const pki = await CertificateFolder.create(join(folder, 'kube'), 'kube-ca');

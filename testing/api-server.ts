@@ -17,15 +17,15 @@ const adminSubject = 'O=system:masters,CN=admin';
 
 export const testLog = process.env['KUORUM_TEST_LOG'] ? createLog('test', 'debug') : silentLog;
 
-/** A subject is a string such as `O=system:nodes,CN=system:node:n1`. */
+/** `subject` is the subject of the client certificate, such as `O=system:nodes,CN=system:node:n1`. */
 export interface TestServer {
   readonly server: ApiServer;
   readonly url: string;
   readonly ca: TestCa;
   readonly admin: RestClient;
-  /** returns a client for raw requests, which is anonymous without a subject */
+  /** returns a client for raw requests. If `subject` is undefined, the client is anonymous */
   clientFor(subject: string | undefined): Promise<RestClient>;
-  /** returns a client as components use it, by default an administrator's */
+  /** returns the typed client that components use; by default it connects as an administrator */
   readonly kubeClient: (subject?: string) => Promise<KubeClient>;
   /** returns the path of a kubeconfig, by default an administrator's */
   readonly kubeconfig: (subject?: string) => Promise<string>;

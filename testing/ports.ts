@@ -28,7 +28,7 @@ const isFree = (port: number): Promise<boolean> =>
     probe.listen(port, '127.0.0.1', () => probe.close(() => resolve(true)));
   });
 
-/** Returns the first port of a free group. Prefers ports that this test file has not used yet. */
+/** Draws sets of ports until one set is free, and returns its first port. Prefers ports not returned before. */
 async function choose(portsFrom: () => readonly number[]): Promise<number> {
   for (let attempt = 0; attempt < 2 * triesForNew; attempt++) {
     const ports = portsFrom();

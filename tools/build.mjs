@@ -71,7 +71,7 @@ function* sources(folder) {
 }
 
 /**
- * Returns the name, size and modification time of each file, as JSON. A build is up to date while that is unchanged.
+ * Returns the name, size and modification time of each file, as JSON. If this JSON is unchanged, the build is current.
  */
 function fingerprint(files) {
   const states = files.map((file) => {
@@ -139,7 +139,7 @@ const options = {
   logLevel: 'warning',
 };
 
-/** Omits the code that help texts do not need: each `import()` fails, and `yaml` and `node:child_process` are empty. */
+/** Omits the code that help texts do not need: each `import()` fails, and `yaml` and `node:child_process` are stubs. */
 const onlyHelp = {
   name: 'only-help',
   setup(build) {
@@ -196,7 +196,7 @@ async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
   return { files, inputs: Object.keys(metafile.inputs) };
 }
 
-/** Throws one error for all missing packages, as after a `git pull`. esbuild would print an error for each import. */
+/** Throws one error that lists all missing packages, for example after a `git pull`. esbuild prints one per import. */
 function checkPackages() {
   const { dependencies, devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const missing = Object.keys({ ...dependencies, ...devDependencies }).filter(

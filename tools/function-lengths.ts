@@ -9,7 +9,7 @@ const opening =
   /^(\s*)(?:export )?(?:default )?(?:async )?(?:(?:function\*? ([\w$]+))|(?:(?:static |override |async |get |set |\*)*(#?[\w$]+)\([^=]*\)?.*\{$)|(?:const ([\w$]+) = (?:async )?(?:<.*>)?\(.*\{$))/;
 const keywords = new Set(['if', 'for', 'while', 'switch', 'catch', 'return', 'constructor', 'super', 'await', 'else']);
 
-/** Functions that open a block and close it with `}` at the same indentation. */
+/** Finds the functions in a source file. Each ends at the next `}` with the same indentation as its first line. */
 export function functionLengths(text: string): FunctionLength[] {
   const lines = text.split('\n');
   const found: FunctionLength[] = [];

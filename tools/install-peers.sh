@@ -4,7 +4,7 @@
 # out the conformance suite and programs that only a few tests need.
 #
 # Debian packages need apt-get. Go programs need go, and are put into $KUORUM_PEERS (default /opt/kuorum-peers/bin).
-# Installed programs are kept. Kuorum itself needs none of them: a test is skipped if its program is missing.
+# Existing programs are not reinstalled. Kuorum itself needs none: a test is skipped if its program is missing.
 set -euo pipefail
 
 bin=${KUORUM_PEERS:-/opt/kuorum-peers/bin}
@@ -20,7 +20,7 @@ runc_release=1.4.1
 collector_release=0.165.0
 debian_packages=(etcd-server etcd-client nghttp2-client containerd runc crun umoci docker-registry busybox-static containernetworking-plugins
   iptables nftables iproute2 curl bind9-dnsutils netcat-openbsd dnsperf libcap2-bin redis-server uidmap zstd e2fsprogs wget socat iperf stress)
-# for all suites but `peers`
+# the packages that CI needs; it runs every test suite except `test:peers`
 ci_packages=(etcd-server etcd-client runc uidmap nftables iptables iproute2 busybox-static chromium curl e2fsprogs zstd)
 
 say() { echo "peers: $*"; }
@@ -138,7 +138,7 @@ install_h2spec() {
   GOBIN=$bin nice -n 19 go install github.com/summerwind/h2spec/cmd/h2spec@v2.2.1+incompatible
 }
 
-# critest is a Go test binary. Its tests also need an image with effective-uid, which prints its effective user id.
+# critest is a Go test binary. One of its images needs effective-uid, a program that prints its effective user id.
 install_critest() {
   local module=sigs.k8s.io/cri-tools folder
   if [ ! -x "$bin/crictl" ] || [ ! -x "$bin/critest" ]; then
@@ -163,7 +163,7 @@ GO
   go_build "$work/effective-uid" effective-uid .
 }
 
-# Debian 12 has a runc that cannot map the ids of mounts.
+# Builds a newer runc, because that of Debian 12 does not support ID-mapped mounts.
 install_runc() {
   local name=runc-${runc_release%.*}
   [ -x "$bin/$name" ] && return

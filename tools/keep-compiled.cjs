@@ -28,7 +28,7 @@ function keepComponents(program, compiled, args, endsWith = 0) {
 }
 
 /**
- * Saves two caches: the code that V8 compiles up front, for CLI commands, and the code after loading all components.
+ * Saves two caches: one for CLI commands, before any code has run, and one for components, after they have loaded.
  */
 function keepBoth(program, command) {
   const compiled = compile(program);

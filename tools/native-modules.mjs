@@ -1,5 +1,5 @@
-// Copies the modules with native code into dist/native/, so that the package has no dependencies with install scripts,
-// about which npm warns. Each copy includes the binaries for all systems that Kuorum supports.
+// Copies the modules with native code into dist/native/, so that they need not be dependencies: npm warns about
+// dependencies with install scripts. Each copy includes the binaries for all systems that Kuorum supports.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';

@@ -1,4 +1,4 @@
-/** Writes the record of a built-in kind and its test: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
+/** Generates a built-in kind's record and test in api/kinds: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -23,7 +23,7 @@ function fieldsOf({ typeName }: ResourceInfo): Field[] {
   });
 }
 
-/** Strings that clients must set. */
+/** Returns the paths of the string fields that clients must set. */
 const requiredStrings = (fields: readonly Field[]): string[] =>
   fields
     .filter(({ path, field: { node, fact } }) => {
@@ -162,9 +162,7 @@ export function addKind(apiVersion: string, kind: string, root = '.'): string[] 
     throw new Error(`the type table has no ${kind} in ${apiVersion}; update it first: npx tsx tools/generate-api.ts`);
   }
   if (!info.verbs.includes('get')) {
-    throw new Error(
-      `the server answers ${kind} objects without storing them, so this kind needs its own handler, not only a record`,
-    );
+    throw new Error(`${kind} objects are not stored, so this kind needs its own request handler, not only a record`);
   }
   const path = recordPathOf(info);
   const files = new Map([
@@ -187,7 +185,7 @@ if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {
     try {
       const files = addKind(apiVersion, kind);
       execFileSync('npx', ['oxfmt', ...files]);
-      console.log(`${files.join('\n')}\nThe API server serves ${kind} now. Its test: npm run one ${files[1]}`);
+      console.log(`${files.join('\n')}\nThe API server serves ${kind} now. To test it: npm run one ${files[1]}`);
     } catch (error) {
       console.error((error as Error).message);
       process.exitCode = 1;

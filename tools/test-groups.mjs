@@ -1,4 +1,4 @@
-// Short test files share a process, because starting Node.js and loading modules takes longer than most of them run.
+// Short test files share a process, because most take less time to run than Node.js takes to start and load modules.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 

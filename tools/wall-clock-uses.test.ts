@@ -18,7 +18,7 @@ const cases: readonly (readonly [file: string, line: string, isAllowed: boolean]
 ];
 
 void t.test(
-  'wallClockProblem allows timestamps everywhere, other readings in listed files, and no durations',
+  'wallClockProblem allows the wall clock for timestamps, for other uses only in listed files, and never for durations',
   async (t) => {
     for (const [file, line, isAllowed] of cases) t.equal(wallClockProblem(file, line) === undefined, isAllowed, line);
   },

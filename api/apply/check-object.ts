@@ -98,7 +98,7 @@ class Walk {
   }
 }
 
-/** Throws TypedError. */
+/** Throws a TypedError if the object does not match the schema. */
 export function checkObject(object: object, schema: TypedSchema, allowDuplicates = false): void {
   const walk = new Walk(allowDuplicates);
   walk.visit(object, schema);

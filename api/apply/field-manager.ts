@@ -27,7 +27,7 @@ import { applyConfig, updateManagers, type Versions } from './updater.ts';
 
 type Json = Record<string, unknown>;
 
-/** The maximum number of update managers. Above it, the oldest ones are merged into one. */
+/** The maximum number of managers with the operation `Update`. Above it, the oldest ones are merged into one. */
 const updateManagersMax = 10;
 const ancientManager = 'ancient-changes';
 const beforeFirstApply = 'before-first-apply';

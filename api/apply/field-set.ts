@@ -84,8 +84,8 @@ function combined(a: FieldSet, keep: (node: FieldSet, element: PathElement) => F
 }
 
 /**
- * Returns the members of `a` that are not in `b`. Unlike `recursiveDifference`, it keeps paths that only lie below a
- * member of `b`.
+ * Returns the members of `a` that are not in `b`. Unlike `recursiveDifference`, it keeps the descendants of a member of
+ * `b`, unless they are in `b` themselves.
  */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
   return combined(a, (node, element) => {
@@ -129,7 +129,7 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   return result;
 }
 
-/** The node without its own membership. */
+/** Returns the node without its "." entry, so with only its children. */
 function below(node: FieldSet): FieldSet {
   if (!Object.hasOwn(node, self)) return node;
   const { [self]: _, ...rest } = node;

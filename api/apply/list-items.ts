@@ -4,7 +4,7 @@ import { goQuote } from '../meta/go-text.ts';
 import { compareText, keyElement, valueElement, type PathElement } from './path-element.ts';
 import type { ListSchema } from './typed-schema.ts';
 
-/** An item lacks the keys that identify it. The message matches structured-merge-diff. */
+/** Thrown if a list item cannot be identified, e.g. for lack of keys. The message matches structured-merge-diff. */
 export class ListItemError extends Error {
   override name = 'ListItemError';
 }

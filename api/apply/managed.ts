@@ -1,6 +1,6 @@
 /**
  * metadata.managedFields in the form that apply needs: a set of fields for each manager.
- * A manager is identified by its name, its operation, its subresource and, for updates, the version in which it wrote.
+ * A manager is identified by its name, its operation, its subresource and, for updates, the API version that it used.
  */
 import { memoized } from '../../base/memoized.ts';
 import { isObject } from '../meta/clone.ts';
@@ -26,7 +26,7 @@ export type ManagerId = string;
 
 export interface VersionedSet {
   readonly set: FieldSet;
-  /** identical to `set` if the set is already in Kubernetes' order; `writeManaged` then skips sorting */
+  /** the same object as `set` if `set` is already in Kubernetes' order; `writeManaged` then skips sorting */
   readonly sorted?: FieldSet;
   readonly apiVersion: string;
   readonly applied: boolean;
@@ -61,7 +61,7 @@ export function managerId({ manager, operation, apiVersion, subresource }: Manag
 
 export const managerInfo = memoized(knownManagersMax, (id: ManagerId) => JSON.parse(id) as ManagerInfo);
 
-/** The entries are invalid. The message matches Kubernetes. */
+/** Thrown for invalid managedFields entries, with the same message as in Kubernetes. */
 export class ManagedFieldsError extends Error {
   override name = 'ManagedFieldsError';
 }

@@ -55,7 +55,7 @@ function indexed(schema: ListSchema, list: readonly unknown[]): Indexed {
 }
 
 /**
- * Common items are in the order of the right side. Items that are only on the left stay as close as possible to
+ * Items that are in both lists take the order of `right`. Items that are only in `left` stay as close as possible to
  * their old position.
  *
  *     left [a b c d], right [d b x]  →  [a c d b x]
@@ -135,7 +135,7 @@ class ListMerge {
   }
 }
 
-/** Returns a new object, even if nothing changes. Throws ListItemError. `live` and `config` must match the schema. */
+/** Returns a new object, even if nothing changes. May throw ListItemError. Both inputs must match the schema. */
 export function mergeObjects(live: object, config: object, schema: TypedSchema): Record<string, unknown> {
   return { ...(mergeValues(live, config, schema) as Record<string, unknown> | undefined) };
 }

@@ -3,7 +3,7 @@
  *
  *     f:replicas                                 a field of an object or a key of a map
  *     k:{"containerPort":80,"protocol":"TCP"}    the item of a list that has these keys
- *     v:"example.com/finalizer"                  the item of a set
+ *     v:"example.com/finalizer"                  the item of a set that has this value
  *     i:0                                        the item at an index
  *
  * Steps can be compared as strings, because keys are sorted and values are always encoded as Kubernetes does.
@@ -43,7 +43,7 @@ export function canonicalElement(text: string): PathElement | undefined {
       return valueElement(parsed(rest));
     case 'k': {
       const keys = parsed(rest);
-      if (!isObject(keys)) throw new PathElementError(`no object: ${rest}`);
+      if (!isObject(keys)) throw new PathElementError(`not a JSON object: ${rest}`);
       return keyElement(sortedPairs(keys));
     }
     case 'i':

@@ -1,4 +1,4 @@
-/** Adapts sets of fields to a schema. */
+/** Adapts the field sets of server-side apply to a schema. */
 import { hasBelow, isMember, self, type FieldSet, type GrowingFieldSet } from './field-set.ts';
 import {
   isDeduced,

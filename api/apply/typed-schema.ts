@@ -1,10 +1,10 @@
 /**
  * Tells server-side apply how to merge a type: which objects merge field by field, which lists merge item by item, and
- * which values are replaced whole. Built-in kinds take it from the type table (table-schema.ts), custom resources from
- * their structural schema (openapi-schema.ts), and objects without a schema from their values (`deducedSchema`).
+ * which values are replaced whole. It is built from the type table for built-in kinds (table-schema.ts), and from the
+ * structural schema for custom resources (openapi-schema.ts). Objects without a schema use `deducedSchema`.
  */
 export interface TypedSchema {
-  /** If a schema has several of these fields, the value's type selects one. */
+  /** If several of `scalar`, `list` and `map` are set, the value's type selects one. */
   readonly scalar?: ScalarKind;
   readonly list?: ListSchema;
   readonly map?: MapSchema;
@@ -15,7 +15,7 @@ export type ScalarKind = 'numeric' | 'string' | 'boolean' | 'untyped';
 export interface ListSchema {
   /** true if items are identified by their keys or, without keys, by their value */
   readonly associative: boolean;
-  /** the declared keys */
+  /** the names of the fields that identify an item (`listMapKeys`) */
   readonly keys: readonly string[];
   /** a function, because types can contain themselves */
   element(): TypedSchema;
@@ -27,7 +27,7 @@ export interface MapSchema {
   field(name: string): TypedSchema | undefined;
   /** the schema for undeclared keys; undefined if they are forbidden */
   others(): TypedSchema | undefined;
-  /** the default of a declared field, for list items that omit a key */
+  /** the default of a declared field; used when a list item omits one of its key fields */
   defaultOf(name: string): unknown;
 }
 

@@ -118,7 +118,7 @@ void t.test('removeFields removes fields and items, but no parts of atomic value
   t.end();
 });
 
-void t.test('reconciled treats a value that has become atomic as a single field', (t) => {
+void t.test('`reconciled` treats a value that has become atomic as a single field', (t) => {
   const set = setOf(['f:spec', 'f:nodeSelector', 'f:a'], ['f:metadata', 'f:labels', 'f:a']);
   t.strictSame(reconciled(set, pod), setOf(['f:spec', 'f:nodeSelector'], ['f:metadata', 'f:labels', 'f:a']));
   const fine = setOf(['f:spec', 'f:nodeSelector'], ['f:unknown', 'f:x']);
@@ -172,7 +172,7 @@ void t.test('a field has changed if a map replaces its scalar or list', (t) => {
   t.end();
 });
 
-void t.test('SetBuilder holds exactly the added paths, in any order of parents and children', (t) => {
+void t.test('SetBuilder holds exactly the added paths, whether parents or children come first', (t) => {
   for (let seed = 1; seed <= 100; seed++) {
     const random = seededRandom(seed);
     const builder = new SetBuilder();
@@ -194,7 +194,7 @@ void t.test('SetBuilder holds exactly the added paths, in any order of parents a
   t.end();
 });
 
-void t.test('a field can make an atomic struct granular, as the claimRef of a volume does', (t) => {
+void t.test('a field can override its struct type from atomic to granular, as claimRef does', (t) => {
   const volume = tableSchema('io.k8s.api.core.v1.PersistentVolume');
   const merged = mergeObjects({ spec: { claimRef: { uid: '1' } } }, { spec: { claimRef: { name: 'a' } } }, volume);
   t.strictSame(merged, { spec: { claimRef: { uid: '1', name: 'a' } } });

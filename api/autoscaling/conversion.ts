@@ -36,7 +36,7 @@ export const cpuShare = (averageUtilization: number): V2.MetricSpec => ({
   resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization } },
 });
 
-/** Converts to Go's internal type, which writes all fields with their Go names. */
+/** Converts to the JSON of Kubernetes' internal type, which has Go's field names and omits no field. */
 const goRules = (rules: V2.HPAScalingRules | undefined): unknown =>
   rules === undefined
     ? null

@@ -124,7 +124,7 @@ export const environmentOf = ({ params, authorizer, patches, variables }: Enviro
   return env;
 };
 
-/** A compiled expression. An invalid one fails whenever it runs. */
+/** A compiled expression. If it did not compile, every evaluation fails. */
 export interface Expression {
   readonly text: string;
   readonly program: Program | undefined;

@@ -40,7 +40,7 @@ const knownDifferences: readonly RegExp[] = [
   /optionals\/(map_null_entry_no_such_key|map_present_key_invalid_field|optional_chaining_13)/,
   /comparisons\/.*(lossy_double|big_double)/,
 ];
-/** These compile errors skip a test, because Kubernetes forbids mixed types in list and map literals. */
+/** Tests with these compile errors are skipped, because Kubernetes forbids mixed types in list and map literals. */
 const mixedTypes =
   /expected type '.*' but found '|found no matching overload for '@in' applied to '\(string, list\(int\)\)'/;
 
@@ -135,7 +135,7 @@ const same = (got: CelValue, wanted: CelValue): boolean => {
   return celEqual(got, wanted);
 };
 
-/** Returns '' if the test passes; undefined if it does not apply. */
+/** Runs a test. Returns why it failed, '' if it passed, or undefined if it is skipped. */
 const judge = (test: SimpleTest): string | undefined => {
   const { resultMatcher: matcher } = test;
   if (test.container !== '' || test.disableCheck || messages.test(test.expr)) return undefined;

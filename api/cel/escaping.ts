@@ -1,4 +1,4 @@
-/** Converts property names into valid identifiers for expressions: `__dash__`, `__namespace__`. */
+/** Escapes property names as CEL identifiers: `a-b` → `a__dash__b`, `namespace` → `__namespace__`. */
 import { reservedWords } from './syntax/reserved-words.ts';
 
 const literals: ReadonlySet<string> = new Set(['true', 'false', 'null', 'in']);
@@ -10,7 +10,7 @@ const escapes: Readonly<Record<string, string>> = {
   '/': '__slash__',
 };
 
-/** Returns undefined if expressions cannot name the property. */
+/** Returns undefined if the name cannot be escaped. CEL expressions cannot access such a property. */
 export const escapeProperty = (name: string): string | undefined => {
   if (!/^[a-zA-Z_./-][a-zA-Z0-9_./-]*$/.test(name)) return undefined;
   if (literals.has(name) || reservedWords.has(name)) return `__${name}__`;

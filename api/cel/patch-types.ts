@@ -1,4 +1,4 @@
-/** The types of mutating policies' results: `Object{spec: Object.spec{…}}` and `JSONPatch{op: "add", …}`. */
+/** The CEL types that mutating policies return: `Object{spec: Object.spec{…}}` and `JSONPatch{op: "add", …}`. */
 import type { Library, StructDeclaration } from './environment.ts';
 import { EvaluationError } from './errors.ts';
 import { toJson } from './json-values.ts';
@@ -39,7 +39,7 @@ const jsonPatchFields: Readonly<Record<string, CelType>> = {
   value: dynType,
 };
 
-/** The type of fields that do not exist. */
+/** A placeholder type for an unknown field of `JSONPatch`. */
 const unknownFieldType = structType('');
 
 /** Looks up `JSONPatch`, `Object`, and nested types, which are named by their field path: `Object.spec`. */
@@ -76,7 +76,7 @@ export const objectJson = (value: CelValue): unknown => {
   return toJson(value);
 };
 
-/** Converts the `value` of a JSON patch. Its outermost type may have any field path, such as `Object.spec`. */
+/** Converts the `value` of a JSON patch. The value's own type name may be any field path, such as `Object.spec`. */
 const valueJson = (value: CelValue): unknown => {
   if (value instanceof CelObject) check(value, value.type.name);
   return toJson(value);

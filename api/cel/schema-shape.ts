@@ -195,7 +195,7 @@ const listShape = (node: SchemaNode, items: SchemaNode, name: string): Shape | u
 };
 
 /**
- * Returns undefined if expressions cannot use values of the schema. `name` is the name of the type.
+ * Returns a schema's shape; undefined if CEL cannot use its values. `name` is the name of the type.
  * With `isResource`, kind, apiVersion and metadata.name exist even if they are not in the schema.
  */
 export const shapeOf = (node: SchemaNode, name: string, isResource = false): Shape | undefined => {
@@ -227,7 +227,7 @@ export const shapeOf = (node: SchemaNode, name: string, isResource = false): Sha
 
 const shapedTypes: ReadonlySet<string | undefined> = new Set(['string', 'boolean', 'number', 'integer']);
 
-/** True if `shapeOf` returns a shape, but without creating one. */
+/** True if `shapeOf` would return a shape. This check does not build the shape. */
 export function hasShape(node: SchemaNode, isResource = false): boolean {
   if (node['x-kubernetes-int-or-string'] === true) return true;
   const { type, items, additionalProperties: values } = node;
@@ -245,7 +245,7 @@ const collect = (shape: Shape, into: Map<string, ObjectShape>): void => {
   }
 };
 
-/** Returns the types of a shape for an environment. */
+/** Returns a lookup of the object types in a shape, for use in a CEL environment. */
 export const structsOf = (shape: Shape): StructLookup => {
   const shapes = new Map<string, ObjectShape>();
   collect(shape, shapes);

@@ -1,4 +1,4 @@
-/** Converts JSON with a schema to CEL values, lazily where an expression reads it. */
+/** Converts JSON to CEL values by its schema. A nested value is converted only when an expression reads it. */
 import { base64ToBytes } from '../meta/base64.ts';
 import { isObject } from '../meta/clone.ts';
 import { integerValue, largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
@@ -79,7 +79,7 @@ const scalarValue = (shape: ScalarShape, value: unknown): CelValue => {
   }
 };
 
-/** Converts JSON by its shape. Throws an EvaluationError if it does not match. */
+/** Converts JSON to a CEL value of this shape. Throws an EvaluationError if the JSON does not match the shape. */
 export const valueOf = (shape: Shape, value: unknown): CelValue => {
   if (value === null || value === undefined) {
     if (shape.nullable || shape.kind === 'dyn') return null;

@@ -20,7 +20,7 @@ export type TypeKind =
   | 'param';
 
 /**
- * A CEL type. Its parameters are the element of a list, key and value of a map, or the type that a `type` describes.
+ * A CEL type. Its parameters are a list's element type, a map's key and value types, or the T of `type(T)`.
  */
 export class CelType {
   readonly kind: TypeKind;

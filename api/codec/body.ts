@@ -72,7 +72,7 @@ function readYaml(text: string): ReadText {
   return { value, duplicates: new Map(), strictErrors };
 }
 
-/** A body's value and kind, and its duplicate keys, which only strict validation refuses. */
+/** A parsed body with its kind and its duplicate keys. Duplicates are an error only with strict validation. */
 export interface ReadBody extends ReadText {
   readonly gvk: GroupVersionKind;
   /** creates the error "the object provided is unrecognized", with `why` as its reason */
@@ -182,7 +182,7 @@ function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
   };
 }
 
-/** Throws if the body has another kind. Another version of the same kind gets a different message. */
+/** Throws if the body's kind or version is not the expected one, with a separate message for a wrong version. */
 function checkExpected(gvk: GroupVersionKind, expected: GroupVersionKind): void {
   const schema = schemaOf(expected);
   // apimachinery's types, such as DeleteOptions, are accepted under any apiVersion that has the same type

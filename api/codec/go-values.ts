@@ -6,7 +6,7 @@
 import type { SchemaField, StructSchema, TypeNode } from '../schema/schema.ts';
 import { structOf } from '../schema/schema.ts';
 
-/** Marks a field that the struct omits. */
+/** Marks a field that Go leaves out of the JSON. */
 export const omitted: unique symbol = Symbol('omitted');
 
 /** Types that are structs in Go, so `omitempty` never omits them. */
@@ -31,7 +31,7 @@ const zeroValues: Partial<Record<TypeNode['kind'], unknown>> = {
   duration: '0s',
 };
 
-/** The largest double in the int64 range. Go clients could not decode an object with a larger number. */
+/** The largest double in the int64 range. Go clients would fail to decode an object with a larger number. */
 const writableMax = 2 ** 63 - 1024;
 
 export const writableInteger = (value: number): number => Math.max(-writableMax, Math.min(writableMax, value));
@@ -61,7 +61,7 @@ export function fieldValue(field: SchemaField, value: unknown): unknown {
   // Kubernetes stores protobuf, where an empty list and no list are the same
   if (Array.isArray(is) && is.length === 0 && !omitempty) return null;
   if (!omitempty || structLike.has(field.node.kind)) return is;
-  // keep an empty `managedFields`, which clients send to delete all managers. Stored objects never have an empty one
+  // keep an empty `managedFields` list, which clients send to delete all managers. In stored objects it is never empty
   if (field.name === 'managedFields' && Array.isArray(value)) return value;
   return isEmpty(is) ? omitted : is;
 }

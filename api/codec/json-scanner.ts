@@ -1,6 +1,6 @@
 /**
- * A JSON reader that keeps what JSON.parse loses and Kubernetes reports: duplicate keys, and the exact text of
- * numbers. Errors have the messages of Go's encoding/json.
+ * A JSON reader that keeps duplicate keys and the exact text of numbers. JSON.parse loses both, but Kubernetes'
+ * messages need them. Errors have the messages of Go's encoding/json.
  */
 import { JsonCursor, stringEnd } from '../../base/text/json-cursor.ts';
 import { JsonSyntaxError, refuseJson } from '../../base/text/json-splitter.ts';
@@ -111,7 +111,7 @@ export function parseJson(text: string): unknown {
   return plain(scanJson(text).value);
 }
 
-/** Replaces each JsonNumber by a number, or above 2^53 by a marked string that stays exact (large-integer.ts). */
+/** Replaces each JsonNumber by a number. Integers above 2^53 become marked strings to stay exact (large-integer.ts). */
 export function plain(value: unknown): unknown {
   if (value instanceof JsonNumber) {
     return /^-?\d{1,19}$/.test(value.text) && value.text !== '-0'

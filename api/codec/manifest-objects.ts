@@ -36,7 +36,7 @@ export function objectsOf(value: unknown, errorPrefix = ''): ManifestObject[] {
   );
 }
 
-/** Returns the offsets at which the JSON objects at the start of the text end. */
+/** If the text starts with a sequence of JSON objects, returns the end offset of each. */
 function jsonEnds(text: string): number[] {
   const ends: number[] = [];
   let depth = 0;

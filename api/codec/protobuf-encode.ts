@@ -71,7 +71,7 @@ function writeMap(writer: Writer, number: number, element: TypeNode, map: Json):
   }
 }
 
-/** Writes a value with its tag. Undefined and null become zero. */
+/** Writes a value with its tag. Undefined and null become the type's zero value. */
 function writeValue(writer: Writer, number: number, node: TypeNode, value: unknown): void {
   switch (node.kind) {
     case 'string':
@@ -101,7 +101,7 @@ function writeValue(writer: Writer, number: number, node: TypeNode, value: unkno
 
 type MessageNode = Exclude<TypeNode, { kind: 'string' | 'bool' | 'int32' | 'int64' | 'float64' | 'bytes' }>;
 
-/** Writes types with their own message format. */
+/** Writes the body of a value that is encoded as a nested message. */
 function writeMessage(writer: Writer, node: MessageNode, value: unknown): void {
   switch (node.kind) {
     case 'struct':
@@ -134,7 +134,7 @@ function writeMessage(writer: Writer, node: MessageNode, value: unknown): void {
 
 const jsonSchema: TypeNode = { kind: 'struct', name: jsonSchemaType, go: 'v1.JSONSchemaProps' };
 
-/** Writes a value that is a JSON schema or `other`. Fields 1 and 2 are (schema, list), or (bool, schema). */
+/** Writes a JSON schema or `other`. Fields 1 and 2 are (bool, schema) if `other` is 'bool', else (schema, list). */
 function writeSchemaOr(writer: Writer, { other }: TypeNode & { kind: 'schemaOr' }, value: unknown): void {
   const isSchema = value !== null && typeof value === 'object' && !Array.isArray(value);
   if (other === 'bool') tag(writer, 1, varint).bool(value === true || isSchema);

@@ -112,7 +112,7 @@ const decodeEmbedded = (bytes: Uint8Array): unknown =>
   hasProtobufPrefix(bytes) ? decodeObject(bytes) : decodeRawJson(bytes);
 
 /**
- * Encodes a watch event for a protobuf stream: a plain WatchEvent without the `k8s\0` prefix and envelope. The object
+ * Encodes a watch event for a protobuf stream: the WatchEvent has no `k8s\0` prefix and no envelope, but the object
  * inside it has both. In the stream, `frame` prefixes each event with its length (four bytes, big-endian).
  */
 export const encodeWatchEvent = (type: string, object: unknown, gvk: GroupVersionKind): Uint8Array =>

@@ -21,7 +21,7 @@ const decimal = /^[-+]?(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i;
 
 /**
  * `no` is false, `0644` is octal, `1_000` and `08` are numbers.
- * Times, `1:30` and numbers that are too large for Go remain strings.
+ * Timestamps, `1:30` and numbers that are too large for Go remain strings.
  */
 export function plainScalar(text: string): Scalar {
   const word = words.get(text);

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { parseYaml, readYamlFile, writeYaml } from './yaml.ts';
 
-/** The values are those of sigs.k8s.io/yaml 1.6. */
+/** YAML scalars, and the values to which sigs.k8s.io/yaml 1.6 parses them. */
 const scalars: Readonly<Record<string, unknown>> = {
   '0400': 256,
   '0644': 420,
@@ -57,7 +57,7 @@ void t.test('parseYaml reads merges, aliases and loose indentation as kubectl do
   t.end();
 });
 
-void t.test('readYamlFile refuses YAML that has no JSON equivalent or would be ignored', (t) => {
+void t.test('readYamlFile refuses YAML that has no JSON equivalent or would lose data', (t) => {
   const levels = Array.from({ length: 9 }, (_, i) => `l${i + 1}: &l${i + 1} [${`*l${i},`.repeat(9)}]`);
   const cases: readonly (readonly [string, RegExp])[] = [
     ['a: *x', /unknown anchor 'x'/],

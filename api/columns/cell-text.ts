@@ -31,7 +31,7 @@ function requirementText(requirement: LabelSelectorRequirement): string {
   return forms[requirement.operator] ?? '<error>';
 }
 
-/** Formats a selector in the syntax of `-l`: `app=a,tier in (x,y)`. Returns `empty` if it selects everything. */
+/** Formats a selector in the syntax of `-l`: `app=a,tier in (x,y)`. Returns `empty` for an empty selector. */
 export function selectorText(selector: LabelSelector | undefined, empty = none): string {
   if (selector === undefined || selector === null) return none;
   const terms: [string, string][] = Object.entries(selector.matchLabels ?? {}).map(([key, value]) => [

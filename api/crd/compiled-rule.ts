@@ -10,7 +10,7 @@ import { validations, type SchemaProps, type ValidationRule } from './schema-pro
 export interface CompiledRule {
   readonly rule: ValidationRule;
   readonly program?: Program;
-  /** the reason if the rule is invalid */
+  /** why the rule is invalid; absent for a valid rule */
   readonly error?: string;
   readonly message?: Program;
   readonly messageError?: string;

@@ -53,14 +53,14 @@ void t.test('withNames accepts only names that are unused in the group', (t) => 
   t.end();
 });
 
-void t.test('withCondition keeps the time if the status does not change', (t) => {
+void t.test('withCondition keeps lastTransitionTime if the status does not change', (t) => {
   const one = withCondition({}, { type: 'A', status: 'True', reason: 'x' }, now);
   const two = withCondition(one, { type: 'A', status: 'True', reason: 'y' }, '2026-02-02T00:00:00Z');
   t.hasStrict(two.conditions, [{ reason: 'y', lastTransitionTime: now }]);
   t.end();
 });
 
-void t.test('withEstablished waits until a placeholder for the CA bundle is gone', (t) => {
+void t.test('withEstablished does not establish a CRD while its caBundle is a placeholder', (t) => {
   const foo = accepted(definition('foos', 'Foo'));
   const webhook = { conversionReviewVersions: ['v1'], clientConfig: { caBundle: 'Cg==' } };
   const spec = { ...foo.spec, conversion: { strategy: 'Webhook', webhook } };

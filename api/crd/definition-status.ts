@@ -1,4 +1,4 @@
-/** Computes a definition's status: its accepted names, and whether it is served. Pure. */
+/** Computes a CRD's status: its accepted names, and whether it is served. Pure. */
 import { deepEqual, semanticEqual } from '../meta/deep-equal.ts';
 import { goQuote } from '../meta/go-text.ts';
 import type {
@@ -38,7 +38,7 @@ export function withCondition(
   };
 }
 
-/** Collects the accepted names of other definitions in the group. */
+/** Collects the accepted names of the other CRDs in the API group. */
 function namesInUse(others: readonly CustomResourceDefinition[]): { resources: Set<string>; kinds: Set<string> } {
   const resources = new Set<string>();
   const kinds = new Set<string>();
@@ -58,7 +58,7 @@ interface Naming {
   readonly conflict: { readonly reason: string; readonly message: string } | undefined;
 }
 
-/** Accepts each requested name, unless another definition of the group has it. */
+/** Accepts each requested name, unless another CRD in the API group already uses it. */
 function settleNames(definition: CustomResourceDefinition, others: readonly CustomResourceDefinition[]): Naming {
   const { resources, kinds } = namesInUse(others);
   const wanted = definition.spec.names;
@@ -99,7 +99,7 @@ const sameCondition = (one: Condition | undefined, other: Condition): boolean =>
 export const areNamesAccepted = ({ spec, status }: CustomResourceDefinition): boolean =>
   semanticEqual(spec.names, status?.acceptedNames);
 
-/** Returns the status after its names are checked; undefined if it has not changed. `others` are in the same group. */
+/** Checks the names against `others`, the API group's other CRDs. Returns the new status; undefined if unchanged. */
 export function withNames(
   definition: CustomResourceDefinition,
   others: readonly CustomResourceDefinition[],

@@ -112,7 +112,7 @@ const numberFormats: Readonly<Record<string, readonly string[]>> = {
   number: ['float', 'double'],
 };
 
-/** Returns the format that applies to values of this type; '' if it is unknown and so ignored. */
+/** Returns `format` if we check it for values of this type, and otherwise ''. */
 export function effectiveFormat(type: string | undefined, format: string | undefined): string {
   if (format === undefined || format === '') return '';
   if (type === undefined || type === '' || type === 'string') {

@@ -50,7 +50,7 @@ function literal(text: string): unknown {
   return trimmed !== '' && !Number.isNaN(Number(trimmed)) ? Number(trimmed) : trimmed;
 }
 
-/** Returns the end of the bracket at `start`. Quotes and parentheses can contain brackets. */
+/** Returns the index of the `]` that closes the `[` at `start`, or -1. Skips quoted and nested brackets. */
 function bracketEnd(text: string, start: number): number {
   let quote = '';
   let depth = 0;
@@ -91,7 +91,7 @@ export function parseJsonPath(text: string): JsonPath | undefined {
   return steps;
 }
 
-/** Returns all values at the path; none if a part of it does not exist. */
+/** Returns all values at the path, or an empty array if the path does not exist. */
 export function findByJsonPath(value: unknown, path: JsonPath): unknown[] {
   let found: unknown[] = [value];
   for (const step of path) found = found.flatMap((each) => follow(each, step));

@@ -1,4 +1,4 @@
-/** Checks a definition's CEL rules: each must compile, and may use `oldSelf` only where an old value can be found. */
+/** Checks a CRD's CEL rules: each must compile, and may use `oldSelf` only where an old value can be found. */
 import { shapeOf } from '../cel/schema-shape.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';

@@ -1,6 +1,4 @@
-/**
- * Limits the cost of a definition's rules. A definition is refused if its rules are too expensive.
- */
+/** Estimates the cost of a CRD's CEL validation rules. The CRD is refused if they are too expensive. */
 import type { Program } from '../cel/cel.ts';
 import { estimateCost } from '../cel/checking/cost-estimate.ts';
 import type { Shape } from '../cel/schema-shape.ts';

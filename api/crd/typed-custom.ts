@@ -83,7 +83,7 @@ function mapOf(schema: SchemaProps, isResource: boolean, isOpen: boolean): MapSc
   };
 }
 
-/** Returns the typed schema of a custom kind. Without a schema, it is deduced from the values. */
+/** Returns the typed schema of a custom kind. If `schema` is undefined, types are deduced from an object's values. */
 export function typedCustomSchema(schema: SchemaProps | undefined): TypedSchema {
   return { map: mapOf(schema ?? {}, true, schema === undefined || schema[preserve] === true) };
 }

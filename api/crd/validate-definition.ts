@@ -1,4 +1,4 @@
-/** Validates CustomResourceDefinitions with the errors of Kubernetes' apiextensions server. */
+/** Validates CustomResourceDefinitions and reports the same errors as Kubernetes' apiextensions server. */
 import { deepEqual } from '../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label, isDns1123Subdomain, nameIsDnsSubdomain, type NameCheck } from '../meta/names.ts';
@@ -28,7 +28,7 @@ type Version = CustomResourceDefinitionVersion;
 const schemaOfVersion = (version: Version): SchemaProps | undefined =>
   version.schema?.openAPIV3Schema as SchemaProps | undefined;
 
-/** Replaces null with an empty list. A body without versions decodes to null. */
+/** An omitted `spec.versions` decodes to null; this replaces it with an empty list. */
 const withVersions = (definition: Definition): Definition => {
   const versions = (definition.spec.versions as Version[] | null) ?? [];
   return { ...definition, spec: { ...definition.spec, versions } };

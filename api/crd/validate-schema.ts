@@ -1,4 +1,4 @@
-/** Validates the types, extensions and rules of a CRD's schema. validate-structural.ts checks that it is structural. */
+/** Validates a CRD schema's types, x-kubernetes-* fields and CEL rules. See also validate-structural.ts. */
 import { forbidden, invalid, notSupported, required, type FieldError } from '../meta/field-error.ts';
 import { findField } from './field-path.ts';
 import {
@@ -21,11 +21,11 @@ export interface SchemaPlace {
   readonly path: string;
   /** the reason why defaults are forbidden here; undefined if they are allowed */
   readonly noDefaults: string | undefined;
-  /** true below kind, apiVersion or metadata of a resource */
+  /** true inside a resource's `kind`, `apiVersion` or `metadata` field */
   readonly insideMeta: boolean;
   /** set where `oldSelf` is forbidden: the path of the outermost list whose items cannot be matched with old items */
   readonly uncorrelatable: string | undefined;
-  /** false below allOf, anyOf, oneOf and not, where rules are ignored */
+  /** false inside `allOf`, `anyOf`, `oneOf` and `not`, where CEL rules are ignored */
   readonly hasRules: boolean;
   readonly isRoot: boolean;
 }

@@ -22,7 +22,7 @@ void t.test('nextTimeMs finds the same times as robfig/cron', (test) => {
     ['30 2 * * *', 'Europe/Berlin', '2026-03-28T12:00:00Z', '2026-03-30T00:30:00Z'],
     // clocks go back at 3:00: 2:30 occurs twice
     ['30 2 * * *', 'Europe/Berlin', '2026-10-25T00:30:00Z', '2026-10-25T01:30:00Z'],
-    // midnight does not exist
+    // clocks go forward at 0:00: that day has no midnight
     ['0 0 * * *', 'Africa/Cairo', '2026-04-23T12:00:00Z', '2026-04-24T21:00:00Z'],
   ];
   for (const [text, zone, after, next] of cases) {
@@ -46,12 +46,12 @@ void t.test('parseCronSchedule refuses the names of inherited properties', async
     );
 });
 
-void t.test('nextTimeMs finds the start of a month from each hour of the month before, in which clocks change', (t) => {
+void t.test('nextTimeMs finds the 1st of a month from any hour of a preceding month with a DST change', (t) => {
   const cases = [
     ['0 0 1 4 *', 'Europe/Berlin', '2026-03-31T22:00:00Z'],
-    ['0 0 1 4 *', 'Europe/Berlin', '2024-03-31T22:00:00Z'], // on the month's last day
+    ['0 0 1 4 *', 'Europe/Berlin', '2024-03-31T22:00:00Z'], // clocks change on the month's last day
     ['0 0 1 11 *', 'Europe/Berlin', '2026-10-31T23:00:00Z'],
-    ['0 0 1 11 *', 'Australia/Lord_Howe', '2026-10-31T13:00:00Z'], // by half an hour
+    ['0 0 1 11 *', 'Australia/Lord_Howe', '2026-10-31T13:00:00Z'], // clocks change by half an hour
   ] as const;
   const hourMs = 3_600_000;
   for (const [text, zone, due] of cases) {

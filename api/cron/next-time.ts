@@ -27,7 +27,7 @@ export function nextTimeMs(schedule: CronSchedule, afterMs: number, processZone:
 /** Returns how far we can jump without missing a match; 0 if this minute matches. */
 function untilCandidateMs(schedule: CronSchedule, local: Date): number {
   const toNextHour = hourMs - local.getUTCMinutes() * minuteMs;
-  // Jump only to 21:00 and then hour by hour, because a daylight saving change can shorten the day.
+  // To reach the next day, jump to 21:00 and then hour by hour, because a daylight saving change can shorten the day.
   const toNextDay = Math.max(toNextHour, toNextHour + (20 - local.getUTCHours()) * hourMs);
   if (!schedule.months.has(local.getUTCMonth() + 1)) {
     const days = new Date(Date.UTC(local.getUTCFullYear(), local.getUTCMonth() + 1, 0)).getUTCDate();

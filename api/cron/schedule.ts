@@ -5,9 +5,9 @@
 import { lookupTable } from '../../base/lookup-table.ts';
 import { goDurationMs } from '../../base/time/go-duration.ts';
 
-/** A parsed schedule in the zone's local time. */
+/** A parsed schedule. Its fields refer to local time in the schedule's time zone. */
 export interface CronSchedule {
-  /** the zone of `CRON_TZ=…` before the expression */
+  /** the time zone, if the expression starts with `CRON_TZ=…` */
   readonly zone?: string;
   /** the interval of `@every`, which counts from the previous run */
   readonly everyMs?: number;

@@ -1,6 +1,6 @@
 import { memoized } from '../../base/memoized.ts';
 
-/** True for names of the IANA database. Its names are case-sensitive, unlike those of Intl. */
+/** True if `name` is an IANA time zone. Unlike Intl, this check is case-sensitive. */
 export function isTimeZone(name: string): boolean {
   if (/^[+\-\d]/.test(name)) return false;
   try {

@@ -22,11 +22,11 @@ export interface KindRules<T> {
    * objects have no generation.
    */
   readonly generationOf?: readonly string[] | 'all';
-  /** without this feature, objects have no generation */
+  /** if this feature gate is off, objects have no generation */
   readonly generationFeature?: Feature;
   /** the generation of a new object; default 1 */
   readonly firstGeneration?: 0 | 1;
-  /** a PUT without a resourceVersion overwrites; default true */
+  /** a PUT without a resourceVersion overwrites the stored object; default true */
   readonly unconditionalUpdate?: boolean;
   /** a PUT creates an object that does not exist; default false */
   readonly createOnUpdate?: boolean;
@@ -76,8 +76,8 @@ export interface KindRules<T> {
   /** like `prepareForUpdate`, for other subresources */
   readonly prepareForSubresource?: Readonly<Record<string, (object: T, old: T, context: WriteContext) => void>>;
   /**
-   * Fields that a request cannot change, so its manager does not own them. Keyed by subresource, with '' for the object
-   * itself. Default: `status` for the object, `spec` for its status.
+   * Fields that a request cannot change, so its field manager does not own them. Keyed by subresource, with '' for the
+   * object itself. Default: `status` for the object, `spec` for its status.
    */
   readonly resetFields?: Readonly<Record<string, readonly string[]>>;
 
@@ -104,7 +104,7 @@ export interface KindRules<T> {
   readonly sharedParts?: readonly [taker: readonly string[], owner: readonly string[]];
   /** converts to and from the stored version, if that may differ from this version */
   readonly conversion?: Conversion;
-  /** the version that the real server stores, if we do not serve that version: `apiextensions.k8s.io/v1beta1` */
+  /** the version that kube-apiserver stores, if we do not serve that version: `apiextensions.k8s.io/v1beta1` */
   readonly storageVersion?: string;
   readonly scale?: ScaleAccess<T>;
 
@@ -133,7 +133,7 @@ export interface Conversion {
   readonly group: string;
   readonly version: string;
   readonly kind: string;
-  /** `replaced` is the stored object before a change. Fields that this version lacks keep their stored values */
+  /** On an update, `replaced` is the old stored object. Fields that this version lacks keep their stored values */
   toStored(object: KubeObject, replaced?: KubeObject): KubeObject;
   fromStored(object: KubeObject): KubeObject;
 }

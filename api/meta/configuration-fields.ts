@@ -7,14 +7,14 @@ export const fieldsOf = (value: unknown): Fields => (isObject(value) ? value : {
 export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 export const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
-/** Allowed fields by path; `[]` stands for the items of a list. */
+/** A tree of allowed field names. The key `[]` stands for the items of a list, and `true` allows any value. */
 export interface Shape {
   readonly [field: string]: Shape | true;
 }
 
 /**
- * Returns the paths of the fields that the shape lacks, such as `jwt[0].isuer`. That includes the fields of a map that
- * should be a list, and the items of a list that should be a map.
+ * Returns the paths of the fields that `known` does not allow, such as `jwt[0].isuer`. That includes the fields of a
+ * map that should be a list, and the items of a list that should be a map.
  */
 export function unknownFields(value: unknown, known: Shape | true | undefined, path = ''): string[] {
   if (known === true) return [];

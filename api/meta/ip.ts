@@ -32,7 +32,7 @@ export function validateIp(text: string, path: string, unchanged: readonly strin
   return errors;
 }
 
-/** Also requires the canonical form of RFC 5952, as newer API fields do. */
+/** Like `validateIp`, but also requires the canonical form of RFC 5952, as newer API fields do. */
 export function validateCanonicalIp(text: string, path: string): FieldError[] {
   const errors = validateIp(text, path);
   const ip = parseIp(text);
@@ -79,7 +79,7 @@ export function validateEndpointIp(text: string, path: string): FieldError[] {
 
 export const cidrFamily = (text: string): 'IPv4' | 'IPv6' | undefined => ipFamily(text.split('/')[0] ?? '');
 
-/** Also requires the canonical form of RFC 5952, as newer API fields do. */
+/** Like `validateCidr`, but also requires the canonical form of RFC 5952, as newer API fields do. */
 export function validateCanonicalCidr(text: string, path: string): FieldError[] {
   const errors = validateCidr(text, path);
   const parsed = parseCidr(text);

@@ -15,7 +15,7 @@ void t.test('JSON that is not a built-in kind round-trips exactly, including lar
   t.end();
 });
 
-void t.test('integers of built-in kinds are numbers that fit an int64, except in embedded objects', (t) => {
+void t.test('built-in kinds round a large integer to a number within int64; embedded objects keep it exact', (t) => {
   const head = '"apiVersion":"apps/v1","kind":"ControllerRevision"';
   const { revision, data } = parseObject(`{${head},"revision":9223372036854775807,"data":{"a":9007199254740993}}`);
   t.equal(JSON.stringify(revision), '9223372036854775000');

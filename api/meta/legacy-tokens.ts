@@ -10,5 +10,5 @@ export const invalidSinceLabel = 'kubernetes.io/legacy-token-invalid-since';
 /** the ConfigMap in kube-system that holds the date when tracking began */
 export const trackingConfigMap = 'kube-apiserver-legacy-service-account-token-tracking';
 
-/** `2026-01-31` */
+/** Formats a time as a UTC date, such as `2026-01-31`. */
 export const dateOf = (ms: number): string => new Date(ms).toISOString().slice(0, 10);

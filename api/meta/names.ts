@@ -32,7 +32,7 @@ const byteLength = (text: string): number => {
   let bytes = text.length;
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i);
-    // a surrogate pair has two units and four bytes
+    // a surrogate pair takes four UTF-8 bytes, so each half counts as two
     if (code > 0x7f) bytes += code > 0x7ff && (code < 0xd800 || code > 0xdfff) ? 2 : 1;
   }
   return bytes;
@@ -190,7 +190,7 @@ export function isPortName(value: string): string[] {
   return errors;
 }
 
-/** Checks a name, or with `prefix` a generateName, whose suffix is not generated yet. */
+/** Checks a name. If `prefix` is true, the name is a `generateName` prefix, which has no suffix yet. */
 export type NameCheck = (name: string, prefix: boolean) => string[];
 
 /** A prefix may end with a hyphen, because a generated suffix follows. */

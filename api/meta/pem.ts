@@ -1,6 +1,6 @@
-/** Parses PEM strings from clients in linear time. */
+/** Parses PEM. It takes linear time, because the input comes from clients. */
 export interface PemBlock {
-  /** `CERTIFICATE` */
+  /** such as `CERTIFICATE` */
   readonly type: string;
   /** the text between the BEGIN and END lines */
   readonly body: string;

@@ -3,7 +3,7 @@ import { parseIp } from './ip.ts';
 
 const badEscape = /%(?![\da-f]{2})/i;
 const userInfo = /^[\w.:~!$&'()*+,;=%@-]*$/;
-/** Only `%` and bytes outside ASCII may be escaped in a host. */
+/** Matches what a host must not contain: certain characters, and percent-escapes of ASCII characters other than `%`. */
 const badInHost = /[ #[\\^`{|}]|%(?!25)[0-7]/;
 
 function isHost(host: string, scheme: string): boolean {
@@ -20,7 +20,7 @@ function isHost(host: string, scheme: string): boolean {
 export function isRequestUri(text: string): boolean {
   if (/[^\x20-\x7e\u0080-\uffff]/.test(text)) return false;
   const [, scheme, rest = ''] = /^(?:([a-z][a-z\d+.-]*):)?([^?]*)/i.exec(text) ?? [];
-  // Go checks neither the query nor the rest of a URI such as `mailto:a@b`
+  // Go does not check the query, or the part after the scheme of an opaque URI such as `mailto:a@b`
   if (!rest.startsWith('/')) return scheme !== undefined || text === '*';
   if (badEscape.test(rest)) return false;
   const [, authority] = /^\/\/([^/]*)/.exec(rest) ?? [];

@@ -60,7 +60,7 @@ export const successStatus = (details: StatusDetails): Status => ({
   details,
 });
 
-/** `deployments.apps`, `pods` */
+/** Returns the name with its API group, such as `deployments.apps` or `pods`. */
 export const qualified = (of: GroupResource | GroupKind): string => {
   const name = 'resource' in of ? of.resource : of.kind;
   return of.group === '' ? name : `${name}.${of.group}`;
@@ -187,7 +187,7 @@ export const newServiceUnavailable = (message: string): StatusError =>
 export const newInternalError = (message: string): StatusError =>
   new StatusError(500, 'InternalError', `Internal error occurred: ${message}`, { causes: [{ message }] });
 
-/** Stored objects of a list cannot be decrypted or decoded. `values` must not be empty. */
+/** The response to a list if some stored objects cannot be decrypted or decoded. `values` must not be empty. */
 export function newStorageReadError(
   of: GroupResource,
   place: string,

@@ -21,7 +21,7 @@ const fromEnd = /\/-\d+(\/|$)/;
 const isInside = (path: string, outer: string): boolean => path !== outer && path.startsWith(`${outer}/`);
 
 /**
- * Converts indexes from the end of a list, which Kubernetes supports: `/spec/containers/-1` is the last item, and
+ * Resolves negative list indexes, which Kubernetes supports: `/spec/containers/-1` is the last item, and
  * adding there appends. For a list of three items: `/list/-1` → `/list/2`, or `/list/3` to add.
  */
 function countedFromStart(document: unknown, pointer: string, adds: boolean): string {
@@ -45,8 +45,8 @@ function countedFromStart(document: unknown, pointer: string, adds: boolean): st
 }
 
 /**
- * True if the pointer points to a missing member.
- * Kubernetes' library treats it as null: it can be replaced, and a test for null passes.
+ * True if the pointer names a key that its parent object lacks. Kubernetes' library treats the missing value as null:
+ * `replace` succeeds, and so does a `test` for null.
  */
 function isAbsentMember(document: unknown, pointer: string): boolean {
   const end = pointer.lastIndexOf('/');

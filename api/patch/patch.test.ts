@@ -12,7 +12,7 @@ import { applyStrategicPatch } from './strategic.ts';
 type Json = Record<string, unknown>;
 const pod = 'io.k8s.api.core.v1.Pod';
 
-/** Nulls are dropped when the result is decoded. */
+/** Removes nulls, as the server does when it decodes the result of a patch. */
 const withoutNulls = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(withoutNulls);
   if (value === null || typeof value !== 'object') return value;
@@ -214,7 +214,7 @@ void t.test('move and copy in a JSON patch do not clone the document', (t) => {
     { op: 'copy', from: '/a/0', path: '/b' },
   ];
   let result: unknown;
-  // fast-json-patch clones through JSON text
+  // fast-json-patch clones with JSON.parse, so count those calls
   t.equal(
     countCalls(JSON, 'parse', () => (result = applyJsonPatch({ a: [1, 2] }, patch))),
     0,

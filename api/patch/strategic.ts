@@ -29,7 +29,7 @@ interface PatchRule {
   readonly replaces: boolean;
   readonly merges: boolean;
   readonly mergeKey: string;
-  /** the type of the field, or of its items if it is a list; undefined below maps and free-form values */
+  /** the type of the field, or of its items if it is a list; undefined if unknown, as inside free-form values */
   readonly node: TypeNode | undefined;
 }
 
@@ -58,7 +58,7 @@ export function applyStrategicPatch(original: Json, patch: unknown, typeName: st
   return mergeMap(clone(original), clone(patch), { kind: 'struct', name: typeName, go: '' });
 }
 
-/** Merges `patch` into `original` and returns it. Changes both. */
+/** Merges `patch` into `original` and returns the result. Mutates both arguments. */
 function mergeMap(original: Json, patch: Json, node: TypeNode | undefined): Json {
   const directed = getOwn(patch, directive);
   if (directed !== undefined) {
@@ -105,7 +105,7 @@ function afterPrefix(key: string, prefix: string): string {
   throw newBadRequest(`invalid patch format of ${list} list`);
 }
 
-/** Removes the keys of `original` that `$retainKeys` does not name. The patch may set only named keys. */
+/** Removes the keys of `original` that `$retainKeys` does not name. Throws if the patch sets such a key. */
 function applyRetainKeys(original: Json, patch: Json): void {
   const names = getOwn(patch, retainKeys);
   if (names === undefined) return;

@@ -15,7 +15,7 @@ export interface CheckedPod {
 
 export type CheckFunction = (pod: CheckedPod) => Violation | undefined;
 
-/** A rule of the standards with its versions. Each version applies from the Kubernetes minor version `since` on. */
+/** A Pod Security Standards rule. Each of its `versions` applies from the Kubernetes minor version `since` on. */
 export interface Check {
   readonly id: string;
   readonly level: 'baseline' | 'restricted';
@@ -24,7 +24,7 @@ export interface Check {
   readonly overrides?: string;
 }
 
-/** Returns `"a", "b"` without escaping. */
+/** Formats a list as `"a", "b"`. It does not escape the items. */
 export const quoted = (items: readonly string[]): string => items.map((item) => `"${item}"`).join(', ');
 export const sorted = (items: Iterable<string>): string[] => [...new Set(items)].sort();
 export const plural = (count: number, one: string, many = `${one}s`): string => (count === 1 ? one : many);

@@ -15,7 +15,7 @@ import {
   type Violation,
 } from './check.ts';
 
-/** Skips a check for Windows, which does not support these fields. */
+/** Skips a check for Windows pods, which do not support the fields that it checks. */
 const exceptWindows =
   (check: CheckFunction): CheckFunction =>
   (pod) =>

@@ -1,4 +1,4 @@
-/** Reads the tag of image references, on which the pull policy depends. */
+/** Reads the tag of an image reference. The default imagePullPolicy depends on the tag. */
 const pathComponent = '[a-z0-9]+(?:(?:\\.|_|__|-+)[a-z0-9]+)*';
 const pathPattern = new RegExp(`^${pathComponent}(?:/${pathComponent})*$`);
 const domainPattern =
@@ -6,7 +6,7 @@ const domainPattern =
 const digestPattern = /^[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,}$/;
 const tagPattern = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$/;
 
-/** Returns the tag; `latest` without tag and digest; '' with only a digest, or for an invalid reference. */
+/** Returns the tag; `latest` if there is neither tag nor digest; '' if there is only a digest or `image` is invalid. */
 export function imageTag(image: string): string {
   if (image.length > 1024 || /^[a-f0-9]{64}$/.test(image)) return '';
   const at = image.indexOf('@');

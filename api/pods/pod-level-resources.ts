@@ -23,10 +23,10 @@ function defaultLimits(spec: PodSpec, requests: Record<string, string>, limits: 
 }
 
 /**
- * Fills in missing pod-level resources if the pod sets any: first huge page limits from the containers, then requests
- * from the containers' requests or the pod's limits, then the other limits. `fixed` is the feature
- * PodLevelResourcesFixDefaulting. Without it (Kubernetes 1.36), the second step needs a pod-level limit, and the third
- * is skipped.
+ * If the pod sets any pod-level resources, fills in the missing ones: (1) huge page limits, from the containers; (2)
+ * requests, from the containers' requests or the pod's limits; (3) the other limits. `fixed` is the feature gate
+ * PodLevelResourcesFixDefaulting. Without it (Kubernetes 1.36), step 2 runs only if there is a pod-level limit, and
+ * step 3 is skipped.
  */
 export function defaultPodLevelResources(spec: PodSpec, fixed: boolean): void {
   const { resources } = spec;

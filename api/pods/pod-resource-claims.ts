@@ -16,8 +16,8 @@ export interface ClaimOfPod {
 }
 
 /**
- * Returns the claim of an entry of `spec.resourceClaims`. The result is `missing` until the claim is created from its
- * template, and `needless` if the pod's status says that the entry needs no claim.
+ * Returns the ResourceClaim that an entry of `spec.resourceClaims` refers to. The result is `missing` until the claim
+ * is created from its template, and `needless` if the pod's status says that the entry needs no claim.
  */
 export function claimOfEntry(pod: Pod, entry: PodResourceClaim): ClaimOfPod | 'missing' | 'needless' {
   if (entry.resourceClaimName !== undefined) return { name: entry.resourceClaimName, isOwn: false };

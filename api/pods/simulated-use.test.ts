@@ -34,7 +34,7 @@ void t.test('simulatedUse stays within the container’s limits', (t) => {
   t.end();
 });
 
-void t.test('a range rises and falls once per period, based on clock time', (t) => {
+void t.test('usage given as a range rises and falls once per period, based on clock time', (t) => {
   const wave = podWith({ 'kuorum.dev/simulate': 'cpu=100m..900m every=4m' });
   t.strictSame(
     [0, 1, 2, 3, 4].map((minutes) => Math.round(useOf(wave, 0, minutes * minuteMs)[0])),

@@ -30,7 +30,7 @@ const knownUnitsMax = 1_000;
 /** Caches parsed quantities, because thousands of pods use the same few strings. */
 const unitsIn = memoized(knownUnitsMax, readUnits);
 
-/** Returns the quantity in units, or undefined for an invalid or negative one. */
+/** Returns the quantity as a number of CPUs or bytes, or undefined for an invalid or negative one. */
 function readUnits(text: string): number | undefined {
   try {
     const units = Number(parseQuantity(text).nano) / nano;
@@ -97,7 +97,7 @@ export function simulatedCounters(
   };
 }
 
-/** Returns the whole load of a workload, from its annotation. */
+/** Returns the total usage of all pods of a workload, from the text of its `kuorum.dev/load` annotation. */
 export const loadIn = (text: string, nowMs: number): Partial<Use> => useIn(settingsIn(text), nowMs);
 
 /** A container cannot use more than its limits. */

@@ -4,7 +4,7 @@ import { allContainers } from './containers.ts';
 const stopSignals = (spec: PodSpec | undefined): boolean =>
   allContainers({ spec }).some((container) => container.lifecycle?.stopSignal !== undefined);
 
-/** Removes stop signals unless the old object has them, because their feature gate is always off. */
+/** Removes stop signals, because their feature gate is always off. Keeps them if the old object already has any. */
 export function dropStopSignals(spec: PodSpec, old: PodSpec | undefined): void {
   if (!stopSignals(old)) {
     for (const container of allContainers({ spec })) {

@@ -21,7 +21,7 @@ function storageOf({ spec, status }: PersistentVolumeClaim): Quantity | undefine
   return quantityOf(unitsOf(most), most.format);
 }
 
-/** The current and requested attributes classes of the volume. */
+/** The names of the claim's current and requested VolumeAttributesClasses. */
 const attributesClasses = ({ spec, status }: PersistentVolumeClaim): string[] =>
   [
     spec?.volumeAttributesClassName,

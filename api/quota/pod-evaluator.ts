@@ -100,7 +100,7 @@ const isInScope = (scope: ScopedResourceSelectorRequirement, pod: Pod): boolean 
 const hasPodLevel = ({ spec }: Pod): boolean =>
   [spec?.resources?.requests, spec?.resources?.limits].some((list) => Object.keys(list ?? {}).length > 0);
 
-/** `must specify limits.cpu for: a,b; requests.cpu for: a` */
+/** Names the containers that omit a request or limit that the quota needs: `must specify limits.cpu for: a,b`. */
 function problem(names: readonly string[], pod: Pod): string {
   if (hasPodLevel(pod)) return '';
   const missing = new Map<string, Set<string>>();

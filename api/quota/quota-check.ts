@@ -39,7 +39,7 @@ const matches = (quota: ResourceQuota, { evaluator }: QuotaWrite, object: unknow
   evaluator.matching(Object.keys(quota.status?.hard ?? {})).length > 0 &&
   scopesOf(quota).every((scope) => evaluator.isInScope(scope, object));
 
-/** The additional usage of a write, by resource name. An object that enters a quota's scope counts in full. */
+/** The usage that a write adds, by resource. If the object moves into the quota's scope, its whole usage is added. */
 function addedBy(quota: ResourceQuota, write: QuotaWrite): Map<string, Quantity> {
   const { evaluator, object, old, nowMs } = write;
   const usage = evaluator.usage(object, nowMs);

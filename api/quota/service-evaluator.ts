@@ -5,7 +5,7 @@ import { countName, one, type Evaluator } from './evaluator.ts';
 const serviceCount = countName('', 'services');
 const names: ReadonlySet<string> = new Set([serviceCount, 'services', 'services.nodeports', 'services.loadbalancers']);
 
-/** Counts the node ports that the Service will get, because they are not allocated yet. */
+/** Predicts how many node ports the Service will get. They are not allocated yet when the quota is checked. */
 function nodePorts({ spec }: Service): bigint {
   const ports = spec?.ports ?? [];
   if (spec?.type === 'NodePort') return BigInt(ports.length);

@@ -28,7 +28,7 @@ export interface CustomDocument {
   readonly listKind: string;
   /** for example `v1`; absent if the objects are not stored */
   readonly storageVersion?: string | undefined;
-  /** the OpenAPI v3 schema from its definition */
+  /** the OpenAPI v3 schema from the CRD */
   readonly schema: object | undefined;
 }
 
@@ -81,7 +81,7 @@ const inVersion = (info: ResourceInfo, version: string): ResourceInfo => ({
   ),
 });
 
-/** The same resources in versions that are served only when enabled. */
+/** The alpha and beta versions of these resources, which are served only when enabled. */
 export const unstableResources: readonly ResourceInfo[] = unstableVersions.flatMap(
   ({ group, version, resources: names, main = 'v1' }) =>
     resources

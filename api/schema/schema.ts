@@ -8,7 +8,7 @@ import type { FieldFact } from './table.ts';
 
 const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1.';
 
-/** The prefix of a group's type names, if it is not `io.k8s.api.<first label>`. */
+/** The prefix of a group's type names, if it is not `io.k8s.api.<first DNS label of the group>`. */
 const groupPrefixes: Record<string, string> = {
   '': 'io.k8s.api.core',
   'apiextensions.k8s.io': 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions',
@@ -39,7 +39,7 @@ export type TypeNode =
   | { readonly kind: 'int32' | 'int64' | 'float64'; readonly go: string }
   | { readonly kind: 'quantity' | 'time' | 'microTime' | 'duration' | 'intOrString'; readonly go: string }
   | { readonly kind: 'fieldsV1' | 'rawExtension'; readonly go: string }
-  /** a JSON schema or an alternative: a list of schemas, a bool, or a list of names */
+  /** a union of a JSON schema and the type in `other`: a list of schemas, a bool, or a list of strings */
   | { readonly kind: 'schemaOr'; readonly other: 'schemas' | 'bool' | 'strings'; readonly go: string }
   | { readonly kind: 'struct'; readonly name: string; readonly go: string }
   | { readonly kind: 'list'; readonly element: TypeNode; readonly go: string; readonly wrapped: boolean }

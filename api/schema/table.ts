@@ -38,7 +38,7 @@ export interface TypeFact {
 /** Types by their full names (`io.k8s.api.core.v1.Pod`). */
 export type TypeTable = Record<string, TypeFact>;
 
-/** A resource in the discovery of a real server. */
+/** A resource as listed by the discovery API of a real kube-apiserver. */
 export interface ResourceFacts {
   group: string;
   version: string;
@@ -50,6 +50,6 @@ export interface ResourceFacts {
   categories?: string[];
   singularResource?: string;
   subresources?: { name: string; kind: string; group: string; version: string; verbs: string[] }[];
-  /** name, type, format, priority */
+  /** the table columns, each as [name, type, format, priority] */
   columns?: [string, string, string, number][];
 }

@@ -1,6 +1,6 @@
 /**
  * Beta and alpha versions, which a server serves only when enabled (`--runtime-config`).
- * Their types are those of the main version, unless the type table has others.
+ * They reuse the types of the storage version (`main`), unless the type table defines separate types for them.
  */
 export interface UnstableVersion {
   readonly group: string;
@@ -9,10 +9,10 @@ export interface UnstableVersion {
   /** the storage version, which is the one that api/kinds defines; default v1 */
   readonly main?: string;
   /**
-   * the minor version of Kubernetes since which clients get a warning; the API version is removed three releases later
+   * the first minor version of Kubernetes with a deprecation warning. The API version is removed three releases later
    */
   readonly deprecatedIn?: number;
-  /** the warning recommends v1 */
+  /** true if the deprecation warning recommends v1 */
   readonly recommendsV1?: boolean;
 }
 

@@ -57,7 +57,7 @@ export const pathSegment = (path: string, value: string | undefined): FieldError
 const httpPath = "[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+";
 const httpPathRegex = new RegExp(`^${httpPath}$`);
 
-/** `acme.io/foo` */
+/** Checks for a path with a domain prefix, such as `acme.io/foo`. */
 export function domainPrefixedPath(path: string, value: string | undefined): FieldError[] {
   if (!value) return [required(path)];
   const slash = value.indexOf('/');

@@ -31,7 +31,7 @@ const counted = new Set(countedResources);
 
 export const isHugePages = (name: string): boolean => name.startsWith('hugepages-');
 const isQuotaHugePages = (name: string): boolean => /^(requests\.)?hugepages-/.test(name);
-/** Names without a domain, and those of kubernetes.io. */
+/** True for names without a domain prefix, and for names in the kubernetes.io domain. */
 export const isNativeResource = (name: string): boolean => !name.includes('/') || name.includes('kubernetes.io/');
 const isExtended = (name: string): boolean =>
   !isNativeResource(name) && !name.startsWith('requests.') && isQualifiedName(`requests.${name}`).length === 0;

@@ -183,7 +183,7 @@ function validateSource(volume: Volume, path: string): FieldError[] {
   return found === 0 ? [required(path, 'must specify a volume type')] : errors;
 }
 
-/** Also returns the volumes that containers may mount: those without errors. */
+/** Returns the errors, and also the volumes without errors, which are the ones that containers may mount. */
 export function validateVolumes(
   volumes: Volume[] | undefined,
   podName: string | undefined,

@@ -57,7 +57,7 @@ export function volumeMismatch(volume: PersistentVolume, claim: PersistentVolume
 export interface MatchOptions {
   /** limits the search to volumes that this node can use */
   readonly node?: Node;
-  /** limits the search to a volume that is reserved for the claim, because the scheduler chooses among the free ones */
+  /** considers only a volume reserved for the claim. For delayed binding, where the scheduler picks a free volume */
   readonly reservedOnly?: boolean;
   /** the names of volumes that are already taken */
   readonly taken?: ReadonlySet<string>;

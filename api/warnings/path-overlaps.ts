@@ -1,4 +1,4 @@
-/** Finds paths in a volume that overlap. */
+/** Finds overlapping file paths within a volume. */
 import { withoutTrailingSlashes } from '../../base/http/trailing-slashes.ts';
 import type { DownwardAPIVolumeFile, KeyToPath, Volume, VolumeProjection } from '../types/core-v1.ts';
 

@@ -3,7 +3,7 @@ import { AdmissionChain } from '../objects/admission-chain.ts';
 import { type AdmissionPlugin } from '../objects/admission-plugin.ts';
 import { admissionRequest } from './testing/admission-request.ts';
 
-void t.test('AdmissionChain calls the plugins for the resource in order', async (t) => {
+void t.test('AdmissionChain calls, in order, the plugins that apply to the resource', async (t) => {
   const seen: string[] = [];
   const plugin = (name: string, resources?: readonly string[]): AdmissionPlugin => ({
     name,

@@ -116,7 +116,7 @@ const withUid = (namespace: KubeObject): unknown => {
   };
 };
 
-/** The shared variables of all expressions on a request. */
+/** The CEL variables of one request, which all expressions share. */
 export class Activation {
   readonly #subject: Subject;
   readonly #values = new Map<string, CelValue | undefined>();
@@ -157,7 +157,7 @@ export class Activation {
 
 const variablesType = structType('kubernetes.variables');
 
-/** Provides `variables.x`. Each is computed on first use, and is charged to the budget of the policy's expressions. */
+/** Provides `variables.<name>`. Each variable is computed on first use, and counts against the policy's cost budget. */
 export class PolicyVariables extends CelObject {
   readonly type = variablesType;
   readonly #expressions: ReadonlyMap<string, Expression>;

@@ -123,13 +123,13 @@ export const matchResources = async (
 };
 
 /**
- * Policies and webhooks from the API do not apply to requests for admissionregistration.k8s.io, so that administrators
- * can always repair a broken policy or webhook.
+ * Requests for admissionregistration.k8s.io skip the policies and webhooks that are registered as API objects, so that
+ * administrators can always repair a broken policy or webhook.
  */
 export const isExempt = ({ entry }: AdmissionRequest): boolean => entry.info.group === 'admissionregistration.k8s.io';
 
 /**
- * Converts an object to another version, through the stored one. Throws a StatusError if a conversion webhook fails.
+ * Converts to another API version via the storage version. Throws a StatusError if a conversion webhook fails.
  */
 export const inVersion = async (object: KubeObject, from: ResourceEntry, to: ResourceEntry): Promise<KubeObject> => {
   // a Scale is the same for all versions

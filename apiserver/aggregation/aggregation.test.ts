@@ -24,7 +24,7 @@ interface Extension {
   fails: boolean;
   /** if true, the server sends an oversized discovery response */
   floods: boolean;
-  /** if set, runs instead of the response to a discovery request from the client whose CN is `second` */
+  /** if set, a discovery request from the client whose CN is `second` calls this function and gets no response */
   onSecond?: () => void;
   close(): void;
 }
@@ -46,7 +46,7 @@ async function startExtension(ca: TestCa, proxyCa: TestCa): Promise<Extension> {
         response.writeHead(code, { 'content-type': 'application/json', 'x-extension': 'yes' });
         response.end(json(body));
       };
-      // the API server's own requests are not counted
+      // record only proxied client requests, not the API server's own discovery requests
       if (request.url?.startsWith(flunders) === true) asked.push(request);
       const [path = '', query = ''] = (request.url ?? '').split('?');
       if (extension.fails || !(request.socket as TLSSocket).authorized) return answer(500, {});

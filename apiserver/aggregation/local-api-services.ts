@@ -6,7 +6,7 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
 
 export const managedLabel = 'kube-aggregator.kubernetes.io/automanaged';
 
-/** the group without an APIService object */
+/** the only API group that gets no APIService object */
 const excludedGroup = 'apiregistration.k8s.io';
 const definedGroupPriority = 1_000;
 const definedVersionPriority = 100;

@@ -8,7 +8,7 @@ const parentOf = ({ name }: APIResource): string => name.split('/', 1)[0] ?? '';
 
 /**
  * Returns the parent resources that the list omits. For example, metrics adapters list `pods/requests`, but not `pods`.
- * An empty list becomes a resource without a name, which keeps the group and version in discovery.
+ * For an empty list, it returns a nameless placeholder resource, which keeps the group and version in discovery.
  */
 function implied(all: readonly APIResource[]): APIResource[] {
   if (all.length === 0) return [{ name: '', singularName: '', namespaced: false, kind: '', verbs: [] }];

@@ -11,7 +11,7 @@ import type { AuditDecision, AuditStage } from './audit-policy.ts';
 /** Receives events, each as one line of JSON. `write` returns false if the event was lost. */
 export interface AuditSink {
   write(event: string): boolean;
-  /** writes the events that are still waiting */
+  /** flushes the buffered events */
   close(): Promise<void>;
 }
 
@@ -27,7 +27,7 @@ const userInfo = (user: User): object => ({
 });
 
 /**
- * Returns the addresses from the headers, then the connection's remote address. Only the last one cannot be spoofed.
+ * Returns the addresses from the headers, which clients can spoof, followed by the connection's remote address.
  */
 function sourceIps({ headers, remoteAddress }: RequestContext): string[] {
   const listed = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',');

@@ -106,7 +106,7 @@ export class BatchingSink implements AuditSink {
     this.#tokens--;
   }
 
-  /** Sends the buffered events until a batch fails. */
+  /** Sends the buffered events. If a batch fails, the rest are dropped. */
   async close(): Promise<void> {
     this.#stop.abort(new Error('the server is stopping'));
     this.#begin();

@@ -1,6 +1,6 @@
 import type { AuditSink } from './audit-record.ts';
 
-/** Removes the bodies from events that are too long, and marks these events. */
+/** Removes the request and response bodies from oversized audit events, and annotates the events as truncated. */
 export class TruncatingSink implements AuditSink {
   readonly #inner: AuditSink;
   readonly #bytesMax: number;
@@ -22,7 +22,7 @@ export class TruncatingSink implements AuditSink {
   }
 }
 
-/** Returns a sink that writes every event to all `sinks`. It reports a loss if one of them loses the event. */
+/** Returns a sink that writes every event to all `sinks`. Its `write` returns false if any of them drops the event. */
 export const allOf = (sinks: readonly AuditSink[]): AuditSink => ({
   write: (event) => sinks.map((sink) => sink.write(event)).every(Boolean),
   close: async () => {

@@ -1,7 +1,7 @@
 /** Requests without credentials run as `system:anonymous` if that is allowed, and are refused otherwise. */
 export interface AnonymousSettings {
   readonly enabled: boolean;
-  /** the exact paths that allow anonymous requests; default: all. Permissions still apply */
+  /** the exact paths that allow anonymous requests; default: all. Authorization still applies */
   readonly paths?: readonly string[];
 }
 

@@ -7,8 +7,8 @@ import type { User } from '../../api/meta/user.ts';
 import { webSocketToken } from './web-socket-token.ts';
 
 /**
- * Authenticates one kind of bearer token. Its methods return undefined unless the token is a valid token of this kind.
- * The next authenticator is then tried.
+ * Authenticates one kind of bearer token. If a token is invalid or of another kind, its methods return undefined, and
+ * the next authenticator is tried.
  */
 export interface TokenAuthenticator {
   authenticateToken(token: string, audiences?: readonly string[]): Promise<User | undefined> | User | undefined;
@@ -22,7 +22,7 @@ export interface ReviewedToken {
   readonly audiences: readonly string[];
 }
 
-/** Wraps a kind of token that names no audience, so that its tokens are valid only for this server's audiences. */
+/** Wraps an authenticator whose tokens name no audience, so that they are valid only for this server's audiences. */
 export const forAudiences = (own: readonly string[], kind: TokenAuthenticator): TokenAuthenticator => ({
   authenticateToken: (token) => kind.authenticateToken(token),
   reviewToken: async (token, wanted) => {

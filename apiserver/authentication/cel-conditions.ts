@@ -3,7 +3,7 @@ import { fromJson, toJson } from '../../api/cel/json-values.ts';
 import { kubernetesEnvironment } from '../../api/cel/kubernetes-environment.ts';
 import { dynType } from '../../api/cel/types.ts';
 
-/** An expression with one variable. Throws an Error if it does not compile. */
+/** A CEL expression with one variable. The constructor throws if the expression does not compile. */
 export class CelExpression {
   readonly #program: Program;
   readonly #variable: string;

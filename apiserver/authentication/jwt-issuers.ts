@@ -8,7 +8,7 @@ import { JwtAuthenticator, type JwtSettings } from './jwt-authenticator.ts';
 const issuerKey = ({ issuer, discoveryUrl, ca, destination }: IssuerLocation): string =>
   JSON.stringify([issuer, discoveryUrl, ca, destination]);
 
-/** All issuers of the current configuration. After a change, unchanged issuers keep their keys. */
+/** Authenticates tokens of all configured JWT issuers. After a reload, unchanged issuers keep their cached keys. */
 export class JwtIssuers implements TokenAuthenticator {
   readonly #settings: () => readonly JwtSettings[];
   readonly #nowMs: () => number;

@@ -14,7 +14,7 @@ interface CertificateUser {
   readonly validToMs: number;
 }
 
-/** Returns all values. Node has a string for one value, and an array for several. */
+/** Returns the values of a subject attribute. Node.js gives a string for one value, and an array for several. */
 const valuesOf = (value: string | string[] | undefined): string[] =>
   value === undefined ? [] : Array.isArray(value) ? value : [value];
 
@@ -22,7 +22,7 @@ export const isForClients = ({ ext_key_usage: usages }: DetailedPeerCertificate)
   usages === undefined || usages.includes(clientAuthUsage);
 
 /**
- * Returns the last common name, like Go, because approvers and signers also check that one.
+ * Returns the last common name, like Go, because CSR approvers and signers check the last one.
  * If we used the first one, a node could get another identity by putting that name before its own.
  */
 export const commonNameOf = ({ subject }: DetailedPeerCertificate): string => valuesOf(subject?.CN).at(-1) ?? '';
@@ -55,7 +55,7 @@ export class X509Authenticator implements Authenticator {
 
   /**
    * `authorities` is required if the port also accepts certificates from other CAs. `own` returns the PEM of the
-   * certificate that this server currently uses for kubelets. We refuse that certificate: a node could report our
+   * certificate that this server currently presents to kubelets. We refuse that certificate: a node could report our
    * address as its own, and requests proxied to that node would then come back to us and run with our permissions.
    */
   constructor(

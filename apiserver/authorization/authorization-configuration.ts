@@ -81,7 +81,7 @@ function webhookOf(
 
 const isMode = (type: string): type is AuthorizationMode => authorizationModes.some((mode) => mode === type);
 
-/** `targetIn` reads a kubeconfig. Throws an Error with Kubernetes' message. */
+/** Throws Kubernetes' error message if the document is invalid. `targetIn` reads a webhook's kubeconfig. */
 export function readAuthorizationConfiguration(
   document: unknown,
   targetIn: (kubeconfig: string) => WebhookTarget,

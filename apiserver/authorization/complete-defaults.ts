@@ -1,5 +1,5 @@
 /**
- * Adds missing rules to the default roles that an earlier version has stored:
+ * Adds missing rules to the default roles that an earlier release has stored:
  * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation. Pure.
  */
 import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';

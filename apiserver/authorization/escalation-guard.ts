@@ -43,7 +43,7 @@ function withoutGcFields({ metadata, ...rest }: KubeObject): object {
 
 /**
  * True if a write changes only owners and finalizers.
- * Labels matter, because an aggregated role can select a role by its labels and so get its rules.
+ * A change of labels is not exempt, because labels decide which aggregated roles get the role's rules.
  */
 const changesOnlyGcFields = (object: KubeObject, previous: KubeObject | undefined): boolean =>
   previous !== undefined && semanticEqual(withoutGcFields(object), withoutGcFields(previous));

@@ -1,4 +1,4 @@
-/** Pure functions of impersonation: the permissions that it needs, and the resulting identity. */
+/** Pure functions that compute the permissions needed to impersonate a user, and the resulting identity. */
 import { isDns1123Label, isDns1123Subdomain } from '../../api/meta/names.ts';
 import type { User } from '../../api/meta/user.ts';
 import { domainPrefixedPath } from '../../api/validation/field-checks.ts';

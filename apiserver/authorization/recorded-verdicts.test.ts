@@ -1,4 +1,4 @@
-/** e2e/api/authorization.peers.test.ts compares many more cases, and records these verdicts. */
+/** e2e/api/authorization.peers.test.ts records the expected verdicts, and compares many more cases. */
 import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { startTestServer } from '../../testing/api-server.ts';

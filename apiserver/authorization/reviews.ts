@@ -1,4 +1,4 @@
-/** Reviews: resources that are never stored. The server answers a create with the object and its status. */
+/** Review resources, such as TokenReview. They are never stored: a create returns the object with its status set. */
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { newBadRequest, newInvalid } from '../../api/meta/status.ts';
 import type { TokenReviewSpec, UserInfo } from '../../api/types/authentication-v1.ts';

@@ -22,7 +22,7 @@ const isOfKind = (error: unknown, kind: EtcdError['kind']): boolean =>
  * key compacts. If the store is full, it compacts the whole history, so that deleting objects frees space.
  */
 export function startCompactor(client: EtcdClient, prefix: string, log: Log, clock: Clock = systemClock): () => void {
-  /** the revisions of earlier rounds, oldest first */
+  /** the store's revision in each earlier round, oldest first */
   let seen: { readonly revision: number; readonly atMs: number }[] = [];
   let hasReportedDenial = false;
   const currentRevision = async (): Promise<number> => (await client.range({ key: `${prefix}health` })).revision;
@@ -34,7 +34,7 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
       })
       .catch(async (error: unknown) => {
         if (!isOfKind(error, 'denied')) throw error;
-        // Our etcd user may not write the marker key, which is outside the prefix. Each server then compacts by itself.
+        // Our etcd user is denied the marker key, which is outside the prefix. So each server compacts on its own.
         return { succeeded: true, revision: await currentRevision(), current: [] };
       });
   const runRound = async (): Promise<void> => {
@@ -61,7 +61,7 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
       hasReportedDenial = true;
       log.warn(
         {},
-        'our etcd user may not compact; give it the role root, or start etcd with --auto-compaction-retention',
+        'our etcd user has no permission to compact; give it the root role, or start etcd with --auto-compaction-retention',
       );
     }
   };

@@ -10,7 +10,7 @@ function read(object: KubeObject, path: string, wanted: 'int64' | 'string'): unk
   return valueAtPath(object, path);
 }
 
-/** Implements `/scale` of a custom resource with the paths from its definition. */
+/** Implements `/scale` of a custom resource with the field paths that its CRD specifies. */
 export const scaleAccessOf = (paths: CustomResourceSubresourceScale): ScaleAccess<KubeObject> => ({
   replicas: (object) => Number(read(object, paths.specReplicasPath, 'int64') ?? 0),
   statusReplicas: (object) => Number(read(object, paths.statusReplicasPath, 'int64') ?? 0),

@@ -8,7 +8,7 @@ import { cronTabs } from '../testing/custom-definitions.ts';
 import { DefinitionSource } from './definition-source.ts';
 import { nameConverter } from './stored-form.ts';
 
-void t.test('a definition keeps its compiled kinds until its spec changes', (t) => {
+void t.test('the compiled kinds of a CRD are reused until its spec changes', (t) => {
   let stored: CachedObject[] = [];
   const cache = { changes: 0, range: () => stored };
   const source = new DefinitionSource({

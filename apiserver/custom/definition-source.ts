@@ -21,11 +21,9 @@ export interface DefinitionSourceOptions {
   readonly log: Log;
 }
 
-/**
- * The longest wait for the cache to catch up, because the store may have no quorum. After it, we use the stale cache.
- */
+/** How long we wait for the cache to catch up before we use it as it is. The store may have no quorum. */
 const catchUpTimeoutMs = 500;
-/** how long requests wait for the first definitions; then clients must retry */
+/** how long a request waits for the initial list of definitions before it is refused as unavailable */
 const syncTimeoutMs = 500;
 /** `#specs` is pruned when its size exceeds twice the number of definitions plus this slack */
 const specsSlack = 64;

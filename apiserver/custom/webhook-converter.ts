@@ -28,8 +28,8 @@ interface ReviewResponse {
 const shownKind = (object: KubeObject): string => `${object.apiVersion ?? ''}, Kind=${object.kind ?? ''}`;
 
 /**
- * Converts many objects at once with a webhook, which may change everything except the kind and the metadata. Of the
- * metadata, it may change only labels and annotations.
+ * Converts a batch of objects with one call of a conversion webhook. The webhook must keep the kind, and in the
+ * metadata it may change only labels and annotations.
  */
 export class WebhookConverter implements VersionConverter {
   readonly #webhook: WebhookConversion;
@@ -94,8 +94,8 @@ function objectsOf(response: ReviewResponse, uid: string | undefined): unknown[]
 }
 
 /**
- * Returns the converted object with the original metadata, except labels and annotations.
- * Throws if the result is invalid.
+ * Returns the converted object with its original metadata restored. Only labels and annotations come from the webhook.
+ * Throws if the webhook's object is invalid.
  */
 function checked(original: KubeObject, converted: unknown, apiVersion: string): KubeObject {
   if (!isObject(converted)) throw new Error('invalid type, expected an object');

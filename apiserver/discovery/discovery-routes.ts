@@ -20,7 +20,7 @@ export interface DiscoveryOptions {
 
 const aggregatedVersions: readonly AggregatedVersion[] = ['v2', 'v2beta1'];
 
-/** The routes accept all methods, because they also answer for paths that do not exist. */
+/** The routes accept all methods, so that a write to an unknown path gets 404 rather than 405. */
 const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
 
 type Format = 'plain' | AggregatedVersion;
@@ -46,7 +46,7 @@ interface TaggedBody {
   readonly tag: string;
 }
 
-/** Returns a function that serializes the aggregated documents, and caches them until the resources change. */
+/** Returns a function that serializes aggregated discovery, and caches it until the served resources change. */
 function aggregatedBodies(): (served: Served, path: '/api' | '/apis', format: AggregatedVersion) => TaggedBody {
   const written = new Map<string, TaggedBody>();
   return (served, path, format) => {
@@ -69,7 +69,7 @@ function sendNotFound({ served }: DiscoveryOptions, ctx: RequestContext): void {
   ctx.reply.send(404, 'text/plain; charset=utf-8', '404 page not found\n');
 }
 
-/** Returns the plain document of a path such as `/apis/apps/v1`. */
+/** Returns the unaggregated discovery document of a path such as `/apis/apps/v1`. */
 function plainDocument(options: DiscoveryOptions, path: string): object | undefined {
   const [root, group, version, ...rest] = path.split('/').filter((segment) => segment !== '');
   const served = options.served();
@@ -82,7 +82,7 @@ function plainDocument(options: DiscoveryOptions, path: string): object | undefi
   return version === undefined ? apiGroup(served, group) : apiResourceList(served, group, version);
 }
 
-/** Refuses a write, with 405 if the path has a document and 404 if not. */
+/** Refuses a write, with 405 if the path has a discovery document and 404 if not. */
 function refuseWrite(options: DiscoveryOptions, ctx: RequestContext, path: string): void {
   if (plainDocument(options, path) !== undefined) throw newMethodNotAllowed();
   sendNotFound(options, ctx);

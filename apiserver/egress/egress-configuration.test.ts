@@ -116,7 +116,7 @@ void t.test('readEgressConfiguration reads the certificates for a proxy', async 
   t.throws(() => read(proxy('ca', 'key')), /failed to read key pair .*\/key & .*\/key/);
 });
 
-void t.test('the certificate of a proxy must name tlsServerName or the proxy, not the target', async (t) => {
+void t.test('a proxy’s certificate is checked against tlsServerName or its host, not the target', async (t) => {
   const ca = await TestCa.make();
   const { cert, key } = await ca.issue('CN=proxy', { names: ['proxy.test'] });
   const tls = { ca: ca.cert, cert, key };

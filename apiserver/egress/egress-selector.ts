@@ -25,5 +25,5 @@ export type ConnectProxy =
       readonly authorization?: string;
     };
 
-/** The connection to each destination. Missing ones are direct. */
+/** How to reach each destination: through a proxy, or directly, which is the default. */
 export type EgressSelector = Readonly<Partial<Record<Destination, ConnectProxy | 'direct'>>>;

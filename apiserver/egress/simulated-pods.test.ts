@@ -55,7 +55,7 @@ void t.test('the API server never calls simulated pods', async (t) => {
       await eventually('the webhook is in effect', async () => (await create()).status !== 201);
     const answer = await create();
     await admin.request('DELETE', `${configurations}/a`);
-    await eventually('it is gone', async () => (await create()).status === 201);
+    await eventually('the webhook is gone', async () => (await create()).status === 201);
     return answer;
   };
 
@@ -88,7 +88,7 @@ void t.test('the API server never calls simulated pods', async (t) => {
   const api = { group: 'x.example.com', version: 'v1', groupPriorityMinimum: 100, versionPriority: 100 };
   const spec = { ...api, service, insecureSkipTLSVerify: true };
   await mustMake(server, apiServices, { metadata: { name: 'v1.x.example.com' }, spec });
-  await eventually('its condition gives the reason', async () =>
+  await eventually('the APIService reports the reason', async () =>
     isSimulated.test(JSON.stringify((await admin.request('GET', `${apiServices}/v1.x.example.com`)).json['status'])),
   );
 
@@ -107,7 +107,7 @@ void t.test('the API server never calls simulated pods', async (t) => {
     spec: { image: 'i' },
   };
   const create = (): Promise<RestAnswer> => admin.request('POST', crontabs, { body: object });
-  await eventually('it is served', async () => [201, 409].includes((await create()).status));
+  await eventually('CronTabs are served', async () => [201, 409].includes((await create()).status));
   await eventually('the call to the conversion webhook is refused', async () => {
     const { text } = await admin.request('GET', `${crontabs.replace('/v1/', '/v2/')}/a`);
     return /conversion webhook for .* failed: pod default\/hook is simulated/.test(text);

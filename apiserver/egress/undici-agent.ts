@@ -9,7 +9,7 @@ import { openTunnel } from './tunnel.ts';
 export type RequestOptions = Omit<Dispatcher.RequestOptions, 'origin' | 'path' | 'method'> &
   Partial<Pick<Dispatcher.RequestOptions, 'method'>>;
 
-/** Connects through the host's proxy, if it has one. TLS is end-to-end with the server. */
+/** Connects through the proxy that `proxyTo` returns for the target, if any. TLS is end-to-end with the server. */
 export function throughProxy(
   proxyTo: (host: string, port: number | string) => ConnectProxy | undefined,
   options: buildConnector.BuildOptions,

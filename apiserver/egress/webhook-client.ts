@@ -35,7 +35,7 @@ interface Answer {
   readonly retryAfter: string | undefined;
 }
 
-/** An admission webhook can answer with a patch for a whole object, as base64. */
+/** Large, because an admission webhook can answer with a base64-encoded patch that replaces a whole object. */
 const answerBytesMax = 16 * 1024 * 1024;
 /** client-go's limit on retries after a Retry-After. */
 const retriesMax = 10;
@@ -73,7 +73,7 @@ const send = (options: RequestOptions, body: string): Promise<IncomingMessage> =
       resolve(response);
     });
     call.on('error', (error: NodeJS.ErrnoException) => {
-      // the server may have closed the idle connection at the same moment
+      // retry, because the server may have closed the idle connection just as we reused it
       if (call.reusedSocket && error.code === 'ECONNRESET' && !hasResponse) resolve(send(options, body));
       else reject(error);
     });

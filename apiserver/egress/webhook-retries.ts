@@ -2,7 +2,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { systemRandom } from '../../base/random.ts';
 import { WebhookCallFailure } from './webhook-failure.ts';
 
-/** as in kube-apiserver: 500 ms, then 1.5 times longer each time, and up to a fifth more at random */
+/** kube-apiserver's backoff: 500 ms, multiplied by 1.5 after each attempt, plus up to 20% jitter */
 const firstDelayMs = 500;
 const factor = 1.5;
 const jitter = 0.2;

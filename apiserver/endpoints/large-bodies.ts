@@ -1,4 +1,4 @@
-/** Reads large bodies and encodes large objects on another thread. */
+/** Uses a worker thread to decode large request bodies and to encode large objects. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { GroupVersionKind } from '../../api/schema/schema.ts';

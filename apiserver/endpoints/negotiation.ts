@@ -12,7 +12,7 @@ export interface Form {
   /** whether objects are sent whole, as a Table, or as PartialObjectMetadata */
   readonly as: 'object' | 'table' | 'partial';
   readonly pretty: boolean;
-  /** The client does not need managedFields. The JSON of lists and watches leaves them out. */
+  /** true if the client asked to omit managedFields. Applies to lists and watches in JSON */
   readonly slim?: boolean;
 }
 

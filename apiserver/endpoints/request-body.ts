@@ -14,7 +14,7 @@ export function objectOf(ctx: BodyContext, expected: GroupVersionKind, options: 
   return object;
 }
 
-/** Returns the resource's object in the body. */
+/** Like `objectOf`, for the kind of `entry`, which may be a custom resource. */
 export function resourceOf(ctx: BodyContext, entry: ResourceEntry, options: WriteOptions): KubeObject {
   if (entry.custom === undefined) return objectOf(ctx, gvkOf(entry), options);
   const { object, warnings } = entry.custom.kind.decode(ctx.body, mediaTypeOf(ctx), options.fieldValidation);

@@ -64,7 +64,7 @@ export function writeOptions(ctx: BodyContext, kind: string): WriteOptions {
   };
 }
 
-/** Returns the options of a write for webhooks and policies. */
+/** Returns a write's options in the form that admission webhooks and policies receive. */
 export function operationOptions({ query }: Pick<BodyContext, 'query'>): KubeObject {
   const dryRun = query.getAll('dryRun');
   const manager = query.get('fieldManager');
@@ -118,7 +118,7 @@ export function selectorOf(
   try {
     const labels = parseLabelSelector(ctx.query.get('labelSelector') ?? '');
     const fields = parseFieldSelector(ctx.query.get('fieldSelector') ?? '', fieldLabels);
-    // `/api/v1/watch/…/pods/x` watches one object, and was authorized for it
+    // `/api/v1/watch/…/pods/x` was authorized only for that one object, so filter by its name
     const name = ctx.info.verb === 'watch' ? ctx.info.name : '';
     if (labels.empty && fields.empty && name === '') return undefined;
     return (object) =>

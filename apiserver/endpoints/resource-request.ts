@@ -16,12 +16,12 @@ import type { Storage } from '../storage/storage.ts';
 /** the verb that allows deleting unreadable objects */
 export const ignoreReadErrors = 'unsafe-delete-ignore-read-errors';
 
-/** The services for all requests of a server. */
+/** The dependencies that all request handlers of an API server share. */
 export interface EndpointServices extends ObjectServices {
   readonly printer: Printer;
   readonly clock: Clock;
   readonly log: Log;
-  /** throws 403 if the user may not use an additional verb, such as create for a PUT */
+  /** checks a verb other than the request's own, such as `create` for a PUT of a new object; throws 403 if denied */
   authorize(ctx: RequestContext, verb: ResourceVerb | typeof ignoreReadErrors): Promise<void>;
   /** answers a TokenRequest; absent without a signing key */
   readonly mintToken?: (

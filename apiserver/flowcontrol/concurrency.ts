@@ -6,7 +6,7 @@ export interface SeatLimits {
   readonly nominal: number;
   /** the seats that it never lends */
   readonly min: number;
-  /** its seats plus all that it may borrow */
+  /** its nominal seats plus the seats that it may borrow */
   readonly max: number;
 }
 

@@ -16,7 +16,7 @@ export interface LiveObjects<T> {
 export interface FlowControllerOptions {
   readonly schemas: LiveObjects<FlowSchema>;
   readonly levels: LiveObjects<PriorityLevelConfiguration>;
-  /** the number of the server's seats */
+  /** the server's total concurrency limit, in seats */
   readonly seats: number;
   readonly clock: Clock;
   /** returns the number of objects that a list of this resource reads */
@@ -38,7 +38,7 @@ export interface FlowCount {
 
 const objectsPerSeat = 100;
 const listSeatsMax = 10;
-/** the largest share of a level's seats for one request */
+/** the largest share of a priority level's seats that one request may take */
 const seatsFraction = 0.15;
 const borrowPeriodMs = 10_000;
 
@@ -129,7 +129,7 @@ export class FlowController {
     return { schema, level, distinguisher: distinguisherOf(schema, user, info) };
   }
 
-  /** Returns the seats of a request. Long lists need several. */
+  /** Returns how many seats a request takes. A list of many objects takes several. */
   seatsFor({ level }: Classified, info: RequestInfo): number {
     if (level.isExempt || info.name !== '' || (info.verb !== 'list' && info.verb !== 'watch')) return 1;
     const most = Math.min(listSeatsMax, Math.max(1, Math.ceil(level.limits.nominal * seatsFraction)));

@@ -64,7 +64,7 @@ export const flowStage =
 
 const readVerbs: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head']);
 
-/** Limits concurrent reads and writes separately, if priority and fairness is disabled. 0 means no limit. */
+/** Used if API Priority and Fairness is disabled. Limits concurrent reads and writes separately; 0 means no limit. */
 export function inFlightStage(readsMax: number, changesMax: number): Stage {
   let reads = 0;
   let changes = 0;

@@ -25,7 +25,7 @@ interface Queue {
   readonly waiting: Waiting[];
   executing: number;
   seatsInUse: number;
-  /** the seat-milliseconds that this queue has used, comparable among the queues of the level */
+  /** the seat-milliseconds that this queue has used; only meaningful relative to the level's other queues */
   virtualWork: number;
 }
 

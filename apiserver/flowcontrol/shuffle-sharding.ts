@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 
 /**
- * Returns the queues that a flow may use: `handSize` different ones of `queues`, always the same for the same flow.
+ * Returns the `handSize` distinct queues, out of `queues`, that a flow may use. A flow always gets the same ones.
  * Two flows rarely share all of them, so a flow that fills its queues does not block the others.
  *
  *     dealHand('tenant-a', 64, 4) → [17, 3, 40, 58]

@@ -19,7 +19,7 @@ const text = 'text/plain; charset=utf-8';
 const checkTimeoutMs = 5000;
 
 export interface HealthOptions {
-  /** the current checks; hooks may add theirs while the server starts */
+  /** the current checks; post-start hooks may add checks while the server starts */
   readonly checks: () => readonly HealthCheck[];
   readonly log: Log;
   /** resolves after `ms` milliseconds; the signal cancels it */

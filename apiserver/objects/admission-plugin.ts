@@ -25,7 +25,7 @@ export interface AdmissionRequest {
   readonly options?: KubeObject;
   /** sends the client a warning, without refusing the request */
   readonly warn?: (text: string) => void;
-  /** adds to the audit event of the request */
+  /** adds an annotation to the request's audit event */
   readonly annotate?: (key: string, value: string) => void;
   /** in the mutating phase: records which plugins must run again */
   readonly reinvocation?: Reinvocation;

@@ -61,7 +61,7 @@ export async function changeObject(
 }
 
 interface NextVersion extends Change {
-  /** the response, if this change removes the object */
+  /** if this change removes the object: its final state, for the response */
   readonly last?: KubeObject;
 }
 
@@ -97,7 +97,7 @@ async function nextVersion(
   return { object: toStored(entry, complete, stored), ...reserved, keepsManagers: write.keepsManagers };
 }
 
-/** Adds the defaults and the managers of the fields. */
+/** Adds the defaults and managedFields. */
 async function withDefaults(
   write: ObjectWrite,
   live: KubeObject,

@@ -10,7 +10,7 @@ const disruptedPodsMax = 2000;
 const retrySeconds = 10;
 const refusal = "Cannot evict pod as it would violate the pod's disruption budget.";
 
-/** Adds the reason of the budget's refusal to `error`. */
+/** Adds a cause to `error` that explains why the budget refuses the eviction. */
 function withBudgetCause(error: StatusError, message: string): StatusError {
   const causes = [...(error.details?.causes ?? []), { reason: 'DisruptionBudget', message }];
   return new StatusError(error.code, error.reason, error.message, { ...error.details, causes });

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 
 /**
  * If policies or webhooks have changed an object, mutating admission runs once more.
- * Policies and webhooks run again only if they request it (`IfNeeded`) and have not seen the change.
+ * In that second round, a policy or webhook runs only if it asks for that (`IfNeeded`) and has not seen the change.
  */
 export class Reinvocation {
   #again = false;

@@ -14,7 +14,7 @@ import type { ObjectCodec } from '../storage/object-codec.ts';
 import { ResourceStore } from '../storage/resource-store.ts';
 import { WatchCache } from '../storage/watch-cache.ts';
 
-/** Returns `/registry/` for `registry` and `/registry/`. */
+/** Normalizes the slashes of an etcd prefix: `registry` → `/registry/`. */
 export const keyPrefixOf = (etcdPrefix: string): string => `/${etcdPrefix.split('/').filter(Boolean).join('/')}/`;
 
 interface CustomStorage {
@@ -24,12 +24,12 @@ interface CustomStorage {
 
 /**
  * The storage of every resource. All versions of a built-in resource share one watch cache.
- * Each version of a custom resource has its own, as long as its definition stays the same.
+ * Each version of a custom resource has its own, which is replaced when the CRD changes.
  */
 export class Storages {
   readonly #byPath = new Map<string, Storage>();
   readonly #custom = new Map<string, CustomStorage>();
-  /** A request can outlast its definition. It then gets that definition's storage, whose cache has stopped. */
+  /** If a CRD changes or is deleted during a request, the request keeps the old storage, whose cache has stopped. */
   readonly #byCodec = new WeakMap<ObjectCodec, Storage>();
   readonly #make: (path: string, codec?: ObjectCodec) => Storage;
   readonly #clock: Clock;
@@ -46,7 +46,7 @@ export class Storages {
     this.#make = (path, codec) => {
       const prefix = `${this.prefix}${path}/`;
       const cache = new WatchCache({ client, prefix, clock, log, ...(codec && { codec }) });
-      // Each version of a custom resource caches its own form of the same keys, so it needs its own lookups.
+      // Each version of a custom resource caches its own form of the same keys, so it cannot share `latest`.
       const versions = codec === undefined ? latest : new LatestVersions(client);
       const store = new ResourceStore(client, cache, versions, fence, codec);
       return { prefix, store, reader: new ListReader(client, cache, fresh, codec) };
@@ -69,8 +69,8 @@ export class Storages {
   }
 
   /**
-   * Returns the storage of a custom resource. A changed definition can change how the objects are decoded, so it gets a
-   * new storage, and the old watches end.
+   * Returns the storage of a custom resource. A change to the CRD can change how objects are decoded, so it creates a
+   * new storage and ends the old watches.
    */
   #customOf(entry: ResourceEntry, identity: string, codec: ObjectCodec): Storage {
     const key = `${entry.storage}@${entry.info.version}`;

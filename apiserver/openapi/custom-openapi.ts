@@ -34,8 +34,8 @@ function head(ref: Ref, dialect: Dialect): Record<string, Schema> {
 }
 
 /**
- * Reduces a schema to OpenAPI v2, and to the part that kubectl understands (apiextensions-apiserver,
- * ToStructuralOpenAPIV2). It drops other constraints, so that kubectl refuses no valid object.
+ * Reduces a schema to the subset of OpenAPI v2 that kubectl understands, like ToStructuralOpenAPIV2 in
+ * apiextensions-apiserver. It drops other constraints, so that kubectl refuses no valid object.
  */
 function withoutV3(schema: SchemaProps): SchemaProps {
   const { anyOf: _, oneOf: __, allOf: ___, not: ____, default: _____, nullable, ...rest } = schema;
@@ -60,7 +60,7 @@ function convert(schema: SchemaProps, dialect: Dialect, ref: Ref): Schema {
   if (items !== undefined) made['items'] = convert(items, dialect, ref);
   const additional = additionalOf(own);
   if (additional !== undefined) made['additionalProperties'] = convert(additional, dialect, ref);
-  // kube-openapi's readers accept only a schema here
+  // kube-openapi's parsers accept only a schema here, not a boolean
   else if (own.additionalProperties === true && dialect === 'v2') made['additionalProperties'] = {};
   else if (own.additionalProperties === false && dialect === 'v2') delete made['additionalProperties'];
   const hasHead = own[embedded] && !(dialect === 'v2' && own[preserve]);

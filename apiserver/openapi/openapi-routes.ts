@@ -13,11 +13,11 @@ export interface OpenApiOptions {
   /** returns the index entries for the group versions that extension API servers serve */
   readonly elsewhere?: () => Record<string, { serverRelativeURL: string }>;
   readonly served: () => Served;
-  /** resolves when the served resources include all definitions in the store */
+  /** resolves when `served` reflects all CustomResourceDefinitions in the store */
   readonly catchUp?: () => Promise<void>;
 }
 
-/** The limit of cached documents, one per group version. */
+/** The maximum number of cached OpenAPI documents. Each group version has its own document. */
 const cachedDocumentsMax = 64;
 /** the maximum total size of the cached documents; the newest one stays even if it alone exceeds this */
 const cachedBytesMax = 64 * 1024 * 1024;
@@ -63,7 +63,7 @@ class DocumentCache {
 
 const json = 'application/json';
 
-/** Chooses the first matching type by the client's Accept header. Some clients escape the @ in a type. */
+/** Returns the media type in `types` that the client's Accept header prefers. Some clients write its @ as %40. */
 function negotiate(ctx: RequestContext, types: readonly string[]): string {
   ctx.reply.header('vary', 'Accept');
   for (const range of parseAccept(ctx.headers.accept?.replaceAll('%40', '@'))) {

@@ -1,4 +1,4 @@
-/** Converts paths to OpenAPI v2, where bodies are parameters, and media types are separate. */
+/** Converts paths to OpenAPI v2, where a body is a parameter, and media types go into `consumes` and `produces`. */
 import type { DocumentV3, Operation, Parameter, PathItem } from './openapi-types.ts';
 
 const methods = ['get', 'put', 'post', 'delete', 'patch'] as const;

@@ -16,13 +16,11 @@ const sharedColumns = lookupTable<string>({
   Images: 'Images referenced by each container in the template.',
 });
 
-/**
- * Matches a sentence of field descriptions that Kubernetes omits from the column descriptions of role bindings.
- */
+/** Matches the sentence that Kubernetes drops when it reuses an RBAC field's description for a column. */
 const sentenceToRemove = (type: string): RegExp =>
   type.startsWith('io.k8s.api.rbac.') ? / This field is immutable\.$/ : /$/;
 
-/** Returns a field's text without the list of its values, which only OpenAPI documents have. */
+/** Returns a field's description without the list of enum values, which appears only in OpenAPI documents. */
 const shownText = (type: string, field: string): string =>
   fieldDescription(type, field)
     .replace(/\n\nPossible enum values:[^]*$/, '')

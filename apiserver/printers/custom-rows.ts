@@ -1,4 +1,4 @@
-/** Returns the rows of custom resources, whose columns name a field by its JSONPath. */
+/** Builds the table rows of custom resources. Each column selects its value with a JSONPath. */
 import { findByJsonPath, parseJsonPath, printedValue, type JsonPath } from '../../api/crd/json-path.ts';
 import { exactJson, largeIntegerOf } from '../../api/meta/large-integer.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';

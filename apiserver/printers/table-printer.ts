@@ -92,7 +92,7 @@ export const tablePrinter: Printer = {
       kind: 'Table',
       apiVersion: 'meta.k8s.io/v1',
       metadata,
-      columnDefinitions: options.noHeaders ? (null as never) : format.columns, // as Go writes a missing list
+      columnDefinitions: options.noHeaders ? (null as never) : format.columns, // Go writes a nil slice as null
       rows: tableRows,
     };
   },

@@ -4,7 +4,7 @@ import { pageBytesMax, rewriteLinks, rewritePage } from './html-links.ts';
 
 const behind = (url: string): string => (url.startsWith('/') ? `/proxy${url}` : url);
 
-void t.test('rewriteLinks changes only URLs in elements', (t) => {
+void t.test('rewriteLinks changes only the URL attributes of HTML tags', (t) => {
   const cases: [html: string, rewritten: string][] = [
     ['<a href="/x">test</a>', '<a href="/proxy/x">test</a>'],
     ["<IMG alt='>' SRC = '/a.png' />", "<IMG alt='>' SRC = '/proxy/a.png' />"],

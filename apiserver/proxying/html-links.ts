@@ -10,7 +10,7 @@ const zip = promisify(gzip);
 /** larger pages pass unchanged */
 export const pageBytesMax = 4 * 1024 * 1024;
 
-/** Attributes with URLs by element: https://www.w3.org/TR/html4/index/attributes.html */
+/** The attributes that hold URLs, for each element: https://www.w3.org/TR/html4/index/attributes.html */
 const linked = lookupTable<readonly string[]>({
   a: ['href'],
   applet: ['codebase'],
@@ -38,7 +38,7 @@ const linked = lookupTable<readonly string[]>({
   source: ['src'],
   video: ['poster', 'src'],
 });
-/** elements whose content is text */
+/** elements whose content is raw text, not markup */
 const rawText: ReadonlySet<string> = new Set(['script', 'style', 'textarea', 'title', 'xmp', 'iframe', 'noframes']);
 
 /** Returns the end of the tag at `from`, ignoring `>` in quotes; -1 if it has no end. */
@@ -104,7 +104,7 @@ export function rewriteLinks(html: string, rewrite: (url: string) => string): st
   return out + html.slice(done);
 }
 
-/** Rewrites the links of a page. Oversized and incomplete pages pass unchanged. The content never causes an error. */
+/** Rewrites the links of a page. Oversized and incomplete pages pass unchanged. Malformed content never throws. */
 export async function* rewritePage(
   body: AsyncIterable<Uint8Array>,
   isZipped: boolean,

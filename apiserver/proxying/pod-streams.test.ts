@@ -2,7 +2,7 @@ import t from 'tap';
 import { WebSocket } from 'ws';
 import { startTestServer } from '../../testing/api-server.ts';
 
-void t.test('a broken frame for a pod on an unreachable node ends only its own connection', async (t) => {
+void t.test('an invalid frame in an exec to an unreachable node closes only that WebSocket', async (t) => {
   const server = await startTestServer();
   const { admin, ca } = server;
   t.teardown(() => server.stop());
@@ -21,7 +21,7 @@ void t.test('a broken frame for a pod on an unreachable node ends only its own c
   const url = `wss://127.0.0.1:${server.server.port}${pods}/p/exec?command=ls&stdout=true`;
   const client = new WebSocket(url, 'v5.channel.k8s.io', { ca: ca.cert, ...(await ca.issue('O=system:masters,CN=a')) });
   client.on('error', () => {});
-  // a frame with reserved bits, as soon as there is a connection
+  // send a frame with reserved bits set, right after the upgrade
   client.once('upgrade', ({ socket }) => void socket.write(Buffer.from([0xff, 0x80, 0, 0, 0, 0])));
   await new Promise((resolve) => client.once('close', resolve));
   t.equal((await admin.request('GET', '/readyz')).status, 200);

@@ -103,7 +103,7 @@ const proxied =
     const rewrite = (url: string): string => rewrittenLocation(url, target.authority, ctx.headers.host, prefix);
     const { location } = answer.headers;
     if (typeof location === 'string') answer.headers['location'] = rewrite(location);
-    // drop CORS headers, because a pod must not open this server to other origins
+    // drop CORS headers, because a pod must not grant other origins access to the API server
     for (const name of Object.keys(answer.headers)) {
       if (name.startsWith('access-control-')) delete answer.headers[name];
     }

@@ -15,7 +15,7 @@ export interface CustomEntries {
 }
 
 export interface CustomSource {
-  /** the number of changes of definitions */
+  /** a counter that rises whenever a CRD changes */
   readonly changes: number;
   entries(): CustomEntries;
   /** resolves when all currently stored definitions have been loaded, or after a timeout */
@@ -27,8 +27,8 @@ export interface CustomSource {
 const keyOf = (group: string, version: string, resource: string): string => `${group}/${version}/${resource}`;
 
 /**
- * The resources that this server serves now: the built-in ones, and those of definitions.
- * It is rebuilt after a definition changes, so it is never older than the cache of definitions.
+ * The resources that this server serves now: built-in and custom ones. The catalog is rebuilt after a CRD changes, so
+ * it is never older than the CRD cache.
  */
 export class ResourceCatalog {
   readonly #source: CustomSource;
@@ -41,7 +41,7 @@ export class ResourceCatalog {
     this.#source = source;
   }
 
-  /** Waits for the latest definitions. Call it before a 404, because another server may already serve the resource. */
+  /** Waits for the latest definitions. Call it before answering 404: another server may already serve the resource. */
   catchUp(): Promise<void> {
     return this.#source.catchUp();
   }

@@ -3,7 +3,7 @@ import { served } from './registry.ts';
 
 const groupKeys: ReadonlySet<string> = new Set(['api/all', 'api/ga', 'api/beta', 'api/alpha', 'api/legacy']);
 
-/** Reads `--runtime-config`: `api/beta=true`, `apps/v1`. Errors have Kubernetes' messages. */
+/** Parses `--runtime-config` entries such as `api/beta=true` or `apps/v1`. Error messages match Kubernetes. */
 export function readRuntimeConfig(parts: readonly string[]): Map<string, boolean> {
   const settings = new Map<string, boolean>();
   for (const part of parts) {

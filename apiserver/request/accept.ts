@@ -13,7 +13,7 @@ const knownLengthMax = 1024;
 /** Caches the result, because clients send the same few headers with each request. */
 const knownRanges = memoized(knownMax, readRanges);
 
-/** Returns the ranges of an Accept header, sorted by quality. A missing header accepts everything. */
+/** Returns the media ranges of an Accept header, highest `q` first. A missing header accepts everything. */
 export const parseAccept = (header = ''): readonly MediaRange[] =>
   header.length <= knownLengthMax ? knownRanges(header) : readRanges(header);
 

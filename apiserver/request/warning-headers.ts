@@ -3,7 +3,7 @@ const textLengthMax = 256;
 const totalLengthMax = 4 * 1024;
 
 /**
- * Converts any string to a valid header value for Node: one line, with a character per byte.
+ * Converts any string to a valid header value for Node: one line, with each UTF-8 byte as a latin1 character.
  * An invalid value would make Node throw after the request has already been handled.
  */
 export const headerText = (text: string): string =>
@@ -15,7 +15,7 @@ function header(text: string): string {
 }
 
 /**
- * Returns the values of `Warning` headers (RFC 7234), limited because clients and proxies accept only short headers.
+ * Returns the values of `Warning` headers (RFC 7234), truncated because clients and proxies limit header sizes.
  */
 export function warningHeaders(texts: Iterable<string>): string[] {
   const runes = [...texts].map((text) => Array.from(text));

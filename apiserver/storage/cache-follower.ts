@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { CacheSubscriber } from './watch-cache.ts';
 
-/** The part of a watch cache that derived data needs. */
+/** The part of a watch cache that CacheFollower uses. */
 export interface FollowedCache {
   readonly ready: boolean;
   readonly prefix: string;
@@ -16,7 +16,7 @@ export interface DerivedIndex {
   clear(): void;
 }
 
-/** Keeps derived data current. The first `follow` fills it, then each event updates it. */
+/** Keeps a DerivedIndex in sync with a cache. The first `follow` call fills the index, then each event updates it. */
 export class CacheFollower {
   readonly #cache: FollowedCache;
   readonly #derived: DerivedIndex;
@@ -28,8 +28,8 @@ export class CacheFollower {
   }
 
   /**
-   * Builds the derived data and subscribes to the cache. It does so again after the cache was refilled, because a
-   * refill may skip events. While the cache is not ready, it keeps the old data.
+   * Builds the derived data and subscribes to the cache. Later calls rebuild the data only if the cache was refilled,
+   * because a refill may skip events. While the cache is not ready, the old data stays.
    */
   follow(): void {
     if (this.#isCurrent || !this.#cache.ready) return;

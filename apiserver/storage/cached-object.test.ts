@@ -18,7 +18,7 @@ const shown = (object: KubeObject): KubeObject => ({
   metadata: { ...object.metadata, resourceVersion: '7' },
 });
 
-void t.test('a stored object is shown with its revision, however it was stored', (t) => {
+void t.test('a stored object gets its revision as resourceVersion, however its JSON is formatted', (t) => {
   const objects: Record<string, KubeObject> = {
     small: pod(),
     'with multi-byte characters': pod({ spec: { text: 'é€😀\u2028\\"' } }),

@@ -1,9 +1,9 @@
 import type { EtcdClient, Guard, KeyValue } from './etcd-client.ts';
 
 /**
- * Invalidates creates that are still in flight. Their guard "the key does not exist" holds again after a delete, so a
- * create that a slow member forwards late would bring the object back. Each create therefore has a second guard, on the
- * revision of a dedicated key (the fence). Writing that key makes all earlier creates fail.
+ * Invalidates creates that are still in flight. Their guard "the key does not exist" becomes true again after a delete,
+ * so a create that a slow etcd member forwards late would bring the object back. Each create therefore has a second
+ * guard, on the revision of a dedicated key (the fence). Writing that key makes all earlier creates fail.
  */
 export class CreateFence {
   readonly #client: EtcdClient;
@@ -15,13 +15,13 @@ export class CreateFence {
     this.guard = { key, modRevision: 0 };
   }
 
-  /** Updates the guard from the key that a failed write returned. Returns true if that write's guard was outdated. */
+  /** Updates the guard from `found`, the fence key as a failed write returned it. Returns true if `used` was stale. */
   follow(used: Guard, found: KeyValue | undefined): boolean {
     this.guard = { ...used, modRevision: found?.modRevision ?? 0 };
     return this.guard.modRevision !== used.modRevision;
   }
 
-  /** Resolves with a revision after which no earlier creation can succeed. */
+  /** Writes the fence key. Resolves with the revision after which no create that is now in flight can succeed. */
   async raise(): Promise<number> {
     const { key } = this.guard;
     const { revision } = await this.#client.write({

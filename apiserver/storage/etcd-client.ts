@@ -13,7 +13,7 @@ export interface KeyValue {
   readonly version: number;
   /** '0' without a lease */
   readonly lease: string;
-  /** the provider and name of the value's encryption key; '' if it is plain; absent if the store does not encrypt */
+  /** the provider and name of the value's encryption key; '' for plaintext; absent if the store does not encrypt */
   readonly form?: string;
   /** the reason why the value could not be decrypted */
   readonly unreadable?: string;
@@ -28,7 +28,7 @@ export interface RangeRequest {
   readonly revision?: number;
   readonly countOnly?: boolean;
   readonly keysOnly?: boolean;
-  /** allows the member to answer from its own, slightly older data without a quorum */
+  /** allows the member to answer from its local data, which may be stale, without a quorum */
   readonly serializable?: boolean;
 }
 
@@ -66,7 +66,7 @@ export interface GuardedWrite {
   readonly guards: readonly Guard[];
   /** unlike `guards`, this guard gets no entry in the result's `current` */
   readonly rangeGuard?: RangeGuard;
-  /** unlike guards, these are not limited in number */
+  /** there may be any number of operations, whereas the number of guards is limited */
   readonly operations: readonly Operation[];
   /** leaves out the values in `current` */
   readonly keysOnly?: boolean;
@@ -81,7 +81,7 @@ export interface GuardedWriteResult {
 
 export interface StoreEvent {
   readonly type: 'put' | 'delete';
-  /** after a delete, it has only key and modRevision, and an empty value */
+  /** for a delete event, only `key` and `modRevision` are set, and the value is empty */
   readonly kv: KeyValue;
 }
 
@@ -132,7 +132,7 @@ export interface UnreadableValue {
   readonly why: string;
 }
 
-/** Stored values could not be decrypted or decoded. They stay unchanged, and their readers get this error. */
+/** Thrown when stored values cannot be decrypted or decoded. The values stay in the store unchanged. */
 export class UnreadableError extends Error {
   override name = 'UnreadableError';
   readonly values: readonly UnreadableValue[];
@@ -169,7 +169,7 @@ export class EtcdError extends Error {
   }
 }
 
-/** Returns the end of the range of keys with `prefix`: its last byte plus one. Prefixes end with '/'. */
+/** Returns the range end for all keys with `prefix`, by incrementing its last byte. `prefix` must end with '/'. */
 export const prefixEnd = (prefix: string): string =>
   prefix.slice(0, -1) + String.fromCharCode(prefix.charCodeAt(prefix.length - 1) + 1);
 

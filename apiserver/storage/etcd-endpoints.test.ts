@@ -29,7 +29,7 @@ void t.test(
   },
 );
 
-void t.test('EtcdEndpoints switches back to its own member some time after it recovers', async (t) => {
+void t.test('EtcdEndpoints switches back to its own member once that has recovered', async (t) => {
   const status = etcdWire.codec('etcdserverpb.StatusResponse');
   const open = new Set<string>();
   const connect = (url: string): EtcdTransport => {
@@ -47,7 +47,7 @@ void t.test('EtcdEndpoints switches back to its own member some time after it re
   t.equal(other.url, 'http://other');
   await other.ping();
   await eventually('its own member is in use again', () => endpoints.pick().url === 'http://own');
-  t.strictSame([...open].sort(), ['http://other', 'http://own'], 'both stay open, since watches may use the other');
+  t.strictSame([...open].sort(), ['http://other', 'http://own'], 'both stay open: watches may still use the other');
   await eventually('the other connection is closed', () => !open.has('http://other'));
   t.ok(open.has('http://own'));
 });

@@ -10,7 +10,7 @@ export const isCallFailure = (error: unknown): error is CallFailure =>
 
 export interface StreamListener {
   message(bytes: Uint8Array): void;
-  /** called once; without an error, the member has sent everything */
+  /** called once, when the stream ends; `error` is undefined if the member has sent everything */
   ended(error: Error | undefined): void;
 }
 

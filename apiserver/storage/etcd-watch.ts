@@ -22,13 +22,13 @@ const watchMethod = '/etcdserverpb.Watch/Watch';
 const deleteType = 1;
 const reopenDelayMs = 50;
 const reopenDelayMaxMs = 1_000;
-/** after this time without an acknowledgement, we open the stream at another member */
+/** if a member does not confirm the new watch within this time, we try another member */
 const createTimeoutMs = 2_500;
 
 /**
- * Watches one prefix on a separate stream, and continues after the last delivered revision whenever the stream
- * breaks. The stream must be separate, because a progress response is for the whole stream. On a shared stream, that
- * response could name a revision whose events a new watch has not received yet.
+ * Watches one prefix on its own gRPC stream, and resumes after the last delivered revision whenever the stream breaks.
+ * Watches cannot share a stream, because a progress response is for the whole stream. On a shared stream, that response
+ * could name a revision whose events a new watch has not received yet.
  */
 export class EtcdWatch implements StoreWatch {
   readonly #endpoints: EtcdEndpoints;
@@ -109,7 +109,7 @@ export class EtcdWatch implements StoreWatch {
 
   #lost(stream: EtcdStream, why: string): void {
     if (this.#stream !== stream || this.#ended) return;
-    this.#log.debug({ prefix: this.#prefix, member: this.#channel?.url, why }, 'watch stream of the store lost');
+    this.#log.debug({ prefix: this.#prefix, member: this.#channel?.url, why }, 'lost the watch stream from the store');
     if (this.#channel) this.#endpoints.avoid(this.#channel);
     this.#close();
     this.#onLost();

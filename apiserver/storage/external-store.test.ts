@@ -91,7 +91,7 @@ void t.test('PageReader fits its pages to the size of the values', async (t) => 
   t.strictSame(await lengths('small'), [64, 512, 2_000, 424]);
 });
 
-void t.test('watch progress requests are trusted in the same etcd releases as in Kubernetes', async (t) => {
+void t.test('we trust watch progress requests with the same etcd releases as Kubernetes does', async (t) => {
   const versions = ['', '3.3.27', '3.4.25', '3.4.30', '3.4.31', '3.5.8', '3.5.12', '3.5.13', '3.6.0', '4.0.0'];
   t.strictSame(versions.filter(progressIsOrderedIn), ['3.4.31', '3.5.13', '3.6.0', '4.0.0']);
 });
@@ -120,7 +120,7 @@ void t.test('kine is refused with an error that names it', async (t) => {
   t.equal(await clientOf(t, { servers: [await startStore(t)] }).isKine(), false);
 });
 
-void t.test('a client detects that the store lost writes, even if its revision is higher again', async (t) => {
+void t.test('a client detects that the store lost writes, even if the revision has caught up', async (t) => {
   const url = await startStore(t);
   const restored = await startStore(t);
   const other = clientOf(t, { servers: [restored] });

@@ -1,8 +1,8 @@
 import type { EtcdClient } from './etcd-client.ts';
 
 /**
- * Reads the store's revision with a quorum. Callers that arrive during a read share the next read, because the running
- * read may miss writes that finished just before they arrived.
+ * Gets the store's revision by a linearizable read. Callers that arrive during a read share the next read, because the
+ * running read may miss writes that finished just before they arrived.
  */
 export class FreshRevision {
   readonly #client: EtcdClient;

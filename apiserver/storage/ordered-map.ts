@@ -1,6 +1,6 @@
 import { prefixEnd } from './etcd-client.ts';
 
-/** A map that can also return its values in the order of their keys, for lists by prefix. */
+/** A map that can also return its values in key order, so that all objects under a key prefix can be listed. */
 export class OrderedMap<V> {
   readonly #values = new Map<string, V>();
   /** the sorted keys. New keys wait in `#added` until the next ordered read merges them in */
@@ -43,7 +43,7 @@ export class OrderedMap<V> {
     return this.#firstAtOrAfter(prefixEnd(prefix)) - this.#firstAtOrAfter(prefix);
   }
 
-  /** Inserts new keys from the last to the first, so that each old key moves only once. */
+  /** Merges `#added` into `#keys`. It starts with the greatest new key, so that each old key moves only once. */
   #mergeAdded(): void {
     const keys = this.#keys;
     const added = this.#added.sort((a, b) => (a < b ? -1 : 1));

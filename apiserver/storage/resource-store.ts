@@ -25,7 +25,7 @@ export interface ReservedKeys {
   readonly rangeGuard?: RangeGuard;
   readonly operations?: readonly Operation[];
   /**
-   * Called with the guarded keys' current values if one of the guards failed. Throw an error, or return to try again.
+   * Called with the guarded keys' current values if a guard failed. It throws to abort the write, or returns to retry.
    */
   readonly onTaken?: (guarded: readonly (KeyValue | undefined)[]) => void;
 }
@@ -36,7 +36,7 @@ export interface WriteDetails extends ReservedKeys {
 }
 
 export interface Change extends WriteDetails {
-  /** 'delete' deletes the object; return the current object to skip the write */
+  /** the object to write, or 'delete'. If it is the current object, the write is skipped */
   readonly object: KubeObject | 'delete';
   /** true for a dry run, which writes nothing */
   readonly checksOnly?: boolean;
@@ -71,7 +71,7 @@ export class ResourceStore {
     this.cache = cache;
   }
 
-  /** Reads the latest version from a quorum. */
+  /** Returns the object's latest version, using a quorum read. */
   async read(key: string): Promise<CachedObject | undefined> {
     const latest = await this.#latest.of(key, () => (this.cache.ready ? this.cache.get(key) : undefined));
     if ('cached' in latest) return latest.cached;
@@ -139,7 +139,7 @@ export class ResourceStore {
     throw tooLarge;
   }
 
-  /** Commits a change. If the response is lost, the cache's events show at which revisions to look for the write. */
+  /** Commits a change. If the response is lost, it looks for the write among the key's events in the watch cache. */
   #commit(change: Commit): Promise<CommitResult> {
     const { cache } = this;
     const before = Math.max(cache.revision, change.expected);
@@ -221,8 +221,8 @@ export class ResourceStore {
   }
 
   /**
-   * True if the stored value has an old encryption key or an old version of its kind. We write it again even without a
-   * change, which is how keys are rotated and versions are retired.
+   * True if the stored value uses an old encryption key or an old storage version. Even a no-op update rewrites such a
+   * value, which is how keys are rotated and versions are retired.
    */
   async #isOutdated({ key, form }: CachedObject): Promise<boolean> {
     if (form !== undefined && this.#client.formOf !== undefined && this.#client.formOf(key) !== form) return true;

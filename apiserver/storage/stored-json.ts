@@ -25,7 +25,7 @@ const quote = 0x22;
  */
 const joined = Buffer.allocUnsafeSlow(16 * 1024);
 
-/** caches kind and apiVersion by the JSON prefix that contains them, so that all objects of a kind share one object */
+/** caches kind and apiVersion by the JSON prefix that contains them, so that all objects of a kind share one `type` */
 const typeOfStart = memoized(startsMax, (start: string): StoredJson['type'] | undefined => {
   const [, kind, apiVersion] = startPattern.exec(start) ?? [];
   return kind === undefined ? undefined : { kind, apiVersion };
@@ -61,8 +61,8 @@ export function withoutManagedFields(bareJson: string): string {
 const startOf = (revision: number): string => `{"metadata":{"resourceVersion":"${revision}",`;
 
 /**
- * Makes clients' JSON from a stored value.
- * Returns undefined if it is in another form, for example from an older release or kube-apiserver.
+ * Converts a stored value to the JSON for clients. Returns undefined if `encodeForStore` would not write the value in
+ * this form, for example because an older release or kube-apiserver wrote it.
  */
 export function readStored(value: Uint8Array, revision: number): StoredJson | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);

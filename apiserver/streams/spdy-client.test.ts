@@ -47,7 +47,7 @@ void t.test('SpdyClient opens streams, and delivers the data of each', async (t)
   t.ok(all.includes(data(1, 1, '')));
 });
 
-void t.test('SpdyClient answers pings and ends all streams with the connection', async (t) => {
+void t.test('SpdyClient answers pings and ends all streams when the connection closes', async (t) => {
   const [near, far] = duplexPair();
   const sent: Buffer[] = [];
   far.on('data', (chunk: Buffer) => sent.push(chunk));
@@ -62,7 +62,7 @@ void t.test('SpdyClient answers pings and ends all streams with the connection',
   t.ok(ended);
 });
 
-void t.test('SpdyClient reads a frame byte by byte, and refuses long ones', async (t) => {
+void t.test('SpdyClient reads a frame byte by byte, and refuses oversized frames', async (t) => {
   const [near, far] = duplexPair();
   far.resume();
   const heard: string[] = [];

@@ -23,13 +23,13 @@ import {
 export interface SpdyStream {
   /** returns false if the socket's buffer is full; the socket emits `drain` when writing can continue */
   write(data: Uint8Array): boolean;
-  /** ends this side's data */
+  /** half-closes the stream: this side sends no more data */
   end(): void;
 }
 
 export interface SpdyStreamHandlers {
   data(chunk: Buffer): void;
-  /** the other side has ended its data */
+  /** called when the peer will send no more data */
   end(): void;
 }
 

@@ -18,7 +18,7 @@ export const tunnelled = (protocol: string): string => protocol.slice(tunnelPref
 
 const plainProtocols: readonly string[] = ['binary.k8s.io', 'base64.binary.k8s.io'];
 
-/** Sends a response's body as WebSocket messages, one for each piece. An empty message comes first. */
+/** Sends a response's body as WebSocket messages, one for each chunk. An empty message comes first. */
 export async function sendOverWebSocket(
   ctx: RequestContext,
   offered: readonly string[],

@@ -1,4 +1,4 @@
-/** A request without a network, for tests of stages and routes. */
+/** A fake request context, reply and store, to test the API server's stages and routes without a network. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';

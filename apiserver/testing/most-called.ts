@@ -1,6 +1,6 @@
 import { Session } from 'node:inspector/promises';
 
-/** tap's async hooks, which run for every asynchronous call and are not counted. */
+/** tap's async hooks. We do not count them, because they run for every asynchronous call. */
 const functionsOfTap: ReadonlySet<string> = new Set(['init', 'debug', 'destroy']);
 
 export interface CallCount {
@@ -10,7 +10,7 @@ export interface CallCount {
 
 /**
  * Returns the function that this thread calls most often during `work`. Processing an object calls some function once
- * per field, so the count shows whether this thread did the work, regardless of the machine's speed.
+ * per field. So, unlike a timing, the count reliably shows whether this thread or a worker did the processing.
  */
 export async function mostCalled(work: () => Promise<unknown>): Promise<CallCount> {
   const session = new Session();

@@ -1,6 +1,6 @@
 /**
- * The thread for large objects: parsing, defaulting, validating and encoding them takes longer than other requests can
- * wait.
+ * A worker thread parses, defaults, validates and encodes large objects, because on the main thread that would delay
+ * other requests too long.
  */
 import { StatusError } from '../../api/meta/status.ts';
 import type { Status } from '../../api/types/meta-v1.ts';
@@ -17,11 +17,11 @@ export interface StepOutput {
   readonly sharesParts?: boolean;
   /** true if the step `check` found that the object equals its current version */
   readonly isUnchanged?: boolean;
-  /** the thread did nothing, because it needs the definition first */
+  /** true if the thread did nothing, because it needs the CRD first */
   readonly lacksDefinition?: boolean;
 }
 
-/** A definition of a custom resource. The thread gets it once, and steps refer to it by its identity. */
+/** A CRD for the thread. It is sent once, and later steps refer to it by the id in `definition`. */
 export interface DefinitionInput {
   readonly definition: string;
   readonly json: string;

@@ -22,7 +22,7 @@ export interface IncomingRequest {
   readonly rawHeaders: readonly string[];
   readonly socket: TLSSocket;
   readonly outlet: Outlet;
-  /** the length of the body; undefined if the headers do not contain it */
+  /** the length of the body; undefined if the headers do not state the length */
   readonly bodyBytes: number | undefined;
   /** the user, if the credentials were checked before the body was read */
   identified?: RequestContext['identified'];
@@ -70,7 +70,7 @@ export class HttpContext implements RequestContext {
   }
 }
 
-/** Returns the client's own id for the request, if any, which also appears in the audit log. */
+/** Returns the request id from the client's `Audit-ID` header, if it is valid. The audit log uses this id. */
 function auditIdOf(headers: IncomingHttpHeaders): string | undefined {
   const asked = headers['audit-id'];
   return typeof asked === 'string' && auditIdPattern.test(asked) ? asked : undefined;

@@ -68,7 +68,7 @@ export class HttpReply implements Reply, OpenAnswer {
     (this.#observers ??= []).push(onAnswer);
   }
 
-  /** Call it after the connection has changed to another protocol. */
+  /** Records a 101 response. Call it after the connection was upgraded, for example to WebSocket. */
   switchedProtocols(): void {
     for (const observer of this.#observers ?? []) observer(101, '', undefined);
     this.code = 101;

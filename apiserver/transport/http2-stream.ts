@@ -4,7 +4,7 @@ import { SendingStream } from '../../wire/http2/sending-stream.ts';
 import type { IncomingRequest } from './http-context.ts';
 import type { AnswerHeaders, Outlet } from './outlet.ts';
 
-/** The part of the connection that a request needs. */
+/** The methods of the connection through which a stream sends its response. */
 export interface StreamOutlet {
   writeHead(stream: RequestStream, code: number, headers: AnswerHeaders): void;
   write(stream: RequestStream, piece: Uint8Array): void;
@@ -25,9 +25,9 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   /** the received parts of the body, while the server reads it */
   parts: Buffer[] = [];
   partsBytes = 0;
-  /** the deadline for the body by the monotonic clock */
+  /** the deadline for receiving the body, on the monotonic clock */
   dueMs = Infinity;
-  /** false while the body must wait for a check of the credentials */
+  /** false while the client's credentials are being checked. Meanwhile, only a small body is accepted */
   isAdmitted = true;
   headSent = false;
   /** the response ends after the queued data */
@@ -64,7 +64,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
     this.#outlet.writeHead(this, code, headers);
   }
 
-  /** the headers are sent at the end of this event loop turn anyway */
+  /** does nothing, because the headers are sent at the end of this event loop turn anyway */
   flushHead(): void {}
 
   write(piece: Uint8Array | string): void {

@@ -1,6 +1,6 @@
 import type { Outlet } from './outlet.ts';
 
-/** A shared reason for all requests, because creating one with a stack trace for each would be expensive. */
+/** All requests share this abort reason, because creating an error with a stack trace per request is expensive. */
 const requestIsOver = new DOMException('This operation was aborted', 'AbortError');
 
 /** Reports the end of a request. It creates its AbortSignal on demand, because most requests need none. */

@@ -2,11 +2,11 @@ import { systemClock } from '../../base/clock.ts';
 
 /** A response that the client has not completely read. */
 export interface OpenAnswer {
-  /** when the client last made progress on pending data; undefined if it has read everything */
+  /** since when data has been pending without the client reading any; undefined if no data is pending */
   readonly waitsSinceMs: number | undefined;
   /** how long the client may stall without reading; Infinity for no limit */
   readonly timeoutMs: number;
-  /** ends the response. A second call closes the connection, if the client did not even read the end */
+  /** ends the response. If the client does not read that end either, a second call closes the connection */
   cut(): void;
 }
 

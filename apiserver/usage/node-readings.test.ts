@@ -41,7 +41,7 @@ void t.test('NodeReadings calls kubelets only on request', async (t) => {
   t.equal(asked.length, 3, 'one new reading is compared with the last one');
   pass(600);
   await milliCores('a');
-  t.equal(asked.length, 5, 'an average over ten minutes would hide the current usage');
+  t.equal(asked.length, 5, 'a reading that is ten minutes old is discarded, and two new ones are taken');
 });
 
 void t.test('NodeReadings asks a kubelet once for simultaneous requests', async (t) => {

@@ -95,7 +95,7 @@ export class UsageReader {
     return sums;
   }
 
-  /** Computes the usage of simulated pods for one request, in time slices, because there may be ten thousand. */
+  /** Returns a function that computes a simulated pod's usage. It uses time slices, as there may be 10,000 pods. */
   #simulation(): (pod: Pod) => Promise<ContainerUsage[]> {
     const { store, clock } = this.#options;
     const nowMs = clock.nowMs();

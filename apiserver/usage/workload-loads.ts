@@ -42,14 +42,14 @@ const part = ({ nanoCores, bytes }: Partial<Use>, pods: number): Partial<Use> =>
 
 /**
  * Divides the load in a workload's annotation among its ready pods, as a load balancer does.
- * It caches its results, so create one for each request:
+ * It caches its results, so create a new instance for each request:
  *
  *     Deployment web (kuorum.dev/load: cpu=2)  →  ReplicaSet  →  4 ready pods, each with half a CPU
  */
 export class WorkloadLoads {
   readonly #store: Store;
   readonly #nowMs: number;
-  /** by an owner's uid and depth. Without the depth, a lookup in a cycle of owners would await its own result */
+  /** cached by owner uid and depth. Without the depth, a lookup in an ownership cycle would await its own result */
   readonly #loads = new Map<string, Promise<Load | undefined>>();
   /** the share of each ready pod by the uid of the workload */
   readonly #shares = new Map<string, Promise<Partial<Use>>>();

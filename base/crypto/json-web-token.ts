@@ -66,7 +66,7 @@ async function isSignedBy(token: string, { key, id, algorithm }: VerifyingKey): 
 
 /**
  * Returns the claims of a token that one of the keys has signed; undefined for any other string.
- * The caller checks the times.
+ * The caller must check the validity period.
  */
 export async function verifiedClaims(token: string, keys: readonly VerifyingKey[]): Promise<JWTPayload | undefined> {
   const claims = unverifiedClaims(token);

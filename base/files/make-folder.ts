@@ -1,6 +1,6 @@
 /**
  * `mkdir -p`. We avoid Node's recursive mkdir, which loops forever if the system returns ENOENT for a folder whose
- * parent exists, as below /proc. It is safe if other processes create the same folders at the same time.
+ * parent exists, as happens under /proc. Our version is safe if other processes create the same folders concurrently.
  */
 import { mkdirSync, statSync } from 'node:fs';
 import { mkdir, stat } from 'node:fs/promises';

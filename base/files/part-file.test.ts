@@ -14,14 +14,14 @@ void t.test('concurrent writers of one file all succeed, and the file has the co
   t.match(readFileSync(file, 'utf8'), /^(aaa|bbb|ccc)$/);
 });
 
-void t.test('writeByPart deletes only the parts that killed writers have left of the same file', async (t) => {
+void t.test('writeByPart deletes leftover .part files only for the same file, and only of dead writers', async (t) => {
   const kept = [`a.db.${process.pid}-ab.part`, 'a.db.part', 'b.db.999999999-ab.part'];
   const dir = t.testdir(Object.fromEntries([...kept, 'a.db.999999999-ab.part'].map((name) => [name, ''])));
   await writeByPart(join(dir, 'a.db'), (part) => writeFile(part, ''));
   t.strictSame(readdirSync(dir).sort(), ['a.db', ...kept]);
 });
 
-void t.test('an error of writeByPart names the file, and no part stays', async (t) => {
+void t.test('if writeByPart fails, the error names the target file, and no .part file remains', async (t) => {
   const dir = t.testdir({ folder: {} });
   for (const [name, code] of Object.entries({ folder: 'EISDIR', 'missing/a.db': 'ENOENT' })) {
     const path = join(dir, name);

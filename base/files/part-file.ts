@@ -1,6 +1,6 @@
 /**
  * A large file, such as a backup, is written as `<file>.<pid>-<random>.part` and renamed when it is complete. Each
- * writer has its own part, so concurrent writers of one file cannot mix their contents.
+ * writer has its own part file, so concurrent writers of one file cannot mix their contents.
  */
 import { randomBytes } from 'node:crypto';
 import { readdirSync, rmSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { basename, dirname, join } from 'node:path';
 
 const partPattern = /^(.+)\.([1-9]\d*)-[0-9a-f]+\.part$/;
 
-/** Returns the name that a part gets when it is complete. Returns other names unchanged. */
+/** Returns the name to which a complete part file is renamed. Returns the names of other files unchanged. */
 export const finalNameOf = (name: string): string => partPattern.exec(name)?.[1] ?? name;
 
 function isAlive(pid: number): boolean {
@@ -21,7 +21,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Deletes the parts of killed writers, for the files that `isOurs` accepts. */
+/** Deletes each part file whose writer is no longer running, if `isOurs` accepts its final name. */
 export function removeDeadParts(folder: string, isOurs: (finalName: string) => boolean): void {
   try {
     for (const name of readdirSync(folder)) {
@@ -29,17 +29,17 @@ export function removeDeadParts(folder: string, isOurs: (finalName: string) => b
       if (finalName !== undefined && isOurs(finalName) && !isAlive(Number(pid))) rmSync(join(folder, name));
     }
   } catch {
-    // a leftover only takes space, and the write that follows reports an unusable folder
+    // ignore errors: a leftover file only wastes space, and if the folder is unusable, the next write reports that
   }
 }
 
-/** Returns the path of a new part of `file`, and deletes the parts that killed writers have left of it. */
+/** Returns a new part file path for `file`. Also deletes its old part files whose writers are no longer running. */
 export function newPartOf(file: string): string {
   removeDeadParts(dirname(file), (name) => name === basename(file));
   return `${file}.${process.pid}-${randomBytes(4).toString('hex')}.part`;
 }
 
-/** Lets `write` create a part, and renames it to `file`. After a failure no part stays, and the error names `file`. */
+/** Has `write` create a part file, then renames it to `file`. On failure, deletes the part; the error names `file`. */
 export async function writeByPart(file: string, write: (part: string) => Promise<void>): Promise<void> {
   const part = newPartOf(file);
   try {

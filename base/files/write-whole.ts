@@ -48,7 +48,7 @@ export async function writeWhole(
   if (isDurable) await syncDirectory(dirname(path));
 }
 
-/** Like `writeWhole`, but blocks. It creates missing folders, for the owner only. */
+/** Like `writeWhole`, but blocks. It also creates missing folders, with mode 0700. */
 export function writeWholeSync(
   path: string,
   content: string | Uint8Array,
@@ -71,7 +71,7 @@ export function writeWholeSync(
   if (isDurable) changedFolders.forEach(syncToDisk);
 }
 
-/** Makes a file's content durable, or the names in a folder. */
+/** Calls fsync on a file or a folder, which makes its content or its entries durable. */
 export function syncToDisk(path: string): void {
   const descriptor = openSync(path, 'r');
   try {

@@ -1,6 +1,6 @@
 import type { WebSocket } from 'ws';
 
-/** The first byte of each message is its channel. 255 (since version 5) closes the channel that the next byte names. */
+/** The first byte of each message is its channel. Since protocol v5, 255 closes the channel in the second byte. */
 export const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
 
 const digitZero = 48;

@@ -1,4 +1,4 @@
-/** Reads a whole response. Throws once it exceeds `bytesMax`, because another server can send any amount. */
+/** Reads a whole response. Throws once it exceeds `bytesMax`, so that a server cannot exhaust our memory. */
 export async function readAtMost(
   body: AsyncIterable<Uint8Array>,
   bytesMax: number,

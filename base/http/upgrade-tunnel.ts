@@ -57,8 +57,7 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
     const giveUp = (): void => void call.destroy(new Error('the upgrade request was cancelled'));
     signal?.addEventListener('abort', giveUp, { once: true });
     const forget = (): void => signal?.removeEventListener('abort', giveUp);
-    // keep listening for the whole connection, because it can have several errors, and an unhandled one ends the
-    // process
+    // use `on`, not `once`: a connection can emit several errors, and an unhandled one ends the process
     call.on('error', (error) => {
       forget();
       reject(error);
@@ -71,7 +70,7 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
     });
     call.once('response', (body) => {
       answered();
-      // the body may never end, and the reader may disconnect
+      // keep `signal` attached until the body closes: the body may never end, and our client may disconnect
       body.once('close', forget);
       resolve({ kind: 'answered', code: body.statusCode ?? 502, headers: body.headers, body });
     });
@@ -79,7 +78,7 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
   });
 }
 
-/** The head of the response that passes an upgrade on to the client. */
+/** Returns the status line and headers that forward the server's 101 response to the client. */
 export function upgradeHead({ rawHeaders }: IncomingMessage): string {
   const lines: string[] = [];
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) lines.push(`${rawHeaders[i]}: ${rawHeaders[i + 1]}\r\n`);
@@ -87,9 +86,9 @@ export function upgradeHead({ rawHeaders }: IncomingMessage): string {
 }
 
 /**
- * Closes `to` because `from` has closed. If the server has ended normally, it waits for the client to close. Otherwise
- * the client's next ping would reset the connection, and the kernel would drop the bytes that the client has not read
- * yet.
+ * Closes `to` because `from` has closed. If the server has ended normally, this waits for the client to close first. If
+ * we closed first, the client's next ping would reset the connection, and the kernel would drop the bytes that the
+ * client has not read yet.
  */
 function closeAfter(from: Duplex, to: Duplex, isClient: boolean): void {
   const close = (): void => void to.destroy();
@@ -114,7 +113,7 @@ export async function joinStreams(client: Duplex, server: Duplex): Promise<void>
     [server, client],
   ] as const) {
     from.on('error', () => from.destroy());
-    // in the next tick, because `pipe` also handles this event, and pauses `to`
+    // defer to the next tick, because `pipe` also handles this event, and would pause `to` after we resume it
     from.once('close', () => process.nextTick(closeAfter, from, to, to === client));
     if (from.destroyed) to.destroy();
     else from.pipe(to);
@@ -134,7 +133,7 @@ const notForwarded: ReadonlySet<string> = new Set([
   'expect',
 ]);
 
-/** Returns a client's headers for the next server, including repeated ones. */
+/** Returns the client's headers that are forwarded to the upstream server. Repeated headers keep all their values. */
 export function upgradeHeaders(rawHeaders: readonly string[]): Record<string, string[]> {
   const headers = Object.create(null) as Record<string, string[]>; // a header may be named `constructor`
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {

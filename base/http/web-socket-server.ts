@@ -5,7 +5,7 @@ import { lastBytesMs } from './http-limits.ts';
 
 /** the maximum size of a client's message */
 const messageBytesMax = 4 * 1024 * 1024;
-/** The limit of unread pongs, for clients that send pings but do not read. */
+/** Above this many unsent bytes, pings get no pong. This bounds the buffer for clients that ping but never read. */
 const unreadPongBytesMax = 64 * 1024;
 const options = {
   noServer: true,

@@ -62,7 +62,7 @@ const seriesMax = 500;
 export class Series<T> {
   readonly #byLabels = new Map<string, [Labels, T]>();
 
-  /** Replaces the value of a series, which is undefined at first. */
+  /** Replaces the value of a series with the result of `change`, which gets undefined for a new series. */
   update(labels: Labels, change: (before: T | undefined) => T): T {
     const key = Object.values(labels).join('\n');
     const value = change(this.#byLabels.get(key)?.[1]);

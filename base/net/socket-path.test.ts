@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { socketPathFor } from './socket-path.ts';
 
-void t.test('a path for a socket always fits, even with a long TMPDIR', (t) => {
+void t.test('a Unix socket path stays within the length limit, even with a long TMPDIR', (t) => {
   const { TMPDIR } = process.env;
   t.teardown(() => {
     if (TMPDIR === undefined) delete process.env['TMPDIR'];

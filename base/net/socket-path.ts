@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** the kernel's maximum length of a unix socket's path (sun_path) without the final zero */
+/** the kernel's maximum length of a unix socket's path (sun_path) without the terminating NUL */
 export const socketPathBytesMax = process.platform === 'darwin' ? 103 : 107;
 
 const isShort = (path: string): boolean => Buffer.byteLength(path) <= socketPathBytesMax;

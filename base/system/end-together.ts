@@ -6,7 +6,7 @@ import { endSignals } from './end-signals.ts';
 const cleanUpMs = 15_000;
 
 /**
- * A script that waits until its stdin closes, which happens no matter how the command ends.
+ * A script that waits until its stdin closes, which happens no matter how this process ends.
  * It then sends SIGTERM to each process with the environment variable `$1`, and SIGKILL 3 s later.
  * If it reads a line, it exits without killing anything.
  */
@@ -47,7 +47,7 @@ export function killDescendantsOnExit(exitCode: number): Guard {
   guard.stdin.on('error', () => {}); // the guard was killed
   process.env[variable] = '1';
   const giveUp = (): never => {
-    process.stderr.write(`kuorum: the clean-up has not ended ${cleanUpMs / 1000} s after the signal; giving up\n`);
+    process.stderr.write(`kuorum: the clean-up is still running ${cleanUpMs / 1000} s after the signal; giving up\n`);
     return process.exit(exitCode);
   };
   for (const name of endSignals) process.once(name, () => setTimeout(giveUp, cleanUpMs).unref());

@@ -28,8 +28,8 @@ export function collectGarbage(): void {
 }
 
 /**
- * V8 collects old objects only when new allocations need space, so an idle process would keep the memory of its last
- * work. This function collects garbage in the first idle minutes after the process has grown.
+ * V8 collects old objects only when new allocations need space, so an idle process would stay as large as it was when
+ * busy. This function collects garbage in the first idle minutes after the process has grown.
  */
 export function releaseMemoryWhenIdle(): void {
   const heldBytes = ({ heapTotal, external } = process.memoryUsage()): number => heapTotal + external;

@@ -21,8 +21,8 @@ export function countCalls<K extends string>(
 }
 
 /**
- * Measures the CPU time of `work`, if its steps cannot be counted, as in a regular expression. CPU time varies between
- * machines, so choose an input for which a linear algorithm stays far below the test's limit.
+ * Measures the CPU time of `work`. Use it where calls cannot be counted, as in a regular expression. CPU time varies
+ * between machines, so choose an input for which a linear algorithm stays far below the test's limit.
  */
 export function cpuMs(work: () => void): number {
   const before = process.cpuUsage();

@@ -48,7 +48,7 @@ export class JsonCursor {
     return this.text.slice(start, this.pos);
   }
 
-  /** Skips the next value at any depth. */
+  /** Skips the next value, including everything nested in it. */
   skip(): void {
     let depth = 0;
     do {

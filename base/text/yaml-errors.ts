@@ -1,6 +1,6 @@
 import type { CST, Composer, Document } from 'yaml';
 
-/** The members of a Composer that collect the errors of a document. The package `yaml` has no option to limit them. */
+/** The private members of a Composer that collect errors. The `yaml` package has no option to limit the error count. */
 interface Collector {
   readonly errors: readonly unknown[];
   onError(source: unknown, code: string, message: string, isWarning?: boolean): void;

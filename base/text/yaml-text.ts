@@ -1,4 +1,4 @@
-/** Returns the encoding that the byte order mark indicates, or UTF-8 if there is none. Editors on Windows write one. */
+/** Returns the encoding that the byte order mark (written by Windows editors) indicates, or UTF-8 if there is none. */
 function encodingOf(bytes: Uint8Array): string {
   if (bytes[0] === 0xff && bytes[1] === 0xfe) return 'utf-16le';
   if (bytes[0] === 0xfe && bytes[1] === 0xff) return 'utf-16be';

@@ -1,13 +1,13 @@
 import type { Clock } from '../clock.ts';
 
-/** the shortest time between two checks, even if deadlines are closer */
+/** the shortest time between two checks, even if the deadlines are closer together */
 const pauseMs = 100;
 /** The longest timer delay. Node.js allows at most 24 days, and waking early for an extra check is harmless. */
 const restMsMax = 24 * 60 * 60 * 1000;
 
 /**
  * One timer for many deadlines.
- * It waits for the nearest one, and is off without deadlines, so an idle caller never wakes the process.
+ * It waits for the nearest one. Without a deadline no timer is set, so it never wakes an idle process.
  */
 export class DeadlineTimer {
   readonly #clock: Clock;
@@ -17,7 +17,7 @@ export class DeadlineTimer {
   #cancel = (): void => {};
   #stopped = false;
 
-  /** `expire` handles expired items and returns the next deadline in the time of `monotonicMs`, or Infinity */
+  /** `expire` handles expired items, and returns the next deadline on the monotonic clock, or Infinity for none */
   constructor(clock: Clock, expire: (nowMs: number) => number) {
     this.#clock = clock;
     this.#expire = expire;

@@ -100,7 +100,7 @@ export class SharedTurns {
     this.#awaitWork();
   }
 
-  /** Lets the work that has just started run first, and then starts the next piece if this turn has time left. */
+  /** Yields to the work that has just started. Then starts the next waiting work, if this turn has time left. */
   #awaitWork(): void {
     this.#isBeginning = true;
     queueMicrotask(() =>

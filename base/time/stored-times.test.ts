@@ -9,7 +9,7 @@ function stillClock() {
   return { at, clock: { ...systemClock, nowMs: () => at.wallMs, monotonicMs: () => at.monotonicMs } };
 }
 
-void t.test('the age of a stored time follows the monotonic clock after it is first seen', async (t) => {
+void t.test('once a stored time has been seen, its age follows the monotonic clock', async (t) => {
   for (let seed = 1; seed <= 50; seed++) {
     const random = seededRandom(seed);
     const { at, clock } = stillClock();
@@ -32,7 +32,7 @@ void t.test('the age of a stored time follows the monotonic clock after it is fi
   }
 });
 
-void t.test('StoredTimes keeps only the times that each owner used last', async (t) => {
+void t.test('StoredTimes remembers only the timestamps of each owner’s last reconcile', async (t) => {
   const { at, clock } = stillClock();
   const times = new StoredTimes(clock);
   const storedMs = at.wallMs;

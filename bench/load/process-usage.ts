@@ -4,17 +4,17 @@ import { join } from 'node:path';
 import { hasProc } from '../../base/system/process-table.ts';
 import { plainName } from '../../cluster/state/layout/component-names.ts';
 
-/** The unit of times in /proc/<pid>/stat (USER_HZ), which is 100 on every common Linux. */
+/** Times in /proc/<pid>/stat are in ticks. Every common Linux has 100 ticks per second (USER_HZ). */
 const ticksPerSecond = 100;
 
 function secondsIn(statFile: string): number {
   const stat = readFileSync(statFile, 'utf8');
-  // the program's name may contain any character, but the fields after it are numbers
+  // the program's name may contain any character, so split only the text after its closing parenthesis
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
 }
 
-/** Returns the CPU time of a process since its start in seconds, in user and kernel mode. */
+/** Returns the CPU seconds (user plus kernel) that a process has used since its start. */
 export function cpuSeconds(pid: number): number {
   if (hasProc) return secondsIn(`/proc/${pid}/stat`);
   const time = execFileSync('ps', ['-o', 'time=', '-p', `${pid}`], { encoding: 'utf8' }); // 1:02.50
@@ -41,7 +41,7 @@ export function residentBytes(pid: number): number {
 
 /**
  * Returns a process's proportional set size (PSS).
- * A page that n processes share counts as 1/n of a page for each, so their sum is the total memory.
+ * A page that n processes share counts as 1/n of a page for each, so PSS values add up to the total memory.
  */
 export function shareBytes(pid: number): number {
   const rollup = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');

@@ -99,7 +99,7 @@ void t.test('after a 429 all connections wait for Retry-After, but a very long o
   await t.rejects(first.send('/closed'), { message: '429 later' });
 });
 
-void t.test('the writes take at most half of a store’s free space, or the run is refused', (t) => {
+void t.test('writes use at most half of a store’s free space, and a nearly full store is refused', (t) => {
   const mib = 2 ** 20;
   for (const quota of [12, 64, 2048, Infinity]) {
     const writes = writesPerPhase({ usedBytes: mib, quotaBytes: quota * mib }, 28);

@@ -38,7 +38,7 @@ export function warnOfThrottling(run: BenchRun, { throttle }: ApiTarget, side: S
   if (throttle.count === 0) return;
   const count = numberText(throttle.count);
   run.warn(
-    `${sideName(side)} answered ${count} requests with 429. The load paused as asked, and the figures include the pauses.`,
+    `${sideName(side)} answered ${count} requests with 429. The load paused for Retry-After, and the figures include the pauses.`,
   );
 }
 

@@ -20,7 +20,7 @@ import { measureOwnStores } from './measure-stores.ts';
 export interface BenchOptions extends RunSettings {
   /** the command line, which the report shows */
   readonly command: string;
-  /** the sizes of temporary stores, and of temporary clusters */
+  /** the replica counts of the temporary stores and clusters to measure */
   readonly storeSizes: readonly number[];
   readonly clusterSizes: readonly number[];
   /** the path of an etcd binary; if set, etcd is measured too, alternating with Kuorum's store */
@@ -46,7 +46,7 @@ const notesOf = ({ clusterSizes, etcd }: BenchOptions): string[] =>
     clusterSizes.length > 0 && 'The pods of a temporary cluster are simulated: no process starts.',
   ].filter((note) => note !== false);
 
-/** Returns the warnings about unreliable figures that are known before the run. */
+/** Returns warnings about conditions, known before the run, that make its figures unreliable. */
 function warningsOf({ storeSizes, clusterSizes, durationMs, rounds }: BenchOptions): string[] {
   const isInMemory = storeSizes.length + clusterSizes.length > 0 && statfsSync(tmpdir()).type === tmpfsMagic;
   const [load = 0] = loadavg();
@@ -55,7 +55,7 @@ function warningsOf({ storeSizes, clusterSizes, durationMs, rounds }: BenchOptio
     load > availableParallelism() / 2 &&
       `The machine is busy at the start (load ${load.toFixed(1)}), which lowers the figures and lengthens the run.`,
     rounds === 1 && 'Each row was measured once. Its spread is unknown, so every comparison counts as a tie.',
-    durationMs < warmMsMin && 'With a --duration below 1s, the servers may not be warm yet in the warm rows.',
+    durationMs < warmMsMin && 'With a --duration below 1s, the servers may not have warmed up for the "warm" rows.',
   ].filter((warning) => warning !== false);
 }
 
@@ -65,7 +65,7 @@ const warmApi = apiWorkloads.filter(({ isCold }) => !isCold);
 
 async function measureAll(run: BenchRun, options: BenchOptions): Promise<void> {
   const { storeSizes, clusterSizes, etcd, killsLeader, store, cluster, image } = options;
-  // check both targets before any load
+  // check the existing store and cluster before putting load on either
   const measureStore = store && (await prepareForeignStore(run, store, warmStore));
   const measureCluster = cluster && (await prepareForeignCluster(run, cluster, image, warmApi));
   await measureStore?.();

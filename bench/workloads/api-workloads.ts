@@ -12,7 +12,7 @@ export type ApiWorkload = Workload<ApiTarget>;
 const connections = 6;
 const listed = 500;
 const phaseCreatesMax = 5000;
-/** The maximum number of pods in one phase, small enough that the pods of all phases fit on one node. */
+/** The maximum number of pods in one measurement phase, small enough that the pods of all phases fit on one node. */
 const phasePodsMax = 12;
 const podTimeoutMs = 45_000;
 
@@ -25,7 +25,7 @@ const configMap = (name: string): string =>
     data: { a: 'one', b: 'two', c: 'three' },
   });
 
-/** Opens connections, and lets `request` use them in turn. */
+/** Opens a session with several connections. Each call runs `request` on the next connection, round-robin. */
 export async function session(
   target: ApiTarget,
   request: (caller: ApiCaller, number: number) => Promise<void>,
@@ -41,7 +41,7 @@ export async function session(
 const creates = (name: string) => (target: ApiTarget) =>
   session(target, (caller, number) => caller.send(configMapsPath(target), configMap(`${name}-${number}`)));
 
-/** Creates `count` ConfigMaps whose names begin with `name`, and then reads `pathEnd` again and again. */
+/** Creates `count` ConfigMaps whose names begin with `name`, then repeats a GET of `configMapsPath` + `pathEnd`. */
 export const reads =
   (name: string, count: number, pathEnd: string) => async (target: ApiTarget, signal?: AbortSignal) => {
     const filling = await creates(name)(target);
@@ -82,7 +82,7 @@ function obstacleOf({ status }: Pod): string | undefined {
   return status?.conditions?.find(({ reason }) => reason === 'Unschedulable')?.message;
 }
 
-/** A call creates a pod, and ends when a watch shows that it runs. */
+/** Each call creates a pod, and ends when a watch shows that the pod is running. */
 async function podStarts({ config, namespace, image }: ApiTarget): Promise<Session> {
   const client = createKubeClient({ ...config, userAgent: 'kuorum-bench' });
   const resource = client.resource(pods);
@@ -122,7 +122,7 @@ async function podStarts({ config, namespace, image }: ApiTarget): Promise<Sessi
   };
 }
 
-/** The maximum number of objects that the warm workloads create, if each runs this many phases. */
+/** The maximum number of objects that the workloads without `isCold` create, if each runs `phases` phases. */
 export const objectsMax = (phases: number): Record<'configmaps' | 'pods', number> => ({
   configmaps: phases * phaseCreatesMax + listed + 1,
   pods: phases * phasePodsMax,

@@ -7,7 +7,7 @@ import { ownProgram } from '../../cluster/process.ts';
 
 const run = promisify(execFile);
 /**
- * Added to the error of a failed build. That error says to run `npm ci` in a temporary folder, which is gone by then.
+ * Appended to a build error, whose own advice is useless: it says to run `npm ci` in a deleted temporary folder.
  */
 const ownFolderAdvice =
   'If the commit needs other packages, check it out in another folder, run `npm ci` there, and pass that folder to --mix-with';
@@ -16,7 +16,7 @@ const ownFolderAdvice =
 async function unpackCommit(commit: string, folder: string): Promise<void> {
   const checkout = dirname(dirname(ownProgram().file));
   if (!existsSync(join(checkout, '.git')))
-    throw new Error('it is not a folder, and commits need a git checkout of Kuorum');
+    throw new Error('no such folder. A commit works only if Kuorum runs from a git checkout');
   const archive = `${folder}.tar`;
   mkdirSync(folder, { recursive: true });
   try {
@@ -29,8 +29,8 @@ async function unpackCommit(commit: string, folder: string): Promise<void> {
 }
 
 /**
- * Returns the program file of another Kuorum version. `version` is the folder of a package or checkout, or a commit,
- * which is built in `buildDir`.
+ * Returns the program file of another Kuorum version. `version` is either a folder (a package or a checkout) or a
+ * commit. A commit is built in `buildDir`.
  */
 export async function otherVersion(version: string, buildDir: string): Promise<string> {
   const folder = existsSync(version) ? resolve(version) : buildDir;
@@ -38,7 +38,7 @@ export async function otherVersion(version: string, buildDir: string): Promise<s
     if (folder === buildDir) await unpackCommit(version, folder);
     const command = ['kuorum.cjs', 'kuorum.mjs'].map((name) => join(folder, 'bin', name)).find(existsSync);
     if (command === undefined) throw new Error(`${folder} has no bin/kuorum.cjs`);
-    // a checkout builds itself at its first command
+    // run any command, because that makes a checkout build itself
     const env = { ...process.env, KUORUM_NO_BUILD: undefined };
     await run(process.execPath, [command, 'component', '--help'], { env }).catch((error: { stderr: string }) => {
       throw new Error(`${error.stderr.trim() || messageOf(error)}${folder === buildDir ? `\n${ownFolderAdvice}` : ''}`);

@@ -1,7 +1,7 @@
 import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 import { hasProc } from '../../base/system/process-table.ts';
 
-/** Returns an empty list without /proc, or if the read fails, because a process may exit at any time. */
+/** Returns an empty list if there is no /proc or if the read fails, as it does when the process has just exited. */
 function orEmptyList<T>(read: () => T[]): T[] {
   try {
     return hasProc ? read() : [];

@@ -40,7 +40,7 @@ export class Sampler {
     await this.#ended;
   }
 
-  /** Drops the recorded spans except for the current state, because the run's clock restarts at zero. */
+  /** Drops the recorded spans except for the current state, for use when the run's clock is reset to zero. */
   forgetPast(): void {
     for (const [name, spans] of this.spans) this.spans.set(name, [{ ...spans.at(-1)!, fromMs: 0, toMs: 0 }]);
   }

@@ -17,12 +17,12 @@ export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
 }
 
-/** How long the next fault waits at most: first for the replicas to recover, and then for a target. */
+/** The time limit for each of the two waits before a fault: for the replicas to recover, and for a target. */
 const recoveryMs = 20_000;
 const attemptsMax = 3;
 const againMs = 2000;
 
-/** The loop of a run: it carries out the faults of a plan, one by one unless they overlap. */
+/** The main loop of a chaos run. Injects the planned faults one at a time, unless the plan lets them overlap. */
 export class FaultRunner {
   /** the scenario's entries whose fault has been injected at least once */
   readonly happened = new Set<FaultEntry>();
@@ -56,7 +56,7 @@ export class FaultRunner {
   }
 
   /**
-   * The first fault waits `warmUpMs`, unless it has a fixed start time.
+   * Runs the plan. The first fault waits `warmUpMs`, unless it has a fixed start time.
    * A fault that would end after `untilMs` does not start.
    */
   async run(plan: Iterable<PlannedFault>, warmUpMs: number, untilMs: number): Promise<void> {
@@ -86,7 +86,7 @@ export class FaultRunner {
   }
 
   /**
-   * Returns the targets, or why there are none. If the fault is part of an ordered list or names its target, waits a
+   * Returns the targets, or why there are none. If the scenario is not random, or the fault names its target, waits a
    * while for a target to become available.
    */
   async #victims(planned: PlannedFault): Promise<readonly string[] | string> {
@@ -126,8 +126,8 @@ export class FaultRunner {
   }
 
   /**
-   * Injects a fault. A fault of an ordered list that is impossible right now is retried, because the run would be
-   * incomplete without that fault.
+   * Injects a fault. If that is impossible right now and the scenario is not random, it retries, because such a run is
+   * incomplete unless each listed fault happens.
    */
   async #attempt(planned: PlannedFault, victims: readonly string[], number = 1): Promise<void> {
     await this.#strike(planned, victims);

@@ -8,7 +8,7 @@ import type { FaultDraw } from './fault-settings.ts';
 export interface Injected {
   /** the details of the fault */
   readonly detail: string;
-  /** Runs after the fault's duration, and may prolong it. Returns a note for the report. */
+  /** Called when the planned duration is over. The fault lasts until this resolves with a note for the report. */
   linger?(): Promise<string>;
   /** Ends the fault. Returns a description of the problem, if there was one. */
   heal(): Promise<string | undefined>;
@@ -17,7 +17,7 @@ export interface Injected {
 export interface InjectionContext {
   readonly cluster: ChaosCluster;
   readonly client: KubeClient;
-  /** our own clients and our own pods, if they run */
+  /** the clients (`load`) and the test Deployment (`web`) of the chaos run, if it has them */
   readonly load?: Load;
   readonly web?: WebLoad;
   /** the targets, at least one */

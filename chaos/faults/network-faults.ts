@@ -17,7 +17,7 @@ interface LinkFault {
 const activeFaults = new WeakMap<PeerNetwork, Set<LinkFault>>();
 const strongestFirst: readonly LinkMode[] = ['drop', 'reset', 'delay'];
 
-/** Gives each link the mode of its strongest fault, because faults of two replicas share the links between them. */
+/** Sets each link to the mode of its strongest active fault. Faults on two replicas both affect their common links. */
 function updateLinks(network: PeerNetwork, links: readonly Link[], active: ReadonlySet<LinkFault>): void {
   const faults = [...active].sort((a, b) => strongestFirst.indexOf(a.mode) - strongestFirst.indexOf(b.mode));
   for (const [from, to] of links) {
@@ -60,8 +60,8 @@ const otherReplicaOf = (strike: InjectionContext): string => {
 const dropBothWays = onLinks((strike) => bothWays(strike.victims, others(strike)), 'drop');
 
 /**
- * Cuts the victims off from the other replicas. In a cluster without our proxies, the replica drops the messages
- * itself.
+ * Cuts the victims off from the other replicas. If no fault-injecting proxies sit between the replicas, the victim
+ * drops the messages itself.
  */
 export const partition: Inject = async (strike) => {
   const { cluster } = strike;

@@ -20,7 +20,7 @@ async function firstProblem(steps: readonly (() => Promise<string | undefined>)[
   return undefined;
 }
 
-/** Waits until a node works again, and its fault has no remaining effects. */
+/** Waits until a node works again and the web workload has recovered from the fault. */
 const recovered = (web: WebLoad, node: string): Promise<string | undefined> =>
   firstProblem([
     () => web.untilNodeReady(node),
@@ -99,7 +99,7 @@ const cutNetwork = silencing(
 export const cutNode: Inject = (strike) =>
   (strike.cluster.shellOf(victimOf(strike)).exists ? cutNetwork : pauseNode)(strike);
 
-/** Returns the containers of a node by the uids of their pods. The string changes when a container restarts. */
+/** Maps the uid of each web pod on the node to a string that changes when one of the pod's containers restarts. */
 async function containersOn(web: WebLoad, node: string): Promise<Map<string, string>> {
   const own = (await web.pods()).filter(({ spec }) => spec?.nodeName === node);
   return new Map(

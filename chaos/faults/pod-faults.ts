@@ -10,7 +10,7 @@ import type { Inject, InjectionContext } from './injector.ts';
 
 const listMs = 5000;
 
-/** Resolves with undefined if the API does not answer soon. */
+/** Lists all pods. Resolves with undefined if the request fails or times out. */
 export const allPods = (client: KubeClient): Promise<Pod[] | undefined> =>
   unlessAborted(client.resource(pods).list(), AbortSignal.timeout(listMs)).then(
     ({ items }) => items,

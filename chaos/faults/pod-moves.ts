@@ -4,7 +4,7 @@ import { tolerates } from '../../api/pods/tolerations.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { counted } from '../../base/text/counted.ts';
 
-/** A fault does not wait for pods that tolerate an unreachable node for longer than this. */
+/** If a pod tolerates an unreachable node for longer than this, a node fault does not wait for its eviction. */
 export const tolerationSecondsMax = 60;
 const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' } as const;
 const namesMax = 3;
@@ -21,7 +21,7 @@ function tolerationSecondsOf({ spec }: Pod): number {
   return toleration === undefined ? 0 : (toleration.tolerationSeconds ?? Infinity);
 }
 
-/** Returns why a pod will not move, however long we wait. */
+/** Returns why a pod will never move to another node during the fault, or undefined if it can move. */
 function obstacleOf(pod: Pod): string | undefined {
   const kind = controllerOf(pod)?.kind;
   const seconds = tolerationSecondsOf(pod);
@@ -39,8 +39,8 @@ export interface Moves {
 }
 
 /**
- * Compares all pods before a node fault with the current ones. `graceMs` is the time until the node is marked
- * unreachable.
+ * Reports which pods moved off a failed node, by comparing all pods before the fault with the current ones. `graceMs`
+ * is the time until the node is marked unreachable.
  */
 export function movesOf(node: string, before: readonly Pod[], now: readonly Pod[], graceMs: number): Moves {
   const isOnNode = (pod: Pod): boolean => isEvictableFrom(pod, node);

@@ -13,9 +13,9 @@ const tablesIn = (listing: string): readonly string[] => [
 ];
 
 /**
- * Compares a node's nftables rules after all faults with those that its Service proxy writes after a restart. The new
- * proxy writes a second set of tables, and then deletes the old set. Returns a description of the problem, if there is
- * one.
+ * Call this after all faults. Restarts the node, and checks that its new Service proxy writes the same nftables rules.
+ * The new proxy writes a second set of tables, and then deletes the old set. Returns a description of the problem, if
+ * there is one.
  */
 async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Promise<string | undefined> {
   const network = cluster.shellOf(node);
@@ -29,7 +29,7 @@ async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Pro
   for (;;) {
     const now = await network.rules();
     if (!tablesIn(now).some((name) => old.includes(name)) && isDeepStrictEqual(listedRules(now), rules)) break;
-    if (systemClock.monotonicMs() > endMs) return `the rules of ${node} differ from those of a new proxy`;
+    if (systemClock.monotonicMs() > endMs) return `the rules of ${node} differ after a restart of its proxy`;
     await sleep(pollMs);
   }
   return web.untilNodeReady(node);
@@ -38,7 +38,7 @@ async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Pro
 /** Describes each node whose rules differ from freshly written ones. */
 export async function checkNodeRules(cluster: ChaosCluster, web: WebLoad): Promise<string[]> {
   const problems = cluster.nodeNames.map((node) =>
-    problemOf(cluster, web, node).catch((error: unknown) => `the rules of ${node} are unknown: ${messageOf(error)}`),
+    problemOf(cluster, web, node).catch((error: unknown) => `cannot check the rules of ${node}: ${messageOf(error)}`),
   );
   return (await Promise.all(problems)).filter((problem) => problem !== undefined);
 }

@@ -13,8 +13,8 @@ import type {
 } from '../../check/history.ts';
 
 /**
- * Presents the store as if it held only the keys that the load's clients use. It leaves out other writers (the API
- * servers) by counting only the revisions that touched the load's keys. A linearizable history stays linearizable.
+ * Presents the store as if it held only the keys of the load (the test's own clients). It leaves out other writers (the
+ * API servers) by counting only the revisions that touched the load's keys. A linearizable history stays linearizable.
  *
  *     revision of the store      7    8    9    10   11         8 and 10 touched keys of the load
  *     revision of the history    1    2    2    3    3
@@ -85,8 +85,8 @@ export class Projection {
   }
 
   /**
-   * Converts the revision of a key in a comparison. That revision changed a key of the load, so the conversion does not
-   * change the comparison's result.
+   * Converts the operand of a mod or create revision comparison. The operand is a revision that changed a key of the
+   * load, so the comparison's result stays the same.
    */
   #compare(compare: Compare): Compare {
     const isRevision = compare.target === 'mod' || compare.target === 'create';

@@ -2,7 +2,7 @@ import type { Random } from '../../base/random.ts';
 import { noLease } from '../../check/history.ts';
 import type { Compare, Key, LeaseName, Request, TxnRequest } from '../../check/history.ts';
 
-/** The common prefix of the load's keys. The history contains only these. */
+/** The prefix of all keys that the load generator uses. The recorded history contains only these keys. */
 export const prefix = 'chaos/';
 export const prefixEnd = 'chaos0';
 const keyCount = 24;

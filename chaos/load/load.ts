@@ -45,7 +45,7 @@ async function end(running: readonly Running[]): Promise<void> {
   await Promise.all(running.map(({ ended }) => ended));
 }
 
-/** All clients of a run with their observations. */
+/** All clients of a chaos run, and the recorders of their requests and responses. */
 export class Load {
   readonly activity = new Activity();
   readonly recorder = new Recorder();
@@ -98,7 +98,7 @@ export class Load {
     this.#watching.push(...this.#etcdWatchers.map(begin));
   }
 
-  /** Creates the namespace and the counters. Returns the version at which watches begin. */
+  /** Creates the namespace and the counters. Returns the resourceVersion at which watches begin. */
   async #prepareKube(): Promise<number> {
     const rest = RestClient.of(this.#options.cluster.layout.kubeconfig);
     const deadline = performance.now() + settleMs;
@@ -146,7 +146,7 @@ export class Load {
 
   /**
    * Stops the clients, makes a last write to each API, and reads the ConfigMaps once more. Stops the watchers once they
-   * have seen the last write. Returns the problems that remain after a minute per API.
+   * have seen the last write. Allows each API a minute for this, and returns what did not succeed.
    */
   async finish(): Promise<string[]> {
     this.#stopping.abort();

@@ -25,7 +25,7 @@ function drawWatch(random: Random, seen: number): WatchRequest {
   };
 }
 
-/** A client that opens one watch after another. It continues a broken watch at another replica. */
+/** A client that opens one watch after another. If a watch breaks, the client resumes it on another replica. */
 export class WatchLoadClient {
   readonly #context: LoadContext;
   readonly #client: number;
@@ -120,7 +120,7 @@ export class WatchLoadClient {
   }
 }
 
-/** Returns the request that continues a broken watch. Undefined if the watch had not begun, or its history is gone. */
+/** Returns the request that continues a broken watch. Undefined if the server never created it, or canceled it. */
 function resumed({ request, responses }: Watch): WatchRequest | undefined {
   if (responses.some(({ kind }) => kind === 'canceled')) return undefined;
   const last = responses.findLast((response) => response.kind === 'events' && response.fragment !== true);

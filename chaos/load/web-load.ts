@@ -17,7 +17,7 @@ const replicas = 4;
 const tolerationSeconds = 3;
 const timeoutMs = 90_000;
 const answerMs = 5000;
-/** the longest wait for an answer on a connection that works */
+/** a connection counts as hanging once it has waited this long for a response */
 const waitMsMax = 3000;
 
 const deployment: Deployment = {
@@ -71,7 +71,7 @@ const clients: DaemonSet = {
             name: 'client',
             image: 'kuorum.dev/hello',
             imagePullPolicy: 'IfNotPresent',
-            // define __name, because the compiler may have wrapped functions in calls of it
+            // define __name, because the compiler may have inserted calls of this helper into holdConnections
             command: [
               'node',
               '-e',
@@ -86,7 +86,7 @@ const clients: DaemonSet = {
 const service: Service = { metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } };
 
 /**
- * A Deployment of real containers with a Service, which must answer again once its pods have moved off a failed node.
+ * A Deployment of real containers, and a Service that must answer again once the pods have left a failed node.
  */
 export class WebLoad {
   readonly #client: KubeClient;
@@ -127,8 +127,8 @@ export class WebLoad {
   }
 
   /**
-   * Waits until all pods are ready, none of them on `without`, and the Service answers.
-   * After a timeout, resolves with the problem.
+   * Waits until all pods are ready, none runs on the node `without`, and the Service answers. After a timeout, resolves
+   * with an error message.
    */
   async untilServes(without?: string): Promise<string | undefined> {
     const isServed = async (): Promise<boolean> => {

@@ -10,7 +10,7 @@ import type { ChaosResult, Check } from './run-result.ts';
 const faultsHappen = 'the faults happen';
 const problemsShownMax = 5;
 
-/** Checks that the scenario's required faults have happened. `ending` says which event stopped the faults, and when. */
+/** Checks that the scenario's required faults have happened. `ending` says what ended the fault phase, and when. */
 export function checkFaultsHappened(
   scenario: Scenario,
   { happened, skipped }: Pick<FaultRunner, 'happened' | 'skipped'>,
@@ -93,7 +93,7 @@ export function junitReport(result: ChaosResult): string {
     ({ passed: undefined, failed: 'failure', 'not tried': problems.length > 0 ? 'error' : 'skipped' })[outcome];
   const cases = checks.map((check) => {
     const tag = tagOf(check);
-    const message = xml(check.problems[0]?.split('\n')[0] ?? 'not tried with all faults');
+    const message = xml(check.problems[0]?.split('\n')[0] ?? 'not tested under all required faults');
     const body = tag === undefined ? '' : `<${tag} message="${message}">${xml(check.problems.join('\n'))}</${tag}>`;
     return `    <testcase classname="${xml(result.scenario)}" name="${xml(check.name)}">${body}</testcase>`;
   });

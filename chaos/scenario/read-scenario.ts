@@ -99,7 +99,7 @@ function faultsOf(list: YamlValue, isRandom: boolean): FaultEntry[] {
     lastMs = entry.atMs ?? lastMs;
     return entry;
   });
-  if (faults.length > 0 && faults.every(({ isExtra }) => isExtra)) list.refuse('needs a fault that is not extra');
+  if (faults.length > 0 && faults.every(({ isExtra }) => isExtra)) list.refuse('needs a fault without "extra"');
   return faults;
 }
 

@@ -11,7 +11,7 @@ import { podPortRanges } from './testbed/pod-ports.ts';
 import type { TestbedOptions } from './testbed/testbed.ts';
 
 interface TimedSettings extends SearchSettings {
-  /** the time limit of the whole run. Only the first clean run may exceed it, because there is no result without it */
+  /** the overall time limit. Only the first clean run may exceed it, because there is no result without that run */
   readonly timeMs: number;
   readonly signal: AbortSignal;
 }
@@ -23,7 +23,7 @@ export interface ShakeSettings extends TestbedOptions, TimedSettings {
 /** The testbeds that are ready, or soon will be. */
 interface Testbeds {
   readonly run: RunExperiment;
-  /** promises for the start of all testbeds but the first */
+  /** one promise for each testbed after the first; it resolves when that testbed has started */
   readonly others: readonly Promise<void>[];
 }
 
@@ -43,7 +43,7 @@ async function startTestbeds(pool: TestbedPool, settings: ShakeSettings): Promis
   if (scenario.answers.ports.length > 0) {
     const wrapper = ownNetwork(podPortRanges());
     if (wrapper === undefined)
-      throw new UserError("answers for pods' ports need Linux with `ip` and `unshare --net`, which does not work here");
+      throw new UserError("canned answers on pods' ports need Linux with `ip` and a working `unshare --net`");
     await pool.add(wrapper);
     return withOthers(wrapper);
   }
@@ -56,7 +56,7 @@ async function startTestbeds(pool: TestbedPool, settings: ShakeSettings): Promis
   return { run, others: [] };
 }
 
-/** Builds the reference and runs the plans, until they are done, the time is up, or the signal aborts. */
+/** Builds the reference from clean runs, then runs fault plans. Stops early if time is up or the signal aborts. */
 export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettings): Promise<ShakeResult> {
   const { scenario, ignored, timeMs, signal, note } = settings;
   const beganMs = systemClock.monotonicMs();

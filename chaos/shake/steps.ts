@@ -33,10 +33,10 @@ export interface Scenario {
   readonly answers: Answers;
 }
 
-/** Kinds that install an operator. */
+/** The kinds of objects that are part of an operator's installation. */
 const installing =
   /^(Namespace|CustomResourceDefinition|ServiceAccount|(Cluster)?Role(Binding)?|\w+WebhookConfiguration|StorageClass)$/;
-/** API groups of add-ons. Projects ship objects for these add-ons with their operator, which also runs without them. */
+/** The API groups of optional add-ons. Operators often ship objects in these groups, but work without them. */
 const addOns = new Set(['cert-manager.io', 'monitoring.coreos.com']);
 
 const answersBytesMax = 4 * 1024 * 1024;
@@ -75,7 +75,7 @@ const accountsWithRights = (setup: readonly Manifest[]): string[] =>
     subjects.filter(({ kind }) => kind === 'ServiceAccount').map((one) => idOf({ ...metadata, ...one })),
   );
 
-/** The operator's own Deployment gets no pods, because the local process replaces them. */
+/** Scales the operator's own Deployment to zero, because the operator runs as a local process instead. */
 function stopOwnDeployment(setup: readonly Manifest[]): void {
   const accounts = accountsWithRights(setup);
   for (const deployment of ofKind<Deployment>(setup, /^Deployment$/)) {
@@ -83,7 +83,7 @@ function stopOwnDeployment(setup: readonly Manifest[]): void {
   }
 }
 
-/** Returns the ServiceAccount that has a role binding. If there are several, it is the one that a Deployment uses. */
+/** Returns the ServiceAccount that has a role binding. Of several, it returns the one that a Deployment uses. */
 function accountIn(setup: readonly Manifest[]): string | undefined {
   const used = ofKind<Deployment>(setup, /^Deployment$/).map(accountOf);
   const all = [...new Set(accountsWithRights(setup))];
@@ -118,7 +118,7 @@ async function envIn(setup: readonly Manifest[], account: string | undefined, no
 
 /**
  * Returns the text of a file such as `answers.yaml` or `02-answers.yaml`.
- * Undefined for others, including manifests with such a name.
+ * Undefined for any other file, and for a Kubernetes manifest with such a name.
  */
 function answersTextOf(folder: string, name: string): string | undefined {
   if (!/^(\d+[-_. ]+)?answers\.ya?ml$/i.test(name)) return undefined;
@@ -127,10 +127,10 @@ function answersTextOf(folder: string, name: string): string | undefined {
 }
 
 /**
- * Reads a folder of steps, and splits off the setup, the objects that exist before the operator starts:
+ * Reads a folder of steps, and separates the setup (the objects that exist before the operator starts):
  *
  *     rbac.yaml, 00-install/    without a number or with 0: setup, except for custom resources
- *     01-apply.yaml             its definitions, namespaces and RBAC are setup; the rest is step 1
+ *     01-apply.yaml             step 1. Its CRDs are setup; without `apply` in the name, so are namespaces and RBAC
  *     02-patch.yaml             step 2
  *     02-answers.yaml           canned answers, from step 2 on
  */

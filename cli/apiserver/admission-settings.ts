@@ -78,7 +78,7 @@ function manifestsFrom(plugin: ManifestPlugin, given: unknown, log: Log): (() =>
   return () => folder.value;
 }
 
-/** Reads an AdmissionConfiguration: settings of PodSecurity, and folders with policies and webhooks. */
+/** Reads an AdmissionConfiguration: the PodSecurity settings, and the folders with policy and webhook manifests. */
 function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podSecurity' | 'manifests'> {
   const file = parsed(path) as { kind?: unknown; plugins?: unknown } | undefined;
   if (file?.kind !== 'AdmissionConfiguration') {

@@ -13,7 +13,7 @@ import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
 
 const megabyte = 1024 * 1024;
 const dayMs = 24 * 3_600_000;
-/** The default of lumberjack, the library with which kube-apiserver writes its file. */
+/** The default of lumberjack, the library with which kube-apiserver writes its audit log. */
 const fileMegabytesDefault = 100;
 const webhookTimeoutMs = 30_000;
 

@@ -127,7 +127,7 @@ void t.test('flags without effect are accepted, and the log says why', (t) => {
   t.end();
 });
 
-/** as kubeadm writes them for kube-apiserver, but without the directory in paths */
+/** the flags that kubeadm gives kube-apiserver, with shortened file paths */
 const ofKubeadm =
   `--advertise-address=192.0.2.2 --allow-privileged=true --authorization-mode=Node,RBAC --client-ca-file=ca.crt
   --enable-admission-plugins=NodeRestriction --enable-bootstrap-token-auth=true --etcd-cafile=ca.crt --etcd-certfile=c.crt

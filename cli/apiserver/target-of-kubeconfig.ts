@@ -5,7 +5,7 @@ import { identityHeaders } from '../../client/identity-headers.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 
-/** Returns the server of a kubeconfig. Throws a UserError that names the flag. */
+/** Returns the server URL and credentials in a kubeconfig. On failure, throws a UserError that names the flag. */
 export function targetOfKubeconfig(flag: string, path: string): WebhookTarget {
   try {
     const config = loadKubeconfig(path);

@@ -16,7 +16,7 @@ export interface BackupOptions {
   readonly everyMs: number;
   /** the number of files to keep */
   readonly keep: number;
-  /** makes a single backup, and throws its error */
+  /** true to make a single backup, and to throw if it fails */
   readonly once: boolean;
   readonly signal: AbortSignal;
 }
@@ -45,8 +45,8 @@ function nextName(names: readonly string[]): string {
 }
 
 /**
- * Chooses a name, and claims it by creating its part. Of two backups that choose the same name, at least one sees the
- * other's part afterwards, and chooses again.
+ * Chooses a name, and claims it by creating its temporary `.part` file. If two backups choose the same name, at least
+ * one then sees the other's file, and chooses again.
  */
 function claimName(directory: string): { name: string; part: string } {
   const taken = (): string[] => readdirSync(directory).map(finalNameOf);
@@ -69,7 +69,7 @@ async function verified(file: string): Promise<BackupStatus> {
   }
 }
 
-/** Deletes old files. `saved` counts as the newest. Files with later names stay, because their age is unknown. */
+/** Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. */
 function prune(directory: string, saved: string, keep: number): Pick<Backup, 'removed' | 'ahead'> {
   const names = readdirSync(directory)
     .filter((name) => namePattern.test(name))
@@ -120,13 +120,11 @@ function report({ file, status, removed, ahead }: Backup, ms: number): void {
   if (ahead.length === 0) return;
   process.stderr.write(
     `${rfc3339(systemClock.nowMs())} some backups in ${dirname(file)} have names with a future time: ${ahead.join(', ')}. ` +
-      'The clock was wrong then or is wrong now. --keep ignores these files: correct the clock, or delete them yourself\n',
+      'The clock is wrong, or was when they were saved. --keep ignores these files: correct the clock, or delete them yourself\n',
   );
 }
 
-/**
- * Makes backups, once or until the signal. After a failure it prints the cause, and tries again at the next interval.
- */
+/** Makes one backup, or one per interval until `signal` aborts. A failed periodic backup is printed, not thrown. */
 export async function backUpEvery(options: BackupOptions): Promise<void> {
   const { everyMs, once, signal } = options;
   do {

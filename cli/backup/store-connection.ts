@@ -20,7 +20,7 @@ export interface StoreAddress {
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
   /** the user, if the store has authentication enabled */
   readonly user?: { readonly name: string; readonly password: string };
-  /** true for the replicas of a cluster of `kuorum up` */
+  /** true if the endpoints are the replicas of a local cluster that `kuorum up` created */
   readonly isLocal?: boolean;
 }
 
@@ -108,14 +108,14 @@ export class StoreConnection {
     this.#user = user;
   }
 
-  /** Gets a token for the following calls if there is a user. */
+  /** If a user is configured, logs in and keeps the token for later calls. */
   async authenticate(): Promise<void> {
     if (this.#user === undefined) return;
     const { token } = await callEtcd<{ token: string }>(this.#client, 'Auth/Authenticate', this.#user, callTimeoutMs);
     this.#metadata = { token };
   }
 
-  /** Rejects unless there is a leader, and this member has all writes that were acknowledged before the call. */
+  /** Resolves only if there is a leader and this member has all writes that were acknowledged before the call. */
   async confirmUpToDate(): Promise<void> {
     const request = { key: new Uint8Array(1), limit: 1, keysOnly: true };
     await callEtcd(this.#client, 'KV/Range', request, callTimeoutMs, { ...this.#metadata, hasleader: 'true' });

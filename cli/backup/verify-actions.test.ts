@@ -24,7 +24,7 @@ void t.test('verify lists what it checked, and fails with the location of any da
       .map(({ args }) => String(args[0]))
       .join('');
 
-  await t.rejects(verify(dataDir), { name: 'UserError', message: /is in use by process \d+/ }, 'while it runs');
+  await t.rejects(verify(dataDir), { name: 'UserError', message: /is in use by process \d+/ }, 'while the member runs');
   await cluster.stopMember(0);
   output();
   await verify(dataDir);

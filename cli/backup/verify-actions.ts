@@ -19,20 +19,20 @@ import { withUserErrors } from './snapshot-actions.ts';
 interface Target {
   readonly name: string;
   readonly directory: string;
-  /** returns why the replica will refuse to start with this report. Undefined if it will start */
+  /** returns why the replica will refuse to start, judging by the report on its data. Undefined if it will start */
   readonly refusal?: (report: VerifyReport) => string | undefined;
   /** true if the replica had a log, and has lost it */
   readonly isLost?: boolean;
 }
 
-/** Returns why `kuorum up` would refuse the data. It may be intact, but belong to another replica. */
+/** Returns why `kuorum up` would refuse the data. Even intact data is refused if it belongs to another replica. */
 function refusalOf(layout: Layout, replica: ReplicaPlace, { identity, removed, state }: VerifyReport) {
   if (identity === undefined || state === undefined || replicaRoles(layout)[replica.name] === 'joins') return undefined;
   if (removed === true) return 'this member was removed from the cluster';
   return foreignData(layout, replica, { identity, state });
 }
 
-/** Returns the replicas of a local cluster that have or had data, or the directory itself. */
+/** Returns what to verify: the cluster's replicas that have or had data, or `directory` if it holds no cluster. */
 function targetsIn(directory: string): Target[] {
   if (statSync(directory, { throwIfNoEntry: false })?.isFile() === true) {
     const command = `kuorum snapshot status ${shellQuote(directory)}`;
@@ -108,7 +108,7 @@ export async function verify(directory: string): Promise<void> {
   let faults = 0;
   for (const place of targets) {
     if (place.isLost === true) {
-      const what = 'its data is lost. Bring it back, or run `kuorum up`, which heals the replica or says what to do';
+      const what = 'its data is lost. Restore it, or run `kuorum up`, which heals the replica or says what to do';
       show(place.name, { lines: [], faults: [{ file: place.directory, what }] });
       faults++;
       continue;

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 
-export const dataDirText = "the cluster's folder (default: that of this project, or of KUBECONFIG)";
+export const dataDirText = "the cluster's folder (default: this project's cluster, or the one in KUBECONFIG)";
 
-/** Adds the two flags that name a cluster. `fileFlag` replaces `-f, --file` if -f has another meaning. */
+/** Adds the two flags that select a cluster. Pass `fileFlag` if the command uses -f for something else. */
 export const withCluster = (command: Command, fileFlag = '-f, --file'): Command =>
   command
     .option('--data-dir <dir>', dataDirText)

@@ -76,7 +76,7 @@ export async function stop(dataDir: string, target: string): Promise<void> {
   print(`${plainName(component)} stopped`);
 }
 
-/** Starts a component. Heals a replica if its data is damaged or lost. */
+/** Starts a component. A replica whose data is damaged or lost is healed: it rejoins as a new member. */
 export async function start(dataDir: string, target: string): Promise<void> {
   const cluster = Cluster.open(dataDir);
   const component = await componentNamed(cluster, target);
@@ -87,7 +87,7 @@ export async function start(dataDir: string, target: string): Promise<void> {
     // the balancer may have healed the replica in the meantime
     const isHealed = healingsOf(cluster.layout)[component]?.at !== before;
     if (!isHealed && !replicasToHeal(cluster.layout).includes(component)) throw error;
-    print(`${component} needs a new member, because its data is damaged or lost`);
+    print(`${component} must rejoin as a new member, because its data is damaged or lost`);
   }
   await healReplicas(cluster.layout, { say: print, withLock: (step) => changeCluster(dataDir, step) }).catch(
     (error: unknown) => {
@@ -149,5 +149,5 @@ export async function kubeconfig(dataDir: string, { path, merge, context }: Kube
   renewLinks(layout.dataDir);
   print(`kubectl now uses this cluster: context "${merged.name}" in ${merged.file}`);
   if (kubeconfigPaths().includes(merged.file) || merge !== true) return;
-  print('KUBECONFIG is set to another file in this shell. Run `unset KUBECONFIG` to use this one');
+  print('KUBECONFIG is set to another file in this shell. Run `unset KUBECONFIG` to use the merged file');
 }

@@ -61,9 +61,9 @@ function registerUp(program: Command): void {
     .option('--runtime <runtime>', 'what runs the pods: auto, oci, simulated or the socket of a CRI runtime')
     .option('--port <port>', 'port of the Kubernetes API on 127.0.0.1; 0: any free port', wholeNumber('--port'))
     .option('--cluster-cidr <ranges>', 'IP range of pods: IPv4, IPv6, or both with a comma between them')
-    .option('--service-cluster-ip-range <ranges>', 'IP range of Services, of the same families')
+    .option('--service-cluster-ip-range <ranges>', 'IP range of Services, in the IP families of --cluster-cidr')
     .option('--otlp-endpoint <url>', 'send logs to this OpenTelemetry Collector, by OTLP over HTTP')
-    .option('--otlp-logs <kinds>', 'which logs: some of containers, components, events and audit (default: all)')
+    .option('--otlp-logs <kinds>', 'logs to send: any of containers, components, events and audit (default: all)')
     .option('--detach', 'return as soon as the cluster is ready and leave it running')
     .option('--dry-run', 'print the startup steps, and change nothing')
     .action(async (options: UpOptions) => (await import('./up.ts')).up(options));

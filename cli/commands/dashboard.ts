@@ -74,7 +74,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   const running = await startDashboard(settings).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'EADDRINUSE') throw new UserError(`port ${port} is taken; choose another with --port`);
     if (error.code === 'EACCES' && error.syscall === 'listen')
-      throw new UserError(`this user may not open port ${port}; choose one from 1024 on with --port`);
+      throw new UserError(`this user may not open port ${port}; choose 1024 or higher with --port`);
     if (error.code === 'ERR_SOCKET_BAD_PORT') throw new UserError(`--port must be at most 65535, not ${port}`);
     throw error;
   });

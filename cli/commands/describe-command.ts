@@ -8,7 +8,7 @@ export const wholeNumber = (name: string) => (value: string) => {
   return Number(value);
 };
 
-/** Returns the milliseconds in the value of the flag `name`. */
+/** Parses the value of the flag `name` as a duration, and returns it in milliseconds. */
 export function durationMsOf(name: string, value: string): number {
   const ms = ownDurationMs(value);
   if (ms === undefined) throw new UserError(`${name} must be a duration such as 30s, 1h30m or 1d, not "${value}"`);

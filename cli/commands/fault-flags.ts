@@ -2,7 +2,7 @@
 import { ownDurationMs } from '../../base/time/go-duration.ts';
 import { UserError } from '../../base/user-error.ts';
 
-/** The exit code if the test could not run. 1 means violations or findings. */
+/** The exit code if the test could not run. Exit code 1 means that it ran and found problems. */
 export const couldNotRun = 2;
 
 export const refuse = (text: string): never => {

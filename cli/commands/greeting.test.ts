@@ -9,7 +9,7 @@ const cases: Record<string, [yaml: string, environment: NodeJS.ProcessEnv, isBal
   'an endpoint in the environment': ['', endpoint, true, /^Logs go to http:\/\/a\/v1\/logs$/],
   'the same for a running balancer': ['', endpoint, false, /^The cluster keeps the OTEL_ variables of its start/],
   'an endpoint in the file for a running balancer': ['otlp: {endpoint: "http://a"}', {}, false, /^$/],
-  'kinds without an endpoint': ['otlp: {logs: [audit]}', {}, true, /^Logs are not sent: .* --otlp-endpoint/],
+  'log kinds without an endpoint': ['otlp: {logs: [audit]}', {}, true, /^Logs are not sent: .* --otlp-endpoint/],
   'a header with a colon': [
     '',
     { ...endpoint, OTEL_EXPORTER_OTLP_HEADERS: 'a=b,api-key: secret' },
@@ -19,7 +19,7 @@ const cases: Record<string, [yaml: string, environment: NodeJS.ProcessEnv, isBal
   'an unknown compression': ['', { ...endpoint, OTEL_EXPORTER_OTLP_COMPRESSION: 'zstd' }, true, /not zstd/],
 };
 
-void t.test('logsLines says where logs go only if this command has set that, and names unused settings', (t) => {
+void t.test('logsLines shows the log endpoint only for a new balancer, and warns of ignored settings', (t) => {
   for (const [name, [yaml, environment, isBalancerNew, said]] of Object.entries(cases)) {
     const lines = logsLines(parseClusterConfig(yaml, 'c').otlp, environment, isBalancerNew);
     t.match(stripVTControlCharacters(lines.join('\n')), said, name);

@@ -13,13 +13,13 @@ export const proxyFlags: readonly Flag[] = [
   {
     name: 'cluster-cidr',
     type: 'list',
-    text: 'IP ranges of pods; clients with other addresses get their responses through this node',
+    text: 'IP ranges of pods; traffic to Services from other addresses is masqueraded',
   },
   {
     name: 'nodeport-addresses',
     accumulates: true,
     type: 'list',
-    text: "IP ranges of the node's addresses on which NodePorts open (default all but loopback)",
+    text: 'open NodePorts only on node addresses in these IP ranges (default all but loopback)',
   },
   { name: 'proxy-mode', type: 'text', text: 'nftables or iptables (default the first that is installed)' },
   {

@@ -29,16 +29,14 @@ import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftoverCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
 
-/**
- * Stops a cluster, and deletes its data and the links of its project. `folder` is the path that the user gave.
- */
+/** Stops a cluster, and deletes its data and the project's symlinks to it. `folder` is the path that the user gave. */
 export async function deleteCluster(folder: string, printsResult = true): Promise<void> {
   const dataDir = resolveDataDir(folder);
   const projects = [folder, originOf(dataDir).links ?? folder].filter(
     (each) => linkTarget(each) !== undefined && isSameFile(resolveDataDir(each), dataDir),
   );
-  // a machine that the cluster has told to stay down may be a copy of another one, with the same name. Do not advise
-  // removing that name from the cluster, which would remove the original
+  // a halted machine (one that the cluster has told to stay down) may be a clone of another machine, with the same
+  // name. So do not advise `kuorum machine remove` for it: that would remove the original
   const isHalted = haltOf(dataDir) !== undefined;
   const { config } = await withClusterLock(dataDir, async () => {
     const layout = loadStateOrDefaults(dataDir);
@@ -65,8 +63,8 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
 }
 
 /**
- * Deletes the remains of a cluster that no longer exists, or links to another project's cluster. Returns false if the
- * folder has neither.
+ * Deletes leftovers in the folder: the files of a cluster that no longer exists, or symlinks to another project's
+ * cluster. Returns false if the folder has neither.
  */
 async function deleteRemains(folder: string): Promise<boolean> {
   const original = originalOf(folder);
@@ -88,7 +86,7 @@ async function deleteRemains(folder: string): Promise<boolean> {
 export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
   const { folder } = findFolder(place, 'project');
   if (await deleteRemains(folder)) return;
-  // never delete a folder without our state file
+  // this throws if the folder lacks our state file, so that we never delete a folder that is not ours
   const { config, dataDir } = loadStateOrDefaults(resolveDataDir(folder));
   // scripts need no confirmation
   if (!yes && canAsk()) {

@@ -43,9 +43,9 @@ async function keepFailure(
   const what = `kuorum: ${command[0]} ended with exit code ${exitCode}.`;
   try {
     await recordCluster(loadState(dataDir), file, { command: command.join(' '), exitCode });
-    process.stderr.write(`${what} To look into its cluster: ${commandName()} replay ${shellQuote(file)}\n`);
+    process.stderr.write(`${what} To look into the cluster: ${commandName()} replay ${shellQuote(file)}\n`);
   } catch (error) {
-    process.stderr.write(`${what} Its cluster could not be recorded: ${messageOf(error)}\n`);
+    process.stderr.write(`${what} The cluster could not be recorded: ${messageOf(error)}\n`);
   }
 }
 
@@ -59,7 +59,7 @@ async function showProblems(kubeconfig: string): Promise<void> {
   if (text !== '') process.stderr.write(`kuorum: problems in the cluster:\n${text}\n`);
 }
 
-/** Runs a command with a cluster of its own. Resolves with the command's exit code. */
+/** Runs a command against a temporary cluster. Resolves with the command's exit code. */
 export async function run(command: readonly string[], options: RunOptions): Promise<number> {
   const { apply = [], record, ...choices } = options;
   const [name = '', ...args] = command;

@@ -28,7 +28,7 @@ export interface WhyFlags extends KubeAccess {
   readonly output?: string;
 }
 
-/** The exit code for errors. 1 means that problems were found. */
+/** The exit code if the command itself fails. Exit code 1 means that it found problems. */
 const failureCode = 2;
 const paints = { broken: colors.red, warning: colors.yellow, note: colors.dim } as const;
 
@@ -44,7 +44,7 @@ const mainKinds = new Set([
   'statefulsets.apps',
 ]);
 
-/** Finds `deployment/web` in the namespace. Without `-n`, it falls back to a unique match in another namespace. */
+/** Finds a target such as `deployment/web`. Without `-n`, a unique match in another namespace also counts. */
 async function targetOf(
   client: KubeClient,
   { record, unread }: Reading,
@@ -96,7 +96,7 @@ async function ownProblems(flags: WhyFlags, server: string | undefined): Promise
   return replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
 }
 
-/** Adds the replicas' problems as hints, unless the error is about authentication or authorization. */
+/** Returns the error's message, with the replicas' problems as hints unless authentication or authorization failed. */
 function failureText(error: unknown, replicas: Scope['more'] = []): string {
   const message = messageOf(error);
   const code = error instanceof ApiError ? error.code : undefined;
@@ -108,8 +108,8 @@ function failureText(error: unknown, replicas: Scope['more'] = []): string {
 }
 
 /**
- * Lists the kinds that could not be read. It leaves out kinds that the user may not read, unless they often have
- * problems (`mainKinds`). `-o json` lists all unread kinds.
+ * Lists the kinds that could not be read. It leaves out kinds that the user has no permission to read, unless they
+ * often have problems (`mainKinds`). `-o json` lists all unread kinds.
  */
 function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
   const matters = ({ kind, reason }: Reading['unread'][number]): boolean => {

@@ -15,7 +15,7 @@ import { noteIgnored } from './note-ignored.ts';
 import { rangeSource } from './node-ranges.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 
-/** Loads the provider's file. Its errors become UserErrors, because they are not bugs in Kuorum. */
+/** Loads the provider's file. The provider's errors become UserErrors, because they are not bugs in Kuorum. */
 async function providerOf(file: string): Promise<ProviderFactory> {
   const throwUserError = (error: unknown): never => {
     throw new UserError(messageOf(error), 1, { cause: error });

@@ -68,7 +68,7 @@ void t.test('errors about component flags name the flag', (t) => {
   t.end();
 });
 
-void t.test('a user’s authorizers may include those of the cluster, or come from a file', async (t) => {
+void t.test('authorizer flags may repeat the built-in Node and RBAC, or name a file', async (t) => {
   const head = 'apiVersion: apiserver.config.k8s.io/v1\nkind: AuthorizationConfiguration\n';
   const dataDir = t.testdir({ 'authorizers.yaml': `${head}authorizers: [{ type: RBAC, name: rbac }]\n` });
   const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'test'), dataDir });
@@ -88,7 +88,7 @@ void t.test('a user’s authorizers may include those of the cluster, or come fr
   }
 });
 
-void t.test('a scheduler name that a configuration file overrides is reported', async (t) => {
+void t.test('the user is warned if a configuration file overrides --scheduler-name', async (t) => {
   const layout = layoutOf({ ...parseClusterConfig('', 'test'), schedulerConfig: 'scheduler.yaml' });
   const notes = await checkClusterFlags(layout, { flags: { 'kube-scheduler': { 'scheduler-name': 'mine' } } });
   t.match(notes.join(), /scheduler-name has no effect/);

@@ -52,7 +52,7 @@ export function runEnvtestApiserver(settings: ApiserverSettings): Promise<void> 
     tokenLine: `${token},system:kube-controller-manager,envtest,system:masters`,
     start(bindAddress = '0.0.0.0', port, log) {
       const host = ['0.0.0.0', '::'].includes(bindAddress) ? '127.0.0.1' : bindAddress;
-      // skip TLS verification: this process owns the port, and envtest does not pass it the CA of its certificate
+      // skip TLS verification: the server is this very process, and envtest does not give us the CA certificate
       const client = createKubeClient({
         servers: [`https://${hostPort(host, port)}`],
         token,

@@ -19,7 +19,7 @@ function configurationIn(path: string): SchedulerConfiguration {
   }
 }
 
-/** Merges the file of --config with the flags. A flag's default applies only without a file. */
+/** Merges the file of --config with the flags. Defaults of flags apply only if there is no such file. */
 export function schedulerSettings(values: FlagValues): SchedulerSettings {
   const path = values.optional('config');
   const file = path === undefined ? undefined : configurationIn(path);

@@ -3,8 +3,8 @@ import { resolve } from 'node:path';
 import { kubeconfigPaths } from '../../cluster/files.ts';
 
 /**
- * Chooses the kubeconfig, in this order: the one that the user has named, $KUBECONFIG, the one of this folder's
- * cluster, kubectl's default file. So if the user has selected a cluster for kubectl, the dashboard shows the same one.
+ * Chooses the kubeconfig, in this order: `named`, $KUBECONFIG, that of the cluster that `kuorum up` created in this
+ * folder, kubectl's default file. So the dashboard shows the cluster that $KUBECONFIG selects for kubectl.
  */
 export function chosenKubeconfigs(
   named: string | undefined,

@@ -81,7 +81,7 @@ void t.test('doctor finds crashed components, expired certificates and data of a
   t.match(checkClock(layout, now - dayMs), { state: /^fault$/, mend: /timedatectl/ });
 });
 
-void t.test('a folder with a long path passes, and no socket stays behind', async (t) => {
+void t.test('checkFolder accepts a folder with a long path, and leaves no socket behind', async (t) => {
   const parent = join(dir, 'long');
   const name = 'x'.repeat(110);
   mkdirSync(join(parent, name), { recursive: true });

@@ -16,7 +16,7 @@ const member: readonly TableFlag[] = [
     ...count(
       'quota-backend-bytes',
       0,
-      'maximum size of the store in bytes; above it writes fail with NOSPACE. 0 means 2 GiB, a negative number no limit',
+      'maximum size of the store in bytes; above it, writes fail with NOSPACE. 0 means 2 GiB; negative means no limit',
     ),
     atLeast: -Infinity,
   },
@@ -91,7 +91,7 @@ const auth: readonly TableFlag[] = [
     name: 'auth-token',
     type: 'text',
     fallback: 'simple',
-    text: 'tokens for logged-in users: simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=10m',
+    text: 'type of authentication token: simple, or jwt,sign-method=RS256,pub-key=FILE,priv-key=FILE,ttl=10m',
   },
   count('auth-token-ttl', 300, 'seconds from its last use until a simple token expires'),
   count('bcrypt-cost', 10, 'cost of hashing a password, from 4 to 31; each step doubles the work'),
@@ -135,7 +135,7 @@ export const etcdFlagGroups: readonly FlagGroup[] = [
 
 export const etcdFlags: readonly TableFlag[] = etcdFlagGroups.flatMap(({ flags }) => flags);
 
-/** Flags of etcd 3.4 and 3.5 with their current names. */
+/** Maps flag names of etcd 3.4 and 3.5 to their current names. */
 export const olderNames: Readonly<Record<string, string>> = {
   'experimental-corrupt-check-time': 'corrupt-check-time',
   'experimental-compact-hash-check-time': 'compact-hash-check-time',

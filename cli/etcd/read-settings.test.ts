@@ -76,7 +76,7 @@ void t.test('invalid and unsupported flags are refused with an error that names 
   t.end();
 });
 
-void t.test('values may have Go’s spellings, and lists may have spaces', (t) => {
+void t.test('booleans and numbers accept Go’s syntax, and lists may contain spaces', (t) => {
   for (const word of ['1', 't', 'T', 'TRUE', 'true', 'True']) {
     t.equal(readSettings([], { ETCD_CLIENT_CERT_AUTH: word }).values.boolean('client-cert-auth'), true, word);
   }
@@ -123,7 +123,7 @@ void t.test('flag names of etcd 3.4 and 3.5 still work', (t) => {
   t.end();
 });
 
-void t.test('environment variables set flags; setting both is refused', (t) => {
+void t.test('environment variables set flags; giving both a flag and its variable is refused', (t) => {
   const environment = { ETCD_NAME: 'm2', ETCD_CLIENT_CERT_AUTH: 'true', ETCD_PORT: '7', ETCDCTL_API: '3' };
   const { values, given, notices } = readSettings(['--data-dir=/d'], environment);
   t.equal(values.text('name'), 'm2');
@@ -198,7 +198,7 @@ void t.test('an unknown key in a configuration file is refused with an error tha
   t.end();
 });
 
-void t.test('no flag has two definitions', (t) => {
+void t.test('flags are defined once, older names refer to known ones, and defaults are valid', (t) => {
   const names = [...etcdFlags.map(({ name }) => name), ...foreignFlags.map(({ name }) => name)];
   t.strictSame(
     names.filter((name, i) => names.indexOf(name) !== i),

@@ -1,6 +1,6 @@
 import type { Flag } from './flags.ts';
 
-/** A flag with the same meaning as in the real component. */
+/** A flag that has the same meaning as in the upstream Kubernetes or etcd component. */
 export interface TableFlag extends Flag {
   /** the minimum of a number, or of a duration in milliseconds */
   readonly atLeast?: number;

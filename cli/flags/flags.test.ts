@@ -19,7 +19,7 @@ function read(...argv: string[]): FlagValues {
   return values();
 }
 
-void t.test('flags are read by their type, in both spellings', (t) => {
+void t.test('flags are parsed by their type, as --flag=value or --flag value', (t) => {
   const values = read('--name=m1', '--urls', 'a,b', '--count=3', '--wait', '1m30s', '--elect=false');
   t.equal(values.text('name'), 'm1');
   t.strictSame(values.list('urls'), ['a', 'b']);

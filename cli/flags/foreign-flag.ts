@@ -2,7 +2,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { TableFlag } from './flag-table.ts';
 import { readFlag, type Flag, type FlagValue } from './flags.ts';
 
-/** A flag of the real component that has no effect here. */
+/** A flag of the upstream component that has no effect in Kuorum. */
 export interface ForeignFlag {
   readonly name: string;
   readonly type: Flag['type'];
@@ -12,7 +12,7 @@ export interface ForeignFlag {
   readonly only?: readonly string[];
 }
 
-/** Returns flags that have no effect for the same reason. */
+/** Defines several ineffective flags that share the reason `why`. */
 export const withoutEffect = (why: string, type: ForeignFlag['type'], ...names: readonly string[]): ForeignFlag[] =>
   names.map((name) => ({ name, type, why }));
 
@@ -49,7 +49,7 @@ export function acceptForeignFlag(flag: ForeignFlag, written: string, text: stri
   }
 }
 
-/** Reads the value of a flag in a table. Throws a UserError if the value is not allowed. */
+/** Parses the value of a flag from a component's flag table. Throws a UserError if the value is not allowed. */
 export function readTableFlag(flag: TableFlag, text: string): FlagValue {
   const value = readFlag(flag, text);
   if (flag.choices !== undefined && !flag.choices.includes(text)) {
@@ -71,7 +71,7 @@ export function flagLines({ name, type, fallback, choices, text }: TableFlag): s
   return `  --${name}${placeholder}\n${' '.repeat(indent)}${text}${known}`;
 }
 
-/** Returns the wrapped names of foreign flags for the end of a help text. */
+/** Lists the names of foreign flags, wrapped into lines, for the end of a help text. */
 export const foreignNames = (
   flags: readonly ForeignFlag[],
   which: (only: readonly string[] | undefined) => boolean,

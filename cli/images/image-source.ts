@@ -42,7 +42,7 @@ async function engineWith(name: string): Promise<string> {
   }
   throw new UserError(
     reasons.length === 0
-      ? `${name} is not a file, and neither docker nor podman is installed to get it from. kuorum image pull gets it from a registry`
+      ? `${name} is not a file, and neither docker nor podman is installed. To get the image from a registry, run \`kuorum image pull\``
       : `no image ${name} on this machine (${reasons.join('; ')})`,
   );
 }
@@ -62,7 +62,7 @@ export async function openSource(text: string): Promise<ImageSource> {
     const [code] = await once(child, 'close');
     if (code !== 0) throw new UserError(`${engine} save ${text} failed: ${stderrTail.trim() || `status ${code}`}`);
   };
-  // pipe at once, because Node.js discards unread output when the process exits
+  // pipe at once, because Node.js discards unread output when the child process exits
   const content = child.stdout.pipe(new PassThrough());
   return { content, name: text, done: saved() };
 }

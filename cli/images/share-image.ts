@@ -1,4 +1,4 @@
-/** Copies images to the other machines of a cluster. It is imported lazily, only for multi-machine clusters. */
+/** Copies images to the other machines of a cluster. Only multi-machine clusters load this module. */
 import { execFile } from 'node:child_process';
 import { createWriteStream, statSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -21,7 +21,7 @@ async function asFile({ content, done }: ImageSource, file: string): Promise<str
   return file;
 }
 
-/** Loads the source here with `load`, and then on the other machines of these clusters. */
+/** Loads the images of `source` on this machine with `load`, and then on the other machines of these clusters. */
 export async function loadAndShare(
   clusters: readonly Layout[],
   source: ImageSource,

@@ -15,7 +15,7 @@ function markedLinesOf(marks: string, ...states: (object | undefined)[]): string
 
 const linesOf = (...states: (object | undefined)[]): string[] => markedLinesOf('', ...states);
 
-void t.test('a history names the finalizers whose removal has deleted an object', async (t) => {
+void t.test('a history names the finalizers whose removal completed a deletion', async (t) => {
   const shop = (finalizers: string[]) => ({ kind: 'Shop', metadata: { name: 'a', finalizers } });
   t.equal(linesOf(shop(['x/y']), undefined)[1], 'Shop a deleted, on the removal of x/y from its finalizers');
   t.equal(linesOf(shop([]), undefined)[1], 'Shop a deleted');

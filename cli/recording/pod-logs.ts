@@ -5,7 +5,7 @@ import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
 
-/** Limits on the container logs in a recording. Above `podsMax`, pods that are not ready have priority. */
+/** Limits on the container logs in a recording. If there are more than `podsMax` pods, unready ones come first. */
 const podsMax = 200;
 const containerBytesMax = 256 * 1024;
 const concurrency = 8;
@@ -24,7 +24,7 @@ export const logPath = (namespace: string, pod: string, container: string, isPre
 const hasRun = ({ state, lastState }: ContainerStatus): boolean =>
   (state?.running ?? state?.terminated ?? lastState?.terminated) !== undefined;
 
-/** The logs that the pod's containers can have. */
+/** Lists the logs to fetch: one for each container that has run, plus the previous log if it has restarted. */
 export function logsOf({ metadata, status }: Pod): WantedLog[] {
   const { namespace = '', name = '' } = metadata ?? {};
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];

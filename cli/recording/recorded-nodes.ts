@@ -74,7 +74,7 @@ export interface RecordedNodesOptions {
   /** the unpacked recording */
   readonly folder: string;
   readonly recordedAt: string;
-  /** for the kubelets' server, whose certificate the API server does not check */
+  /** for the server that plays the kubelets; the API server does not check its certificate */
   readonly tls: { readonly cert: string; readonly key: string };
 }
 

@@ -92,7 +92,7 @@ export function install(dataDir: string, { system = false, unit, dryRun }: Servi
   print(`Wrote ${file}`);
   const failure = systemctl(system, 'enable', chosen);
   if (failure !== undefined)
-    throw new UserError(`${failure}\nThe unit is written. Run that command again where systemd runs`);
+    throw new UserError(`${failure}\nThe unit file was written. Retry that command once systemd runs`);
   print(
     `The cluster starts when ${system ? 'the machine starts' : 'you log in'}. To start it now: ${commandText(system, 'start', chosen)}`,
   );

@@ -8,7 +8,7 @@ export interface UnitFacts {
   /** Node.js and the `kuorum` command, as absolute paths */
   readonly program: readonly [string, string];
   readonly environment: Readonly<Record<string, string>>;
-  /** the user of a system unit; undefined for a unit of the user's own systemd */
+  /** the user that a system unit runs as; undefined for a user unit (`systemctl --user`) */
   readonly uid: number | undefined;
 }
 
@@ -17,8 +17,8 @@ export const unitMark =
   '# Written by `kuorum service install`, which overwrites changes. Use `systemctl edit` for yours.';
 
 /**
- * Escapes a value that needs no quotes, because its setting takes the rest of the line. systemd expands specifiers such
- * as %h in all settings.
+ * Escapes `%`, because systemd expands specifiers such as %h in all settings. Adds no quotes, so it suits settings
+ * whose value is the rest of the line.
  */
 function plain(text: string): string {
   if (/\p{Cc}/u.test(text)) throw new UserError(`a unit cannot contain control characters: ${JSON.stringify(text)}`);
@@ -27,7 +27,7 @@ function plain(text: string): string {
 
 const quoted = (text: string): string => `"${plain(text).replaceAll(/["\\]/g, '\\$&')}"`;
 
-/** systemd also expands variables in the arguments of a command. */
+/** Quotes an argument of a command, and escapes `$`, because systemd expands variables there. */
 const argument = (text: string): string => quoted(text).replaceAll('$', '$$$$');
 
 /** The line that ties a unit to its cluster. Without it, the unit would create a new cluster after `kuorum reset`. */

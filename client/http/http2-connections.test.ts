@@ -64,7 +64,7 @@ void t.test('requests beyond the server’s limit of concurrent streams get anot
   test.strictSame(texts, ['/a', '/b', '/c']);
   test.equal(sessions.length, 1);
   await Promise.all(Array.from({ length: 7 }, () => connections.send(asking('/watch'))));
-  test.equal(held.length, 7, 'none waits for another to end');
+  test.equal(held.length, 7, 'no watch waits for another to end');
   test.equal(sessions.length, 3);
 });
 
@@ -100,7 +100,7 @@ void t.test('the error shows whether the server may have processed the request',
   const post = { method: 'POST', body: '{}' };
   await test.rejects(connections.send(asking('/refused', post)), NotSentError);
   const broken: unknown = await connections.send(asking('/broken', post)).catch((error: unknown) => error);
-  test.ok(broken instanceof Error && !(broken instanceof NotSentError), 'it may have been carried out', { broken });
+  test.ok(broken instanceof Error && !(broken instanceof NotSentError), 'the server may have processed it', { broken });
   await test.rejects(textOf(await connections.send(asking('/cut'))), 'a truncated response is an error');
   test.equal((await connections.send(asking('/again')))?.statusCode, 204, 'a new connection is opened');
   test.equal(sessions.length, 2);

@@ -11,7 +11,7 @@ import { sourcesOfPod } from './sources-of-pod.ts';
 import type { PodSources } from './sources-of-pod.ts';
 import type { LogLine, LogSource } from './types.ts';
 
-/** the time before a log whose connection broke is opened again */
+/** the delay before reconnecting to a log stream */
 const retryMs = 1000;
 
 const keyOf = ({ podUid, container, containerId }: LogSource): string => `${podUid}/${container}/${containerId}`;
@@ -23,8 +23,8 @@ export interface NewSource {
 }
 
 /**
- * Returns the logs of a pod that are not in `known`. A container's previous run counts only if an earlier run is known,
- * as when the container restarts twice between two updates of the pod.
+ * Returns the logs of a pod that are not in `known`. A container's previous run is included only if we already know
+ * another of its runs. That catches a run that began and ended between two updates of the pod.
  */
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
   const hasSeen = ({ podUid, container }: LogSource): boolean =>
@@ -40,7 +40,7 @@ class Follower {
   readonly #options: PodLogsOptions;
   /** each log that we have started to read, and whether its container still runs, as far as we know */
   readonly #known = new Map<string, boolean>();
-  /** the newest run of each container, by `nameOf`. A request names only the container, so it gets this run's log */
+  /** the newest run of each container, by `nameOf`. Log requests cannot name a run, so they get this run's log */
   readonly #newest = new Map<string, LogSource>();
   #open = 0;
   #isFull = false;
@@ -57,7 +57,7 @@ class Follower {
     if (position !== undefined && !source.isRunning) return; // the log has no further lines
     const { onSource, onProblem, sourcesMax = sourcesMaxDefault } = this.#options;
     if (this.#open >= sourcesMax) {
-      if (!this.#isFull) onProblem?.(`more than ${sourcesMax} containers match; the logs of further ones are left out`);
+      if (!this.#isFull) onProblem?.(`more than ${sourcesMax} containers match; the logs of the rest are not shown`);
       this.#isFull = true;
       return;
     }
@@ -92,7 +92,7 @@ class Follower {
       wasRunning = !previous && this.#known.get(keyOf(source)) === true;
       try {
         for await (const lines of containerLog(request)) {
-          // we may have reconnected to the next run before the pod's status showed it
+          // the container has restarted, so the reopened stream may belong to the new run
           if (isReopened && isReplaced()) return;
           await this.order.push(lines);
         }

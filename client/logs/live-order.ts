@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import type { LogLine } from './types.ts';
 
-/** Lines of different pods are sorted by time if they arrive within this time of each other. */
+/** How long lines are buffered. Only lines that arrive within the same window are sorted by timestamp. */
 const waitMs = 200;
 /** `push` waits while this many lines are buffered. */
 const linesMax = 20_000;
@@ -27,7 +27,7 @@ export class LiveOrder {
     }
   }
 
-  /** `batches` ends after it has yielded the buffered lines. */
+  /** Signals the end of the input. `batches` yields the remaining lines, then ends. */
   end(): void {
     this.#isEnded = true;
     this.#wake?.();

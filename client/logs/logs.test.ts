@@ -48,7 +48,7 @@ void t.test('readLines joins chunks; a line without a timestamp gets the time of
   ]);
 });
 
-void t.test('mergeByTime merges by fractions of milliseconds, and keeps the order of each log', async (t) => {
+void t.test('mergeByTime sorts with sub-millisecond precision, and keeps the order of each log', async (t) => {
   const log = (pod: string, ...lines: string[]): AsyncIterable<LogLine[]> => readLines(chunks(...lines), source(pod));
   const merged = mergeByTime([
     log('a', at(1, 'a1', '.000000100'), at(3, 'a3') + at(2, 'a2 late')),
@@ -101,18 +101,18 @@ void t.test('sourcesOfPod lists the container runs whose logs can be requested',
   t.end();
 });
 
-void t.test('newSources also finds the run between two restarts', (t) => {
+void t.test('newSources also finds a container run that began and ended between two updates', (t) => {
   const pod = sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c3', lastState: ended('c2') }));
   const found = (...known: string[]): string[] =>
     newSources(pod, new Map(known.map((id) => [`u/app/${id}`, false]))).map(({ source }) => source.containerId);
-  t.strictSame(found(), ['c3'], 'runs that ended before following began are skipped');
+  t.strictSame(found(), ['c3'], 'runs that had ended before the log was first followed are skipped');
   t.strictSame(found('c1'), ['c2', 'c3']);
   t.strictSame(found('c2'), ['c3']);
   t.strictSame(found('c2', 'c3'), []);
   t.end();
 });
 
-void t.test('structuredLine finds the parts of JSON lines of many loggers', (t) => {
+void t.test('structuredLine parses the JSON formats of common logging libraries', (t) => {
   const cases: [string, unknown][] = [
     [
       '{"level":30,"time":1767323045678,"msg":"ready","port":80}',

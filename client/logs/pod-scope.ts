@@ -98,8 +98,8 @@ async function scaleSelector(client: KubeClient, ref: ResourceRef, name: string,
 }
 
 /**
- * Returns the pods of `deployment/web`, `pod/web-1`, `svc/web`, … Throws a PodScopeError, or an ApiError if there is no
- * such object.
+ * Returns the scope that selects the pods of `deployment/web`, `pod/web-1`, `svc/web`, … Throws a PodScopeError, or an
+ * ApiError if there is no such object.
  */
 export async function scopeOfObject(
   client: KubeClient,

@@ -14,7 +14,7 @@ export interface LogLine {
   readonly source: LogSource;
   /** as the node wrote it: `2026-01-02T03:04:05.678901234Z`; '' if the server sent no time */
   readonly time: string;
-  /** milliseconds since 1970, with their fraction */
+  /** milliseconds since 1970, including fractions of a millisecond */
   readonly atMs: number;
   /** without its line break */
   readonly text: string;

@@ -15,7 +15,7 @@ import { releasedConnections } from './released-connections.ts';
 export interface BalancerOptions {
   readonly host: string;
   readonly port: number;
-  /** a second address with the same port, for other machines */
+  /** a second address to listen on, with the same port, for clients on other machines */
   readonly outerHost?: string;
   /** a unix socket for nodes that run in their own network namespace, from where `host` is unreachable */
   readonly socket?: string;
@@ -118,7 +118,7 @@ class TcpBalancer {
     new PassedConnection(client, this.#options.host, onWaiting).passTo(chooseBackend(this.#backends, this.#next++));
   }
 
-  /** Moves or cuts the connections of an API server that does not answer pings, if another server does answer. */
+  /** If an API server does not answer pings but another does, moves its connections there or closes them. */
   #release(backend: Backend): void {
     const others = this.#backends.filter((other) => other.silences === 0);
     if (backend.silences === 0 || others.length === 0) return;

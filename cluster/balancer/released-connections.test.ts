@@ -13,7 +13,7 @@ const cases = [
   { name: 'a long pause', silences: 75, isPaused: true, moved: ['new'], cut: ['request', 'watch'] },
 ];
 
-void t.test('releasedConnections cuts only clients of a paused process', (t) => {
+void t.test('releasedConnections cuts connections only if the API server process is paused', (t) => {
   for (const { name, silences, isPaused, ...expected } of cases) {
     const { moved, cut } = releasedConnections({ silences, isPaused: () => isPaused, connections });
     t.strictSame({ moved: moved.map((c) => c.name), cut: cut.map((c) => c.name) }, expected, name);

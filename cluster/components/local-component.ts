@@ -35,7 +35,7 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const folderCheckMs = 2000;
 
-/** Ends the process if the cluster's folder was deleted, because no command could stop it any more. */
+/** Ends the process if the cluster's folder was deleted, because commands need that folder to stop the process. */
 function folderGuard(layout: Layout): Part {
   let cancel = (): void => {};
   const failed = new Promise<Error>((resolve) => {
@@ -48,8 +48,8 @@ function folderGuard(layout: Layout): Part {
 }
 
 /**
- * Restarts crashed components. The balancer restarts every other component, and the link process and the replicas
- * restart the balancer.
+ * Restarts crashed components. The balancer restarts all other components. The balancer itself is restarted by the link
+ * process or a replica.
  */
 function restarter(layout: Layout, own: string, log: Log): Part[] {
   if (process.env['KUORUM_FRONT_HEALS'] === undefined) return [];
@@ -57,7 +57,7 @@ function restarter(layout: Layout, own: string, log: Log): Part[] {
   return [componentRestarter(layout, { covers, say: (line) => log.warn({}, line) })];
 }
 
-/** Connects nodes with their own network to this machine, in both directions. Only Linux has such nodes. */
+/** Opens the sockets for traffic between this machine and nodes that have their own network namespace (Linux only). */
 async function routerSockets(layout: Layout, log: Log): Promise<Part[]> {
   if (!hasProc) return [];
   const { serveCluster } = await import('../balancer/sockets/cluster-socket.ts');
@@ -113,7 +113,7 @@ async function namesPort(layout: Layout, log: Log): Promise<Part[]> {
   }
 }
 
-/** Loads the modules of a node. The build calls this once, to cache their compiled code. */
+/** Imports the modules that a node process needs. The build calls this once, to cache their compiled code. */
 export const loadNode = (): Promise<unknown> =>
   Promise.all([import('./node.ts'), import('../../node/kubelet/kubelet.ts')]);
 

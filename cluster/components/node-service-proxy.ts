@@ -11,7 +11,7 @@ import { onceNftIsInstalled } from './once-nft-is-installed.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
 /**
- * Serves Services and enforces NetworkPolicies in the node's network namespace, where this process runs.
+ * Runs the Service proxy and enforces NetworkPolicies in the node's network namespace, where this process runs.
  * With an external proxy, only enforces policies.
  */
 export async function serviceProxyOf(
@@ -44,7 +44,7 @@ export async function serviceProxyOf(
     return { name: 'NetworkPolicies', stop };
   }
   const machineRange = machineRangeOf(layout);
-  // CoreDNS may take over these addresses. The built-in nameserver answers at them whenever CoreDNS has no pod
+  // queries to these addresses go to CoreDNS if it has pods, and otherwise to the built-in nameserver
   const answeredElsewhere = layout.dnsServiceAddresses;
   const options = { client, nodeName: name, podCidrs, machineRange, answeredElsewhere, families, log: own };
   const start = (): ServiceProxy => startServiceProxy(options);

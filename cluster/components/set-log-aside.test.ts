@@ -19,7 +19,7 @@ import { saveState } from '../state/layout/state.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { setLogAside } from './set-log-aside.ts';
 
-void t.test('setLogAside limits an open log without losing a line', async (t) => {
+void t.test('setLogAside rotates an open log file without losing a line', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-log-'));
   const path = join(folder, 'replica-1.log');
   const log = openSync(path, 'a');
@@ -29,7 +29,7 @@ void t.test('setLogAside limits an open log without losing a line', async (t) =>
   });
   writeSync(log, 'first\n');
   await setLogAside(path, 10);
-  t.equal(readFileSync(path, 'utf8'), 'first\n', 'short enough');
+  t.equal(readFileSync(path, 'utf8'), 'first\n', 'a short log is not rotated');
   writeSync(log, 'second\n');
   const done = setLogAside(path, 10);
   appendFileSync(path, 'meanwhile\n');

@@ -25,7 +25,7 @@ export async function setLogAside(path: string, bytesMax: number): Promise<void>
     // add lines that were written during the copy
     appendFileSync(older, readFrom(path, sizeOf(older)));
   } catch (error) {
-    rmSync(older, { force: true }); // the disk is full, so half a copy would only take space
+    rmSync(older, { force: true }); // the disk is probably full, so do not keep a partial copy
     throw error;
   }
   truncateSync(path);

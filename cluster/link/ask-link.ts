@@ -8,7 +8,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import type { Request } from './link.ts';
 import { readAnswer, sendMessage } from './messages.ts';
 
-/** Opens a stream to a service of any machine, through this machine's link. */
+/** Opens a stream to a service on the machine `to`, through this machine's link process. */
 export async function openThroughLink({ runDir }: Layout, to: Machine, request: Request): Promise<Socket> {
   const socket = connectUnix(socketIn(runDir, linkName), { allowHalfOpen: true });
   await once(socket, 'connect').catch(() => {

@@ -1,7 +1,7 @@
-/** The result of a request to another machine or a replica. Only an answer is evidence of its state. */
+/** The result of a request to another machine or a replica. Only `answered` tells us anything about its state. */
 export type RemoteResult<T> =
   | { readonly state: 'answered'; readonly answer: T }
-  /** `refused`: it runs, and does not accept this machine */
+  /** `refused`: the other side is running, but rejects requests from this machine */
   | { readonly state: 'not asked' | 'no answer' | 'refused'; readonly why: string };
 
 export const answerOf = <T>(asked: RemoteResult<T> | undefined): T | undefined =>

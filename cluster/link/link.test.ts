@@ -130,13 +130,13 @@ void t.test('a copy of a connected machine is refused and reported, but a restar
   await eventually('the copy has halted', () => haltOf(join(folder, 'copy')) !== undefined, waitMs);
   t.match(haltOf(join(folder, 'copy')), /^this machine has stopped, because b also runs at 127\.0\.0\.1: /);
   const refused = () => ['a', 'c'].flatMap((name) => refusedCopies(join(folder, name)));
-  await eventually('another machine names it', () => refused().length > 0, waitMs);
+  await eventually('another machine reports the copy', () => refused().length > 0, waitMs);
   t.hasStrict(refused()[0], { of: 'b', host });
   t.equal(await a.call(machines[1]!, { service: 'who' }, waitMs), 'a asked b');
   b.stop();
   const again = await start(1, 'again');
   await eventually(
-    'it is back',
+    'b has reconnected',
     () => [a, c].every((link) => link.isUp(machines[1]!)) && again.isUp(machines[0]!),
     waitMs,
   );
@@ -147,7 +147,7 @@ void t.test('a copy of a connected machine is refused and reported, but a restar
 });
 
 void t.test(
-  'a machine that was removed by a recovery learns how long ago the recovery was, and can overrule it',
+  'a machine that `kuorum recover` removed learns when that happened, and can overrule the recovery',
   async (t) => {
     const { a, b, machines, start } = await threeLinks(t);
     for (const link of [a, b]) link.stop();
@@ -162,14 +162,14 @@ void t.test(
       onRecovered: (_, agoMs) => void ages.push(agoMs),
     });
     former.learn(recovered.addresses);
-    await eventually('it learns of the recovery', () => ages.length > 0, waitMs);
-    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'the notice alone does not remove it');
+    await eventually('b learns of the recovery', () => ages.length > 0, waitMs);
+    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'the notice alone does not remove b');
     await former.overrule(machines[0]!);
     await eventually('the recovered machine is overruled', () => overruledBy.join() === 'b', waitMs);
   },
 );
 
-void t.test('a worker cannot change other machines’ copies of the machine table', async (t) => {
+void t.test('a machine without replicas cannot change the machine table of other machines', async (t) => {
   const { a, b, table, machines } = await threeLinks(t);
   b.adopt({ ...table, version: 9, machines: machines.slice(0, 2) });
   b.learn([{ key: machines[1]!.key, hosts: [], port: 1, stamp: 7 }]);
@@ -212,6 +212,6 @@ void t.test('unknown clients get no reply, whatever they send, and cannot lock m
     await once(idle.at(-1)!, 'connect');
   }
   t.equal(await b.call(machines[0]!, { service: 'who' }, waitMs), 'b asked a');
-  await eventually('the oldest are gone', () => idle.slice(0, 10).every(({ destroyed }) => destroyed), waitMs);
+  await eventually('the oldest sockets close', () => idle.slice(0, 10).every(({ destroyed }) => destroyed), waitMs);
   for (const socket of idle) socket.destroy();
 });

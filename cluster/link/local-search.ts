@@ -1,18 +1,18 @@
 /**
- * Finds machines on the local network when their addresses are unknown. `kuorum machine find` broadcasts the key of
- * each missing machine by UDP, and the link with that key echoes it. An echo is only a hint: the TLS connection that
- * follows proves the key.
+ * Finds machines on the local network when their addresses are unknown. `kuorum machine find` broadcasts the public key
+ * of each missing machine by UDP, and that machine's link process echoes it. An echo is only a hint: the TLS connection
+ * that follows verifies the key.
  */
 import { type Socket, createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
 import { sleep } from '../../base/clock.ts';
 
-/** Broadcasts repeat, because the other link opens its search port only once it notices a silent machine. */
+/** Broadcasts repeat, because the other machine opens its search port only after it notices an unreachable peer. */
 const rounds = 8;
 const roundMs = 500;
 const echoesMax = 8;
-/** Queries and echoes differ, so that two links never echo each other. */
+/** Queries and echoes differ, so that two machines never answer each other's echoes in a loop. */
 const queryOf = (key: string): string => `kuorum? ${key}`;
 const echoOf = (key: string): string => `kuorum! ${key}`;
 /** VXLAN uses the link's port number for UDP, so searches use the next number. */

@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 
 export const messageBytesMax = 1024 * 1024;
-/** The limit for the first message of a connection whose key is not in the table. */
+/** The size limit for the first message from a peer whose public key is not in the table of machines. */
 export const unknownPeerBytesMax = 8 * 1024;
 
 export function sendMessage(socket: Duplex, message: object): void {
@@ -64,10 +64,10 @@ export async function answerCall(socket: Duplex, work: () => unknown): Promise<v
   socket.end(() => socket.destroy());
 }
 
-/** The other side has answered with an error. With any other error class, the call's outcome is unknown. */
+/** The other side has answered with an error. If a call throws any other error, its outcome is unknown. */
 export class RefusalError extends UserError {}
 
-/** Another change holds the cluster's lease, so the same call may succeed later. */
+/** Another operation holds the lease for changing the cluster. The same call may succeed later. */
 export class BusyError extends RefusalError {
   /** such as "`kuorum upgrade` on b" */
   readonly holder: string;

@@ -11,7 +11,7 @@ import type { Identity } from './identity.ts';
 import { messageBytesMax, readMessage, unknownPeerBytesMax } from './messages.ts';
 
 const ALPNProtocols = ['kuorum-link/1'];
-/** The time for a handshake and the first message. */
+/** The time limit for the handshake and the first message together. */
 export const handshakeTimeoutMs = 10_000;
 /**
  * The maximum number of connections that have not presented a known key. Beyond it the oldest is closed, so that
@@ -33,7 +33,7 @@ export interface PortOptions {
   /** by default all addresses */
   readonly host?: string | undefined;
   isKnown(key: string): boolean;
-  /** gets each connection with its first message */
+  /** called for each new connection, once its first message has arrived */
   accept(socket: TLSSocket, key: string, opening: Record<string, unknown>): void;
 }
 

@@ -15,7 +15,7 @@ const giveUpMs = 30_000;
 const callBacksMax = 1000;
 
 /**
- * A control connection for pings and for updates of the table and the addresses. One is enough, dialed by either side.
+ * A control connection for pings and for machine table and address updates. One is enough, dialed by either side.
  */
 interface Channel {
   readonly socket: TLSSocket;
@@ -36,9 +36,9 @@ export interface RemoteMachineOptions {
   readonly tickMs: number;
   /** connects to the machine, at `host` or at any known address */
   dial(host?: string): Promise<TLSSocket>;
-  /** identifies this process, so that others can tell it from a twin */
+  /** identifies this process, so that others can tell it from a twin: another process that uses the same machine key */
   run(): { readonly run: string; readonly ageMs: number };
-  /** returns the table and the addresses, which a new channel sends first */
+  /** returns the machine table and the machines' addresses, which a new channel sends first */
   news(): object;
   onNews(news: Record<string, unknown>): void;
   /** called when a second machine with the same key was refused */
@@ -109,7 +109,7 @@ export class RemoteMachine {
     this.#hasNewAddress = true;
   }
 
-  /** Sends the table and the addresses. */
+  /** Sends the machine table and the machines' addresses. */
   tell(): void {
     for (const channel of this.#channels) this.#send(channel, this.#options.news());
   }
@@ -240,7 +240,7 @@ export class RemoteMachine {
     const host = remoteHostOf(socket);
     const ageMs = Math.round(systemClock.monotonicMs() - twin.startedMs);
     sendMessage(socket, { twin: { host: remoteHostOf(twin.socket), ageMs } });
-    // a real copy confirms the refusal. A stale connection of an earlier process does not, so this read throws
+    // a live twin confirms the refusal. If this is a stale connection from an earlier process, the read throws
     await readMessage(socket, handshakeTimeoutMs);
     this.#options.onCopy(host);
   }

@@ -34,8 +34,8 @@ export interface FoundMachine {
 }
 
 /**
- * Resolves with the machines at these addresses, and any other missing machines found on the local network.
- * Each machine is identified by its key.
+ * Resolves with the machines at these addresses, and any other unreachable machines that a search of the local network
+ * finds. Each machine is identified by its key.
  */
 export async function findMachines(layout: Layout, texts: readonly string[]): Promise<FoundMachine[]> {
   const { machines } = layout.config;

@@ -74,13 +74,13 @@ async function checkCanInvite(layout: Layout): Promise<void> {
   }
   if (machines === undefined && Object.keys(replicaRoles(layout)).length > 0) {
     throw new UserError(
-      'a replica is removed, or is still joining or leaving. See `kuorum member list`, and run `kuorum up`',
+      'a replica has been removed, or is still joining or leaving. See `kuorum member list`, and run `kuorum up`',
     );
   }
   await new StoreAdmin(layout).list();
 }
 
-/** Writes the first table, in which this machine has all replicas and nodes. */
+/** Writes the initial machine table, in which this machine has all replicas and nodes. */
 function beginTable(layout: Layout, key: string, name: string): Layout {
   const numbers = (list: readonly unknown[]): number[] => list.map((_, i) => i + 1);
   const own = { name, key, replicas: numbers(layout.replicas), nodes: numbers(layout.nodes) };
@@ -89,13 +89,13 @@ function beginTable(layout: Layout, key: string, name: string): Layout {
   return saveState(loadState(layout.dataDir).config);
 }
 
-/** Turns the cluster back into a single-machine cluster. Its link must not be running. */
+/** Turns the cluster back into a single-machine cluster. The component `link` must not be running. */
 export function revertToSingleMachine({ dataDir, config }: Layout): void {
   saveState({ ...config, machines: undefined });
   rmSync(join(dataDir, linkName), { recursive: true, force: true });
 }
 
-/** Starts the link with this port and these addresses. On failure, restores the previous state. */
+/** Starts the component `link` with the port and addresses in `listening`. On failure, restores the previous state. */
 async function ensureLink(before: Layout, key: string, listening: Listening, options: InviteOptions): Promise<Layout> {
   const path = addressFileOf(before.dataDir);
   const known = readAddressFile(path);
@@ -138,7 +138,7 @@ async function labelNodes(layout: Layout): Promise<void> {
   }
 }
 
-/** Opens the port for other machines, and returns a token for one of them. The caller holds the cluster's lock. */
+/** Opens the port for other machines, and returns a token that lets one join. The caller holds the cluster's lock. */
 export async function invite(before: Layout, options: InviteOptions, say: ReportProgress): Promise<string> {
   const { dataDir, config } = before;
   const listening = listeningOf(options, config.port, readAddressFile(addressFileOf(dataDir)));

@@ -1,11 +1,11 @@
 /**
- * With `network.vxlan`, the kernel carries the packets of pods between two machines that both ask for it and have no
- * NAT between them. Each pair has a VXLAN device at either end. The device is created from the machine's own network
+ * With `network.vxlan`, the kernel carries pod traffic between two machines, if both enable the setting and no NAT is
+ * between them. Each pair has a VXLAN device at either end. The device is created from the machine's own network
  * namespace, so its UDP socket stays there. The device itself lives in the router's namespace:
  *
  *     node-1 ── router's network: kuorum-vx3 ┄┄ eth0 ══ UDP ══ eth0 ┄┄ kuorum-vx1 ── node-3
  *
- * The device's routes take precedence over those through the link, and vanish with the device.
+ * The device's routes take precedence over those through the link process, and vanish with the device.
  */
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
@@ -25,9 +25,7 @@ export interface KernelTunnel {
   readonly ranges: readonly string[];
 }
 
-/**
- * The interface group of the devices, so that one `ip` command removes those that an earlier link process left behind.
- */
+/** All VXLAN devices are in this interface group, so that one `ip` command removes those of an earlier link process. */
 const group = 0x6b;
 /**
  * The next hops of the tunnels' routes. No interface has these addresses; they only select the other end's MAC address.

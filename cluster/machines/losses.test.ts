@@ -36,7 +36,7 @@ void t.test('the status says which machine failures the cluster survives, based 
   t.end();
 });
 
-void t.test('a recovery is refused unless the other machines were asked, and have no better data', (t) => {
+void t.test('a recovery is refused if another machine could not be asked or has better data', (t) => {
   const recover = (text: string, answers: string, lastIndex = 10): string => {
     const table = tableOf(text);
     return checkOthersAreLost({ ...table, own: 'a' }, reportsOf(table, answers), { votes: 1, lastIndex }).join('\n');

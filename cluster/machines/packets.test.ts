@@ -43,7 +43,7 @@ void t.test('a packet is routed to the machine that hosts its destination pod or
   t.end();
 });
 
-void t.test('packets arrive whole however their stream is split, and random bytes do no harm', (t) => {
+void t.test('packets arrive whole no matter how the stream is split, and random bytes do no harm', (t) => {
   const random = seededRandom(3);
   const noise = (length: number) => Buffer.from(Array.from({ length }, () => random.below(256)));
   for (let round = 0; round < 30; round++) {

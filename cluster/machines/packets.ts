@@ -20,7 +20,7 @@ export const rangesOf = ({ podCidr, addresses }: Pick<NodePlace, 'podCidr' | 'ad
   ...addresses.map((address) => `${address}/${address.includes(':') ? 128 : 32}`),
 ];
 
-/** Finds the owner of a packet's destination. All prefix lengths are multiples of 8. */
+/** A routing table that looks up a packet by its destination IP. Prefix lengths must be multiples of 8. */
 export class PacketRoutes<T> {
   /** keyed by the address length (4 or 16), followed by the bytes of the prefix */
   readonly #owners = new Map<string, T>();

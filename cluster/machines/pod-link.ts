@@ -17,7 +17,7 @@ import { type TunnelEndpoint, KernelNetwork, type KernelTunnel } from './kernel-
 import { PacketRoutes, PacketSplitter, framed, rangesOf } from './packets.ts';
 import { PodDevice } from './pod-device.ts';
 
-/** Beyond this backlog, packets are dropped, as by a router with a full queue. */
+/** If a stream has this many unsent bytes, further packets are dropped, as in a router with a full queue. */
 const queueBytesMax = 2 * 1024 * 1024;
 /** The maximum number of packets that wait for a stream to open. */
 const waitingMax = 64;
@@ -43,8 +43,8 @@ export class PodLink {
   }
 
   /**
-   * Reconciles the device and its routes with the table of machines. The device lives in the router's namespace, which
-   * ends when this machine's last node stops.
+   * Reconciles the device and its routes with the table of machines. The device is in the router's namespace, which is
+   * destroyed when this machine's last node stops.
    */
   async follow(): Promise<void> {
     const layout = this.#host.layout();

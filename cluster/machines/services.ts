@@ -1,6 +1,4 @@
-/**
- * The request handlers of the link process. Other machines call them over TLS, and local commands over a Unix socket.
- */
+/** The request handlers of the link process. Other machines call them over TLS; local commands use a Unix socket. */
 import { createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import { joinSockets } from '../../base/net/join-sockets.ts';
@@ -71,7 +69,7 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
       probe: call((from, opening) => (from.replicas.length > 0 ? probe(host, opening) : undefined)),
       'plan-removal': call((_, { key }) => describeRemoval(host, checked(isKey, key))),
       remove: call((_, { key }) => removeMachine(host, checked(isKey, key))),
-      // a newcomer whose join was interrupted may already be in the table, so known machines can call these too
+      // known machines may call these join steps too: a machine whose join was interrupted may be in the table
       offer: call(({ key }, opening) => offer(host, key, opening)),
       admit: call(({ key }, opening) => admit(host, key, opening)),
     }),
@@ -111,7 +109,7 @@ export async function serveSimulatedNodes({ layout }: Host): Promise<Part> {
     socket: simulatedSocket(layout()),
     dial: ({ host, port }) => {
       const node = layout().nodes.find(({ addresses }) => addresses.includes(host));
-      if (node === undefined) throw new DialError(403, `pods are simulated there: no process runs at ${host}`);
+      if (node === undefined) throw new DialError(403, `the node simulates its pods: no process runs at ${host}`);
       const { pid } = stateOf(layout(), node.name);
       const last = known.get(node.name);
       const isKubelet =

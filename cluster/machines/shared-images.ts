@@ -48,7 +48,7 @@ const loadMs = 1_800_000;
 const folderOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'images');
 const fileOf = (layout: Layout, id: string, ending: 'tar' | 'json'): string =>
   join(folderOf(layout), `${id}.${ending}`);
-/** This file records when each name was last loaded. */
+/** The file that records when each image name was last loaded. */
 const loadedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'loaded-images.json');
 const loadedAt = (layout: Layout): Map<string, number> =>
   new Map(readLinkFile<[string, number][]>(loadedFileOf(layout)));
@@ -73,8 +73,8 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
 }
 
 /**
- * Offers the other machines an archive that this machine has loaded. Resolves with a status line for each other machine
- * with nodes.
+ * Offers the other machines an archive that this machine has loaded. Resolves with a status line for each of them that
+ * runs nodes.
  */
 export async function shareArchive(
   layout: Layout,
@@ -142,7 +142,7 @@ export class ImageFetcher {
     this.#host = host;
   }
 
-  /** Fetches each machine's archives once every time that machine connects. */
+  /** Fetches the archives of each machine that has connected since we last asked it. */
   async follow(): Promise<void> {
     const { link } = this.#host;
     for (const machine of otherMachines(link.table)) {

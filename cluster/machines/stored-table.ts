@@ -1,4 +1,4 @@
-/** The authoritative table is one key in the store, so that two machines never assign the same name or number. */
+/** The authoritative machine table is one key in the store, so two machines never assign the same name or number. */
 import { isDeepStrictEqual } from 'node:util';
 import type { RangeResponse, TxnResponse } from '../../wire/proto/etcd-types.ts';
 import type { MachineTable } from '../state/config/machine-table.ts';

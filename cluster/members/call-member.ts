@@ -6,7 +6,7 @@ import { type ClientTls, pemTls } from '../../wire/grpc/tls.ts';
 import { readPair } from '../state/pki/cluster-pki.ts';
 import type { Layout, ReplicaPlace } from '../state/layout/layout.ts';
 
-/** Throws on a machine without a replica, which has no certificate for the store. */
+/** Throws if this machine has no replica. Such a machine has no client certificate for the store. */
 export function refuseWorker({ replicas }: Layout): void {
   if (replicas.length > 0) return;
   throw new UserError(
@@ -14,7 +14,7 @@ export function refuseWorker({ replicas }: Layout): void {
   );
 }
 
-/** Returns the URL of a replica's store member, and the API server's certificate for it. */
+/** Returns the URL of a replica's store member, and the client certificate that the API server uses for the store. */
 export function memberEndpoint(layout: Layout, { clientPort }: ReplicaPlace): [url: string, tls: ClientTls] {
   refuseWorker(layout);
   const { pkiDir } = layout;
@@ -23,7 +23,7 @@ export function memberEndpoint(layout: Layout, { clientPort }: ReplicaPlace): [u
 }
 
 /**
- * Calls a replica's store member with our own client, which loads quickly enough for `up` and `status`.
+ * Calls a replica's store member with Kuorum's own gRPC client, which loads quickly enough for `up` and `status`.
  * Rejects with a GrpcError.
  */
 export async function callMember<T>(

@@ -1,6 +1,6 @@
 import type { MemberDescription } from '../../store/etcd/services/describe.ts';
 
-/** A running replica's answer. */
+/** What a running replica reports about itself and the cluster's members. */
 export type MemberView = Pick<MemberDescription, 'name' | 'role' | 'term' | 'errors' | 'members'>;
 
 /**

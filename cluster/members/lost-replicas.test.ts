@@ -53,7 +53,7 @@ void t.test('lostReplicas: in an older version’s cluster, all replicas count a
   begin(layout, 1, 3);
   t.strictSame(lostOf(layout), ['replica-2']);
   lose(layout, 3);
-  t.strictSame(lostOf(layout), ['replica-2', 'replica-3'], 'their start stays recorded');
+  t.strictSame(lostOf(layout), ['replica-2', 'replica-3'], 'both stay recorded as started');
   t.end();
 });
 

@@ -7,7 +7,7 @@ import { machineWith, mayAnswer } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
 import { votersOf } from './replica-roles.ts';
 
-/** Returns how many of the voting replicas must work: a majority, or one on an external etcd. */
+/** Returns how many of the voting replicas must work: a majority, or just one if the store is an external etcd. */
 export const quorumOf = (config: ClusterConfig, voters: readonly string[]): number =>
   hasOwnStore(config) ? Math.floor(voters.length / 2) + 1 : 1;
 
@@ -50,4 +50,4 @@ export function restartObstacle(
 }
 
 export const outageAdvice = (voters: readonly string[]): string =>
-  `${voters.length < 3 ? 'Add' : 'First run `kuorum up` where they are stopped, or add'} --allow-outage to accept a pause`;
+  `${voters.length < 3 ? 'Add' : 'First run `kuorum up` on machines with stopped replicas, or add'} --allow-outage to accept downtime`;

@@ -5,7 +5,7 @@ import { copyFolder, hasContent, moveFolder } from '../../base/files/data-folder
 /** Tells the user about the current step. */
 export type ReportProgress = (line: string) => void;
 
-/** Returns a free path such as `<dir>.<why>-20260102T030405Z`. */
+/** Returns an unused path such as `<dir>.<why>-20260102T030405Z`. */
 function pathBeside(dir: string, why: string): string {
   const first = `${dir}.${why}-${rfc3339(systemClock.nowMs()).replace(/[-:]/g, '')}`;
   let path = first;
@@ -21,7 +21,7 @@ export function setAside(dir: string, why: string): string | undefined {
   return aside;
 }
 
-/** Copies a member's data before a recovery changes it, so that no failure can lose it. */
+/** Backs up a member's data before a recovery changes it, so that a failed recovery loses nothing. */
 export function keepCopy(dir: string, say: ReportProgress): void {
   const copy = pathBeside(dir, 'before-recover');
   copyFolder(dir, copy);

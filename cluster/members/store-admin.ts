@@ -15,8 +15,8 @@ const pauseMs = 200;
 /** The time limit for retries. The store accepts a new learner only after its members have been connected for 5 s. */
 const defaultTimeoutMs = 30_000;
 /**
- * How long a learner may make no progress. It is long, because a learner shows no progress while it receives a
- * snapshot.
+ * How long to wait for a learner that makes no progress. The timeout is long, because a learner shows no progress while
+ * it receives a snapshot.
  */
 const catchUpTimeoutMs = 600_000;
 
@@ -52,10 +52,10 @@ export class StoreAdmin {
   readonly #reach: StoreConnector;
   readonly #timeoutMs: number;
 
-  /** If `store` is a layout, it connects through `localStoreConnector`. */
+  /** Given a Layout, connects to its replicas through `localStoreConnector`. */
   constructor(store: Layout | StoreConnector, timeoutMs = defaultTimeoutMs) {
     this.#timeoutMs = timeoutMs;
-    if ('config' in store) requireOwnStore(store.config, 'a command for members', 'Use `etcdctl member`');
+    if ('config' in store) requireOwnStore(store.config, 'managing members', 'Use `etcdctl member`');
     this.#reach = 'config' in store ? localStoreConnector(store) : store;
   }
 
@@ -76,7 +76,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Removes a member. `replica` is where that member runs; the request goes there only if the others fail. */
+  /** Removes a member. `replica` is where that member runs; it is asked only if all other replicas fail. */
   async remove(ID: bigint, replica?: Placed): Promise<void> {
     try {
       await this.#call('MemberRemove', { ID }, replica);
@@ -94,7 +94,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Promotes the learners with these peer URLs when all have caught up. The `StoreConnector` must include them. */
+  /** Promotes the learners with these peer URLs when all have caught up. The `StoreConnector` must reach them. */
   async promoteTogether(peerUrls: readonly string[]): Promise<void> {
     const learners = (await this.list()).filter((member) => member.isLearner && isAt(member, peerUrls));
     const { raftIndex } = (await this.#repeat(() => this.#leader())).status;
@@ -188,7 +188,7 @@ export class StoreAdmin {
         }
       }
     };
-    // do not report long waits for calls with a limit below the default, because such calls run in the background
+    // tell the user about a long wait, unless the limit is below the default, which marks a background call
     return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${lastError}`, repeat());
   }
 }

@@ -47,7 +47,7 @@ const plantedFaults: Readonly<Record<PlantedBug, RegExp>> = {
 };
 
 for (const [planted, expected] of Object.entries(plantedFaults)) {
-  void t.test(`the model finds a planted fault: ${planted}`, (t) => {
+  void t.test(`the model finds a planted bug: ${planted}`, (t) => {
     t.match(firstViolation(1, 2000, [planted as PlantedBug]) ?? 'nothing', expected);
     t.end();
   });

@@ -25,8 +25,8 @@ import {
 import type { RunState } from '../processes/processes.ts';
 
 /**
- * `lost`: a voter whose log is gone. `heals`: its damaged member was removed, and the new one does not vote yet.
- * `left`: its removal is complete.
+ * `lost`: a voter whose log is gone. `heals`: a replica whose damaged store member was removed, and whose new member
+ * does not vote yet. `left`: a replica whose removal is complete.
  */
 export type Membership = ReplicaRole | 'lost' | 'heals' | 'left';
 
@@ -39,7 +39,7 @@ export interface Observed {
   readonly unfinished: Work | undefined;
   /** the state of each component, including former nodes. Components without an entry are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
-  /** the running components of a version too old to record its build. They cannot follow a change of the replicas */
+  /** running components so old that they do not record their build. They cannot handle a new number of replicas */
   readonly older: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
@@ -55,7 +55,7 @@ export interface Observed {
   readonly isRestored: boolean;
   /** true if a node has run real containers, whose pods need the router */
   readonly needsRouter: boolean;
-  /** true if the nodes may run real containers. Each node finds that out at its start */
+  /** true if the nodes might run real containers. Whether a node can do so is known only once it starts */
   readonly mayNeedRouter: boolean;
   /** the certificates that are missing or need renewal */
   readonly dueCertificates: readonly string[];

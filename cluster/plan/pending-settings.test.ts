@@ -8,7 +8,7 @@ import { layoutOf } from '../state/layout/layout.ts';
 import { observe } from './observe.ts';
 import { plan } from './plan.ts';
 
-void t.test('a plan lists a setting as pending only while a component still uses another value', (t) => {
+void t.test('a plan lists a setting as pending only while a component still uses an old value', (t) => {
   const dataDir = t.testdir();
   const layoutWith = (seconds: number) =>
     layoutOf({ ...parseClusterConfig(`{replicas: 1, timeouts: {lease: ${seconds}s}}`, 'c'), dataDir });

@@ -238,7 +238,7 @@ void t.test('plan refuses to start if a majority has lost its data', (t) => {
   t.end();
 });
 
-void t.test('plan refuses to scale down to a removed replica, or to scale while an older version runs', (t) => {
+void t.test('plan refuses to scale if only a removed replica would remain, or while an older version runs', (t) => {
   const removed = { ...stopped, members: { 'replica-1': 'removed' } } as const;
   t.throws(() => plan({ config: sized(1) }, removed), /replica-1 was removed. First run `kuorum member add replica-1`/);
   const older = { ...stopped, processes: run(all), older: ['front', 'node-1'] };
@@ -248,7 +248,7 @@ void t.test('plan refuses to scale down to a removed replica, or to scale while 
   t.end();
 });
 
-void t.test('plan names the settings that running components do not apply', (t) => {
+void t.test('plan names the changed settings that take effect only after a restart', (t) => {
   const wanted = { config: configOf('{healReplicas: false, nodes: {count: 2}}') };
   const running = plan(wanted, { ...stopped, processes: run(all) });
   t.strictSame(running.notes, [
@@ -264,7 +264,7 @@ const upgradeOf = (running: string[], outdated: string[], allowsOutage = false, 
     .steps.filter((step) => step.do === 'restart')
     .map(stepText);
 
-void t.test('planUpgrade restarts the outdated replicas with their leader last, and then the others', (t) => {
+void t.test('planUpgrade restarts the outdated followers, then the leader, then the other components', (t) => {
   const leader = 'restart replica-1, the current leader';
   const others = ['restart front', 'restart boundary', 'restart the kubelet of node-1'];
   const every = [...all, 'boundary'];

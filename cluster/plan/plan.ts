@@ -21,7 +21,7 @@ export interface Plan {
   readonly notes: readonly string[];
   /** the components that were not running before the plan. If the plan fails, they are stopped again */
   readonly stopped: readonly string[];
-  /** true if the cluster runs already, except for the components that the plan adds */
+  /** true if all existing components were already running before the plan */
   readonly ranBefore: boolean;
   /** the voting replicas; a majority of them must start */
   readonly voters: readonly string[];
@@ -47,7 +47,7 @@ const replicasThat = ({ replicas }: Layout, { members }: Observed, ...kinds: (Me
 const when = (condition: boolean, step: Step): Step[] => (condition ? [step] : []);
 
 /**
- * Starts the stopped components. Replicas without data start later, when the others are ready. Removed ones stay down.
+ * Starts the stopped components. Replicas without data start later, when the others are ready. Removed replicas do not.
  */
 function processSteps(layout: Layout, observed: Observed): Step[] {
   const hasStoppedRouter = observed.needsRouter && stateIn(observed, routerName) === 'stopped';
@@ -57,7 +57,7 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
   const starts = components.filter(({ was }) => was === 'stopped').map(({ component }) => component);
   const mayStartRouter = observed.mayNeedRouter && !observed.needsRouter && stateIn(observed, routerName) === 'stopped';
   const opener = mayStartRouter ? layout.nodes.find(({ name }) => starts.includes(name))?.name : undefined;
-  // start replicas that are leaving or half joined too, because the others may need their votes
+  // also start replicas that are leaving or whose join was interrupted, because the others may need their votes
   const changing = [...replicasThat(layout, observed, 'leaves'), ...(observed.halfJoined ?? [])].filter(
     (name) => stateIn(observed, name) === 'stopped',
   );
@@ -79,7 +79,7 @@ function processSteps(layout: Layout, observed: Observed): Step[] {
   ];
 }
 
-/** Returns the layout while the plan runs, which still includes the replicas that are leaving. */
+/** Returns the layout that applies while the plan runs. It still includes the replicas that are leaving. */
 export const layoutDuring = (config: ClusterConfig, places = 0): Layout => layoutOf(config, placesOf(config, places));
 
 /**
@@ -122,14 +122,14 @@ function notesOn(observed: Observed, config: ClusterConfig, undrained: readonly 
 }
 
 /**
- * Refuses a resize while components of an older version run: their balancer does not notice new replicas, and their
- * members accept only one learner.
+ * Refuses a resize while components of an older version run: an older balancer does not notice new replicas, and older
+ * store members accept only one learner.
  */
 function checkCanResize({ older }: Observed): void {
   const behind = older.filter((name) => name === 'front' || name.startsWith('replica-'));
   if (behind.length === 0) return;
   throw new UserError(
-    `the replicas cannot change while an older version runs (${behind.join(', ')}). Run \`kuorum upgrade\` first`,
+    `the number of replicas cannot change while an older version runs (${behind.join(', ')}). Run \`kuorum upgrade\` first`,
   );
 }
 

@@ -11,7 +11,7 @@ const cases: readonly [string, boolean, readonly string[], boolean][] = [
 ];
 
 for (const [name, isNew, failing, goesOn] of cases) {
-  void t.test(`StartOutcome: without ${name}, the start ${goesOn ? 'continues' : 'fails'}`, async (t) => {
+  void t.test(`StartOutcome: on failure of ${name}, the start ${goesOn ? 'continues' : 'fails'}`, async (t) => {
     const outcome = new StartOutcome({ members, quorum: 2, isNew, progress: () => {} });
     const ready = async (component: string): Promise<number> => {
       if (failing.includes(component)) throw new Error(`${component} broke`);

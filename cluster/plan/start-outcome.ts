@@ -1,6 +1,6 @@
 import { UserError, messageOf } from '../../base/user-error.ts';
 
-/** Called when a component is ready, with its name, its role and the time that it took. */
+/** Called when a component is ready, with its name, a status such as "ready", and its startup time. */
 export type Progress = (component: string, what: string, ms: number) => void;
 
 interface StartOutcomeOptions {
@@ -8,13 +8,13 @@ interface StartOutcomeOptions {
   readonly members: readonly string[];
   /** how many of them must work */
   readonly quorum: number;
-  /** true for the first start, where every failure is fatal, because there is no data to lose yet */
+  /** true for the cluster's first start. Any failure aborts it, which is safe because there is no data yet */
   readonly isNew: boolean;
   readonly progress: Progress;
 }
 
 /**
- * Collects which components started. A failure ends the start only if the cluster cannot work without the component.
+ * Records which components failed to start. The start is aborted only if the cluster cannot work without one of them.
  */
 export class StartOutcome {
   /** for each failed component, its last message and advice for the user */
@@ -26,8 +26,8 @@ export class StartOutcome {
   }
 
   /**
-   * Waits for a component. `ready` resolves with the milliseconds that it took, and `next` is the advice if it rejects.
-   * Rejects too if the cluster cannot work without the component.
+   * Waits for a component. `ready` resolves with its startup time in ms. If `ready` rejects, records the error with the
+   * advice `next`, and rethrows only if the cluster cannot work without the component.
    */
   async add(component: string, what: string, ready: Promise<number>, next = this.#whatToDo(component)): Promise<void> {
     try {

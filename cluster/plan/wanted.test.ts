@@ -15,8 +15,8 @@ void t.test('up and doctor warn about a Service CIDR that has no address for kub
     const place = folderToStart(options);
     return wantedFor(options, place, place.folder);
   };
-  t.match(wanted('small').notes.join(), /10\.96\.0\.0\/29.* kube-dns.* at least \/28.*kuorum reset/);
-  t.match(wanted('dual').notes.join(), /\(fd00:10:96::\/125\).* at least \/124/);
+  t.match(wanted('small').notes.join(), /10\.96\.0\.0\/29.* kube-dns.* \/28 or a larger.*kuorum reset/);
+  t.match(wanted('dual').notes.join(), /\(fd00:10:96::\/125\).* \/124 or a larger/);
   t.strictSame(wanted('enough').notes, []);
   t.strictSame(wanted('no-nodes').notes, []);
   t.match(JSON.stringify(checkRanges(layoutOf(wanted('small').config))), /"warning".*kube-dns/);

@@ -20,7 +20,7 @@ export interface UpOptions extends ClusterPlace, Choices {
   readonly dryRun?: boolean;
 }
 
-/** `--port 0` asks for any free port. An existing cluster keeps its own. */
+/** `--port 0` asks for any free port. An existing cluster keeps the port that it has. */
 const anyPort = 0;
 
 /**
@@ -67,8 +67,8 @@ function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined
 }
 
 /**
- * Returns the configuration that `up` should apply. Flags override cluster.yaml. An existing cluster takes the keys
- * that have changed in the file since its last start, and keeps all other values.
+ * Returns the configuration that `up` should apply. Flags override cluster.yaml. For an existing cluster, only the keys
+ * that were edited in the file since its last start are applied.
  */
 export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: string): WantedByUser {
   const existing = findState(dataDir)?.config;
@@ -90,12 +90,12 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
       ? [`Earlier flags still override ${file}: ${kept.join(', ')}. To change them, pass the flags again`]
       : []),
     ...(place.file !== undefined && homePath(place.file) !== homePath(file)
-      ? [`This cluster follows ${file}. To use ${place.file} instead, add -f ${place.file}`]
+      ? [`This cluster is configured by ${file}. To use ${place.file} instead, add -f ${place.file}`]
       : []),
   ];
   return { config, origin: { file: relative(folder, homePath(file)), given: now.given }, notes };
 }
 
-/** Gives a new cluster free ports if the user has asked for them. */
+/** Assigns free ports to a new cluster if the user passed `--port 0`. */
 export const onWantedPorts = (config: ClusterConfig, { port }: UpOptions): ClusterConfig | Promise<ClusterConfig> =>
   port === anyPort && findState(config.dataDir) === undefined ? onReservedPorts(config) : config;

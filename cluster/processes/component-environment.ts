@@ -10,8 +10,8 @@ export const componentEnvironment = {
 
 /**
  * With NODE_EXTRA_CA_CERTS, Node.js parses all CA certificates at startup, which more than doubles its startup time. A
- * cluster's nodes need them only for image pulls, which load the file themselves. So their processes get the variable
- * under another name.
+ * cluster's nodes need them only for image pulls, which load the file themselves. So the nodes get the variable under
+ * another name, which Node.js ignores at startup.
  */
 export const postponedCaCerts = (): Record<string, string | undefined> => ({
   NODE_EXTRA_CA_CERTS: undefined,

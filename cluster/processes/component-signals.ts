@@ -17,7 +17,7 @@ export async function killComponent(layout: Layout, component: string, kubeletOn
   }
   if (kubeletOnly || node.pid === undefined) {
     const pid = signalComponent(layout, component, 'SIGKILL');
-    await untilGone(pid); // the caller may start it again at once
+    await untilGone(pid); // wait, because the caller may restart the component at once
     return pid;
   }
   const pid = stateOf(layout, component).pid ?? node.pid;
@@ -30,7 +30,7 @@ async function signalAll(layout: Layout, component: string, signal: 'SIGSTOP' | 
   const node = namespacesOf(layout).initOf(component);
   if (node.pid === undefined) return signalComponent(layout, component, signal);
   const pid = stateOf(layout, component).pid ?? node.pid;
-  // send the signal inside the namespaces, where it also reaches other users' processes, but not init
+  // signal PID -1 from inside the node's namespaces: that reaches every user's processes there, except init
   await node.run('signal', `kill -${signal.slice('SIG'.length)} -1`);
   return pid;
 }
@@ -50,8 +50,8 @@ const pollMs = 50;
 
 /**
  * Asks a running replica to stop its controllers and API server gracefully, and to keep only its store member. Resolves
- * when the replica confirms that or stops running, or silently after `endClientsTimeoutMs`. Does nothing for a replica
- * of an older version.
+ * when the replica confirms that or stops running, or silently after `endClientsTimeoutMs`. Does nothing if the
+ * replica's version is too old to support this.
  */
 export async function endClients(layout: Layout, replica: string): Promise<void> {
   if (buildOf(layout, replica) === undefined) return;

@@ -18,8 +18,8 @@ function summaryOf({ msg = '', error = '' }: LogLine): string {
 }
 
 /**
- * Finds out from the last lines of its log why a component ended: its message for the user, a signal, or its last
- * error. Undefined if the log shows no reason.
+ * Returns why a component exited, given the last lines of its log: a message that it printed for the user, a signal
+ * that it received, or its last error. Undefined if the log shows no reason.
  */
 export function exitMessage(lines: readonly string[]): string | undefined {
   let isLast = true;

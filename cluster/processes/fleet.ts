@@ -7,7 +7,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import { stateOf } from './processes.ts';
 import type { RunState } from './processes.ts';
 
-/** Halts nodes of a fleet, which share one process. Commands write the halts into a file, which that process reads. */
+/** Kills, pauses or stops single nodes of a fleet. Commands write a file, which the nodes' shared process reads. */
 
 export type Halt = 'killed' | 'paused' | 'stopped';
 type Halts = Readonly<Record<string, Halt>>;
@@ -19,7 +19,7 @@ export const isInFleet = ({ fleet }: Pick<Layout, 'fleet'>, name: string): boole
 
 /** Returns the halted nodes by their names. */
 export function haltsOf(layout: Pick<Layout, 'runDir'>): Halts {
-  return (maybeReadJson(haltsFile(layout)) ?? {}) as Halts; // no node was ever halted
+  return (maybeReadJson(haltsFile(layout)) ?? {}) as Halts; // the file is missing until a node is halted
 }
 
 /** Halts a node, or resumes it if `halt` is undefined. */

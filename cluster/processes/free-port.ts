@@ -7,7 +7,7 @@ const triesMax = 50;
 
 /**
  * Returns the configuration with a `port` chosen so that all of the cluster's ports are free. Each call of `draw`
- * returns a candidate.
+ * returns a port to try.
  */
 export async function onFreePorts(config: ClusterConfig, draw: () => number | Promise<number>): Promise<ClusterConfig> {
   for (let tries = 0; tries < triesMax; tries++) {

@@ -1,4 +1,4 @@
-/** The state of the other machines as this machine's link sees it, for other processes and commands. */
+/** The link process records in a file which machines it can reach. Other processes and commands read that file. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
@@ -15,7 +15,7 @@ export function noteAnswering(layout: Layout, machines: readonly Machine[]): voi
   writeWholeSync(fileOf(layout), JSON.stringify({ pid: process.pid, keys }), { isDurable: false });
 }
 
-/** Returns the keys of the machines that answer, including this one. None until the link is ready. */
+/** Returns the public keys of the reachable machines, including this one. Empty until the link process is ready. */
 export function answeringMachines(layout: Layout): string[] {
   try {
     const { pid, keys } = JSON.parse(readFileSync(fileOf(layout), 'utf8')) as { pid: number; keys: string[] };
@@ -26,7 +26,7 @@ export function answeringMachines(layout: Layout): string[] {
   }
 }
 
-/** Returns the other machine that has this replica or node. */
+/** Returns the machine that hosts this replica or node; undefined if it is on this machine. */
 export const machineWith = ({ config }: Layout, component: string): Machine | undefined =>
   otherMachines(config.machines).find(
     ({ replicas, nodes }) =>
@@ -39,13 +39,13 @@ export function requireLocalComponent(layout: Layout, component: string): void {
   if (machine) throw new UserError(`${component} is on the machine ${machine.name}. Run the command there`);
 }
 
-/** True if the replica runs here, or if its machine answers. */
+/** True if the replica is running on this machine, or belongs to another machine that is reachable. */
 export function mayAnswer(layout: Layout, replica: string): boolean {
   const machine = machineWith(layout, replica);
   return machine ? answeringMachines(layout).includes(machine.key) : stateOf(layout, replica).state === 'running';
 }
 
-/** Returns the names of the voting machines that do not answer, if the others are not a majority. */
+/** Returns the names of the unreachable voting machines. Empty if the reachable ones form a majority. */
 export function awaitedMachines(layout: Layout): string[] {
   const { machines } = layout.config;
   if (machines === undefined) return [];

@@ -4,7 +4,7 @@ import { readFileSync, readdirSync, readlinkSync } from 'node:fs';
 export interface PortOwner {
   readonly pid: number;
   readonly command: string;
-  /** the cluster's folder if the process is a component */
+  /** the cluster's folder, if the process is a component of a Kuorum cluster */
   readonly cluster?: string;
 }
 
@@ -40,7 +40,7 @@ const holds = (pid: string, socket: string): boolean => {
   }
 };
 
-/** Finds a component's cluster by its open log, such as `/srv/a/.kuorum/logs/replica-1.log`. */
+/** Derives a component's cluster folder from the path of its stdout, such as `/srv/a/.kuorum/logs/replica-1.log`. */
 function clusterOf(pid: number): string | undefined {
   try {
     return /^(.+)\/logs\/[\w-]+\.log(?:\.1)?$/.exec(readlinkSync(`/proc/${pid}/fd/1`))?.[1];

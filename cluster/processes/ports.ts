@@ -19,7 +19,7 @@ export function listenError(port: number, host = '127.0.0.1'): Promise<string | 
 
 export interface TakenPort {
   readonly port: number;
-  /** the purpose, such as `the kubeconfig` */
+  /** what the port is for, such as `the Kubernetes API` */
   readonly purpose: string;
   /** undefined if unknown */
   readonly owner: PortOwner | undefined;

@@ -20,7 +20,7 @@ import { hiddenPathsOf } from './hidden-paths.ts';
 import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf } from './processes.ts';
 import type { ComponentProgram } from './processes.ts';
 
-/** Returns the namespaces of nodes with real containers. A node's kubelet is only one of the processes in them. */
+/** Returns the Linux namespaces of the nodes with real containers. Kubelets are not the only processes in them. */
 export function namespacesOf(layout: Layout): ClusterNamespaces {
   return new ClusterNamespaces({
     folder: join(layout.runDir, 'ground'),
@@ -42,10 +42,10 @@ async function chosenRuntime(layout: Layout, node: NodePlace): Promise<RuntimeCh
   return runtimeForNode(layout, node).catch(() => undefined);
 }
 
-/** Environment variables that name folders of this machine, which do not exist in a node. */
+/** Environment variables that point to host folders. These folders do not exist inside a node. */
 const machineFolderVariables = ['TMPDIR', 'TMP', 'TEMP', 'XDG_RUNTIME_DIR'];
 
-/** Returns shell commands that replace the shell by the program, with this environment. */
+/** Returns shell commands that set the program's environment and then `exec` it. */
 export function programText({ words, environment }: ComponentProgram, logFile: string): string {
   const exports = Object.entries(environment)
     .filter(([name]) => !machineFolderVariables.includes(name) && /^[A-Za-z_]\w*$/.test(name))
@@ -99,8 +99,8 @@ function ensureRouter(layout: Layout): Promise<void> {
 }
 
 /**
- * Returns the folder of the node's static pods. It must be made visible, because it may lie in a folder such as /tmp,
- * which the node hides with its own mount.
+ * Returns the folder of the node's static pods. It must be mounted into the node, because it may lie in a folder such
+ * as /tmp, which the node hides with its own mount.
  */
 function staticPodFolder(node: NodePlace): string[] {
   const { staticPodPath: path } = kubeletConfigurationOf(node);
@@ -120,7 +120,7 @@ export function checkMachinePaths({ nodes }: Layout['config']): void {
   }
 }
 
-/** Starts a component in the background. It outlives this process. A node with real containers gets its namespaces. */
+/** Starts a component that outlives this process. A node with real containers runs in its own Linux namespaces. */
 export async function startComponent(layout: Layout, component: string): Promise<void> {
   if (component === routerName) return ensureRouter(layout);
   const node = layout.nodes.find(({ name }) => name === component);

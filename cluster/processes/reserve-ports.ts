@@ -21,8 +21,8 @@ const holdPort = (port: number): Promise<boolean> =>
   });
 
 /**
- * Reserves a hundred ports for a cluster, and returns the first. Test files start their clusters at the same moment,
- * when all ports are still free, so a process claims a block by listening on its last port.
+ * Reserves a hundred ports for a cluster, and returns the first. Checking that they are free is not enough, because
+ * parallel tests could pick the same block. So a process claims a block by listening on its last port.
  */
 export async function reservePorts(random: Random): Promise<number> {
   for (let tries = 0; tries < triesMax; tries++) {
@@ -32,6 +32,6 @@ export async function reservePorts(random: Random): Promise<number> {
   throw new UserError(`no ports are free between ${firstPort} and ${firstPort + blocks * blockPorts}`);
 }
 
-/** Returns the configuration with ports that no other cluster uses, even if it starts at the same moment. */
+/** Returns the configuration with ports that no other cluster uses, not even one that starts at the same moment. */
 export const onReservedPorts = (config: ClusterConfig): Promise<ClusterConfig> =>
   onFreePorts(config, () => reservePorts(systemRandom));

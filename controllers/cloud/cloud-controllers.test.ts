@@ -169,7 +169,7 @@ void t.test('a Service has a load balancer while it needs one, and failures are 
   t.equal(await provider.loadBalancers?.get({ metadata: { name: 'b', namespace: 'default' } }), undefined);
 });
 
-void t.test('a provider sees current Services in a later term of leadership', async (t) => {
+void t.test('a provider still sees the current Services after another leader election', async (t) => {
   let given = context;
   const { store, client, manager, factories } = await startCluster(t, (own) => {
     given = own;

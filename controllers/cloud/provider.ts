@@ -2,7 +2,7 @@ import type { LoadBalancerStatus, Node, NodeAddress, Service } from '../../api/t
 import type { Log } from '../../base/log.ts';
 
 /**
- * Connects a cluster with a cloud, as the interface of kubernetes/cloud-provider does. Each part may be absent.
+ * Connects a cluster with a cloud, as the interface of kubernetes/cloud-provider does. Each feature is optional.
  * Failed calls are repeated with the same arguments, so each method must also work if an earlier call stopped halfway.
  */
 export interface CloudProvider {
@@ -57,7 +57,7 @@ export interface Routes {
 export interface Route {
   /** name of the Node that has the pods */
   readonly node: string;
-  /** the range of their addresses */
+  /** the IP range of that node's pods */
   readonly cidr: string;
 }
 

@@ -54,7 +54,7 @@ for (const seed of [1, 2, 3]) {
     const slow = () => named(list<ReplicaSet>(replicaSets), 'slow')[0]?.status;
     const limited = () => named(list<Job>(jobs), 'limited')[0]?.status;
     await eventually(
-      'the controllers have seen the times',
+      'the controllers have seen the pods become ready',
       () => slow()?.readyReplicas === 1 && limited()?.ready === 1,
     );
 

@@ -9,7 +9,7 @@ import type { Random } from '../../base/random.ts';
 import { autoscalerDefaults } from './horizontal-pod-autoscaling/settings.ts';
 import type { AutoscalerSettings } from './horizontal-pod-autoscaling/settings.ts';
 
-/** Ranges for the pods of new nodes, one of each family. */
+/** The address ranges from which each new node gets its pod CIDRs, one per IP family. */
 export interface NodeRanges {
   readonly clusterCidrs: readonly string[];
   /** the prefix length of a node's range, for each of `clusterCidrs` */
@@ -30,7 +30,7 @@ export interface ControllerSettings {
   /** the delay before pods of a missing node are deleted */
   readonly podGcQuarantineMs: number;
   readonly podGcPeriodMs: number;
-  /** the limit of finished pods; the oldest are deleted first */
+  /** the maximum number of finished pods to keep; the oldest are deleted first */
   readonly terminatedPodsMax: number;
   /** how often discovery runs to find new resource types */
   readonly discoveryPeriodMs: number;

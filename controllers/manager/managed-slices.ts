@@ -44,7 +44,7 @@ export class ManagedSlices implements Source {
     });
   }
 
-  /** Returns no key for slices of other controllers. */
+  /** Returns the key of the slice's service, or none if another controller manages the slice. */
   #keysOf({ metadata }: EndpointSlice): string[] {
     const service = metadata?.labels?.[serviceNameLabel];
     return service && metadata?.labels?.[managedByLabel] === this.#managedBy

@@ -48,8 +48,8 @@ export interface PodChanges {
 }
 
 /**
- * Manages the pods of a kind of owner: wakes an owner after changes, creates and deletes pods, and tracks changes that
- * are not in the cache yet.
+ * Manages the pods of one owner kind, such as ReplicaSets: enqueues an owner when its pods change, creates and deletes
+ * pods, and tracks the writes that are not in the cache yet.
  */
 export class OwnedPods<O extends KubeObject> implements Source {
   readonly #options: OwnedPodsOptions<O>;

@@ -3,7 +3,7 @@ import type { Pod, PodTemplateSpec } from '../../api/types/core-v1.ts';
 import type { KubeObject, ResourceRef } from '../../client/types.ts';
 import { controllerRef } from './claim.ts';
 
-/** Creates a pod from its owner's template. Its generated name starts with the owner's name. */
+/** Builds a pod from its owner's template, with the owner's name as the `generateName` prefix. */
 export function podFromTemplate<O extends KubeObject>(
   ref: ResourceRef<O>,
   owner: O,

@@ -34,7 +34,7 @@ export function untilAvailableMs(
   nowMs: number,
   correct?: CorrectTime,
 ): number | undefined {
-  // parsing thousands of timestamps is slow, and without `minReadySeconds` a ready pod is available
+  // without `minReadySeconds`, ready pods are available at once, so skip the slow parsing of their timestamps
   if (!minReadySeconds) return undefined;
   const waits = pods.map((pod) => (readySinceMs(pod, correct) ?? -Infinity) + minReadySeconds * 1000 - nowMs);
   const ahead = waits.filter((ms) => ms > 0);

@@ -12,7 +12,7 @@ export const informerOf = <T extends KubeObject>(informers: InformerFactory, sel
 export type Enqueue = (key: string, delayMs?: number) => void;
 
 /**
- * Changes that wake a reconciler.
+ * A source of events that wake a reconciler.
  * Most sources come from `watch(…)`. Some classes implement this too, such as OwnedPods, which also tracks pending
  * creations and deletions.
  */
@@ -26,9 +26,9 @@ export type Keys = string | readonly string[] | undefined;
 export const keysIn = (keys: Keys): readonly string[] => (typeof keys === 'string' ? [keys] : (keys ?? []));
 
 export interface Watch<T extends KubeObject> {
-  /** the kinds of events that count; default all */
+  /** the event types to react to; all by default */
   readonly on?: readonly ('added' | 'updated' | 'deleted')[];
-  /** False for changes that should enqueue nothing. `before` exists only for updates. */
+  /** Returns false for changes that should be ignored. `before` exists only for updates. */
   readonly when?: (object: T, before?: T) => boolean;
   readonly wakes: (object: T, before?: T) => Keys;
 }
@@ -50,7 +50,7 @@ export const watch = <T extends KubeObject>(
   },
 });
 
-/** For `when`: an update counts only if this part of the object has changed. */
+/** Returns a `when` filter that ignores updates in which the result of `partOf` has not changed. */
 export const changed =
   <T extends KubeObject>(partOf: (object: T) => unknown) =>
   (object: T, before?: T): boolean =>

@@ -17,13 +17,13 @@ export interface Unschedulable {
 
 export interface ChooseOptions {
   readonly random: Random;
-  /** the first node to check; it changes, so that no node is always preferred */
+  /** the index of the first node to check. Callers vary it, so that no node is always preferred */
   readonly startAt?: number;
   /** nominated pods of equal or higher priority; the filters treat them as running on their nominated nodes */
   readonly expected?: readonly Nomination[];
   readonly filters?: readonly FilterPlugin[];
   readonly scores?: readonly ScorePlugin[];
-  /** the percentage of nodes to find feasible before scoring; 0 for Kubernetes' default */
+  /** filtering stops once this percentage of the nodes has passed; 0 for Kubernetes' default */
   readonly percentageOfNodesToScore?: number;
 }
 

@@ -268,7 +268,7 @@ void t.test('a PodFilter that is updated with added and removed pods decides lik
   t.end();
 });
 
-void t.test('an event that makes an unschedulable pod fit wakes the pod', (t) => {
+void t.test('an unschedulable pod is woken by any event that makes it schedulable', (t) => {
   let fitted = 0;
   let slept = 0;
   for (let seed = 1; seed <= seeds; seed++) {

@@ -43,7 +43,7 @@ export class PodFilter {
       const node = view.nodeNamed(name);
       if (node) this.add(node, info);
     }
-    // the plugins that count other pods get a second state, which lacks the expected ones
+    // plugins that depend on other pods run twice, so prepare a second state without the nominated pods
     if (expected.length > 0)
       this.#prepared = [...this.#prepared, ...prepare(plugins.filter((plugin) => plugin.update !== undefined))];
   }
@@ -76,7 +76,7 @@ export class PodFilter {
     return names && { names, plugins };
   }
 
-  /** Returns the first plugin's refusal of the node, if any. `among` selects the plugins to run; by default all run. */
+  /** Runs the plugins on the node, and returns the first refusal, if any. `among` selects the plugins; default: all. */
   refusal(node: NodeInfo, among?: (plugin: FilterPlugin) => boolean): Refusal | undefined {
     if (this.general && (among?.(this.general.plugin) ?? true)) return this.general;
     const found = this.changed(node);

@@ -32,7 +32,7 @@ export interface StorageListers {
   readonly attachments: Lister<VolumeAttachment>;
 }
 
-/** A claim that is bound after its pod gets a node. */
+/** An unbound claim with WaitForFirstConsumer, which is bound only after its pod gets a node. */
 export interface WaitingClaim {
   readonly claim: PersistentVolumeClaim;
   readonly storageClass: StorageClass;
@@ -56,7 +56,7 @@ export interface PodVolumes {
   readonly waiting: readonly WaitingClaim[];
 }
 
-/** A write that follows the choice of a node: it binds a claim to a free volume, or tells its provisioner the node. */
+/** What to do once a node is chosen: bind the claim to `volume`, or without one, have a volume provisioned there. */
 export interface ClaimDecision {
   readonly claim: PersistentVolumeClaim;
   readonly volume?: PersistentVolume;
@@ -91,7 +91,7 @@ export function podVolumesOf(pod: Pod, storage: StorageListers): PodVolumes | un
     if (reason !== undefined) return refused(reason);
   }
   const mounted = own.flatMap(({ claim }) => claim ?? []);
-  /** Returns the class if the claim waits until its pod has a node. */
+  /** Returns the claim's StorageClass if binding is delayed until its pod has a node. */
   const waitingClass = (claim: PersistentVolumeClaim): StorageClass | undefined => {
     const storageClass = storageClasses.get(storageClassOf(claim));
     const isWaiting = !claim.spec?.volumeName && storageClass?.volumeBindingMode === 'WaitForFirstConsumer';
@@ -153,9 +153,7 @@ export const freeCapacityOn = (node: Node, { rooms }: WaitingClaim): FreeCapacit
 
 const noVolume = "node(s) didn't find available persistent volumes to bind";
 
-/**
- * Finds a volume or a provisioner for each waiting claim on the node, or returns the reason why one of them has none.
- */
+/** Decides how each waiting claim gets a volume on the node, or returns the reason why some claim cannot get one. */
 export function decideClaims({ waiting }: PodVolumes, node: Node): ClaimDecision[] | string {
   if (waiting.length === 0) return [];
   const chosen = ({ metadata }: PersistentVolumeClaim): string | undefined => metadata?.annotations?.[selectedNode];

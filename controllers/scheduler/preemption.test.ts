@@ -170,7 +170,7 @@ void t.test('ineligible finds pods that cannot preempt others', (t) => {
   t.end();
 });
 
-void t.test('preempting a pod of a group that is disrupted as a whole evicts all its pods', (t) => {
+void t.test('preempting one pod of a PodGroup with disruptionMode `all` evicts the whole group', (t) => {
   const stored = new StoredObjects();
   stored.add(podGroups, {
     metadata: { name: 'g', namespace: 'default' },
@@ -188,7 +188,7 @@ void t.test('preempting a pod of a group that is disrupted as a whole evicts all
   t.end();
 });
 
-void t.test('Nominations protect a pod’s resources from lower-priority pods', (t) => {
+void t.test('Nominations keep lower-priority pods from taking the room of a nominated pod', (t) => {
   const cache = cacheOf({ a: [pod('there')] });
   const nominations = new Nominations();
   nominations.set(important(), 'a');

@@ -31,7 +31,7 @@ export const preemptionReason = 'PreemptionByScheduler';
 const looksAtPods = ({ wakenBy }: FilterPlugin): boolean => wakenBy.includes('pod-removed');
 const looksAtNodeOnly = (plugin: FilterPlugin): boolean => !looksAtPods(plugin);
 
-/** Removes all pods with lower priority, then puts back as many as possible, first those that budgets protect. */
+/** Simulates evicting all lower-priority pods, then adds back as many as fit, first those under a disruption budget. */
 function victimsOn(
   node: NodeInfo,
   pod: Pod,
@@ -111,7 +111,7 @@ export interface PreemptionOptions {
   readonly bounds?: PreemptionBounds;
 }
 
-/** Nodes where evictions make room, and why they do not help on the other nodes. */
+/** The nodes where evictions make room for the pod, and a message that says why the other nodes do not qualify. */
 export interface Candidates {
   readonly found: readonly Candidate[];
   readonly message: string;

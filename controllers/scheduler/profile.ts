@@ -15,7 +15,7 @@ export interface Profile {
   readonly scores: readonly ScorePlugin[];
   /** undefined if pods must not preempt others */
   readonly preemption: PreemptionBounds | undefined;
-  /** the percentage of nodes to find feasible before scoring; 0 for Kubernetes' default */
+  /** filtering stops once this percentage of all nodes is found feasible; 0 for Kubernetes' default */
   readonly percentageOfNodesToScore: number;
   /**
    * how long the pod's volumes may take to be bound, and its devices to be prepared; undefined for Kubernetes' default

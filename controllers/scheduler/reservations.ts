@@ -5,7 +5,7 @@ import type { NodeInfo, PodInfo } from './framework.ts';
 
 /**
  * The reservation that a plugin holds for a pod between the choice of its node and the binding.
- * The steps run in this order.
+ * Its methods are called in the order below.
  */
 export interface Reservation {
   /** Resolves once the pod may be bound, and rejects to refuse it. `signal` aborts if the pod is deleted. */
@@ -81,7 +81,7 @@ export class Reservations {
     for (const each of this.#held) await each.preBind?.();
   }
 
-  /** Ends the wait for permission. */
+  /** Aborts the permit phase, so that `prepare` rejects with `reason`. */
   cancel(reason: string): void {
     this.#abort.abort(new Error(reason));
   }

@@ -154,7 +154,7 @@ void t.test('an unschedulable pod is tried again after each change that may help
     get(name).status?.conditions?.some(({ reason }) => reason === 'Unschedulable') ?? false;
   /**
    * Creates a pod that the scheduler refuses, and returns its name. Pods and nodes arrive on separate watches, so the
-   * pod may be bound before the scheduler sees the last change. In that case it tries another pod.
+   * pod may be bound before the scheduler sees the last change. In that case this function tries another pod.
    */
   const refused = async (why: string, labels: object, spec: object): Promise<string> => {
     for (let i = 0; ; i++) {
@@ -215,7 +215,7 @@ void t.test('an unschedulable pod is tried again after each change that may help
   });
 });
 
-void t.test('a cached refusal for a missing node feature does not apply to pods that do not need it', async (t) => {
+void t.test('a cached refusal for a missing node feature affects only pods that need that feature', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '1' } } }];
   const spec = { hostNetwork: true, hostUsers: false, containers };
@@ -226,7 +226,7 @@ void t.test('a cached refusal for a missing node feature does not apply to pods 
   t.strictSame([isBound('special'), isBound('plain')], [false, true]);
 });
 
-/** Starts a cluster where the pod `db`, which requests 2 CPUs, waits on n1 for a provisioner. */
+/** Starts a cluster where the pod `db`, which requests 2 CPUs, waits for its volume to be provisioned on n1. */
 async function provisioningCluster(test: Parameters<typeof cluster>[0], status: Pod['status'] = {}) {
   const started = await cluster(test, ['n1']);
   const { store } = started.server;

@@ -52,14 +52,14 @@ import { WaitingPods } from './binding/waiting-pods.ts';
 
 export interface SchedulingOptions {
   readonly client: KubeClient;
-  /** handles pods with this spec.schedulerName; default `default-scheduler`. `profiles` replaces it */
+  /** schedules pods with this spec.schedulerName; default `default-scheduler`. Ignored if `profiles` is set */
   readonly schedulerName?: string;
-  /** handles the pods of these profiles */
+  /** schedules the pods whose spec.schedulerName names one of these profiles */
   readonly profiles?: readonly Profile[];
   readonly extenders?: readonly ExtenderSettings[];
   /** plugins from programs that embed this scheduler. They run between the choice of a node and the binding */
   readonly reservePlugins?: readonly ReservePlugin[];
-  /** how long a pod that failed waits for its next attempt */
+  /** how long a pod waits after a failed scheduling attempt */
   readonly backoff?: Pick<QueueOptions, 'backoffMsFirst' | 'backoffMsMax'>;
   readonly clock?: Clock;
   readonly random?: Random;
@@ -70,7 +70,7 @@ export interface SchedulingOptions {
 export interface SchedulerOptions extends SchedulingOptions {
   /** unique among the replicas, also after restarts */
   readonly identity: string;
-  /** with true (the default), only the holder of the Lease kube-system/kube-scheduler works */
+  /** with true (the default), only the holder of the Lease kube-system/kube-scheduler schedules pods */
   readonly leaderElect?: boolean;
   readonly leaseDurationMs?: number;
   readonly renewDeadlineMs?: number;
@@ -121,7 +121,7 @@ const isFinished = ({ status }: Pod): boolean => status?.phase === 'Succeeded' |
 const partsOf = ({ metadata, spec, status }: Node): string =>
   JSON.stringify([metadata?.labels, spec, status?.allocatable, status?.declaredFeatures]);
 
-/** True for changes of a node that may help a pod; heartbeats do not. */
+/** True if the node changed in a way that may make a pending pod fit. False for heartbeats. */
 const nodeChanged = (before: Node, after: Node): boolean => partsOf(before) !== partsOf(after);
 
 const nodeHandlers = (cache: ClusterCache, loop: SchedulingLoop): InformerHandlers<Node> => ({
@@ -174,7 +174,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
       waiting.remove(pod);
       for (const { change, pod: other } of changes) loop.changed(change, other);
     } else if (isOurs(pod) && !pod.metadata?.deletionTimestamp && !isFinished(pod)) {
-      // An assumed pod that no longer waits was just bound by us. Ignore this older version, which lacks the node.
+      // If the pod is assumed and no longer waiting, we have just bound it. Ignore this stale version without a node.
       if (cache.isAssumed(uid) && !waiting.has(pod)) return;
       // keep the nominations of an earlier scheduler
       if (!waiting.has(pod) && pod.status?.nominatedNodeName) nominations.set(pod, pod.status.nominatedNodeName);
@@ -204,7 +204,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
   };
 }
 
-/** Watches the storage objects. A change may complete the binding of a waiting pod's claims, or help a refused pod. */
+/** Watches the storage objects. A change may finish binding a pod's claims, or make an unschedulable pod fit. */
 function followStorage(factory: InformerFactory, volumeBinder: VolumeBinder, loop: SchedulingLoop): void {
   const changed = (): void => {
     volumeBinder.changed();

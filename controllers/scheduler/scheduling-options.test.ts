@@ -92,7 +92,7 @@ void t.test('an extender chooses among the nodes whose pods may be evicted', asy
   t.strictSame(Object.keys(asked[0]?.['NodeNameToMetaVictims'] ?? {}).sort(), ['n1', 'n2']);
 });
 
-/** Binds no pod of a group before all have a node. */
+/** Delays the binding of a group's pods until all of them have a node. */
 class Gang implements ReservePlugin {
   readonly name = 'Gang';
   readonly unreserved: string[] = [];
@@ -112,7 +112,7 @@ class Gang implements ReservePlugin {
   }
 }
 
-void t.test('a plugin can let pods wait until all of a group have a node', async (t) => {
+void t.test('a plugin can delay binding until all pods of a group have a node', async (t) => {
   const { create, isBound } = await scheduledCluster(t, ['n1'], { reservePlugins: [new Gang(2)] });
   create('a', '1');
   create('b', '1');

@@ -1,5 +1,5 @@
 /**
- * The messages between the page and the proxy. An exchange is a request with its responses, which share an `id`.
+ * The messages between the page and the proxy. An exchange is a request and its responses, all with one `id`.
  * One WebSocket carries all exchanges of a tab.
  */
 import type { ChangeList, ChangesRequest } from '../../diagnosis/model/changes.ts';
@@ -76,7 +76,7 @@ export type FromPage =
   | { readonly id: number; readonly end: true };
 
 export interface Failure {
-  /** the HTTP status of the API server; 0: none */
+  /** the HTTP status code of the API server's response, or 0 if there was none */
   readonly code: number;
   readonly message: string;
 }

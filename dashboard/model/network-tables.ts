@@ -80,8 +80,8 @@ const tableOf = (title: string, rows: readonly RelatedRow[], none: string): Rela
 });
 
 /**
- * Returns tables that show where a Service or an Ingress sends requests. `slices` are those of a Service; undefined if
- * they are unknown.
+ * Returns tables that show where a Service or an Ingress sends requests. `slices` are the Service's EndpointSlices;
+ * undefined if they are unknown.
  */
 export function networkTables(
   kind: string,

@@ -13,7 +13,7 @@ export interface ProblemList {
   readonly objects: number;
   /** the number of pods known so far */
   readonly pods: number;
-  /** problems that are not in the list because there are too many */
+  /** the number of problems that are omitted because the list is too long */
   readonly more: number;
   /** false until each pod, node and workload was checked once */
   readonly isReady: boolean;
@@ -22,9 +22,9 @@ export interface ProblemList {
 }
 
 /**
- * Returns the problems of a new list in the order in which the page shows them. While the first objects arrive, new
- * problems come last, so that entries do not move while the user reads.
- * Later the order changes only when a problem appears or is resolved.
+ * Returns the problems of a new list in the order in which the page shows them. During the initial load, new problems
+ * come last, so that entries do not move while the user reads. Later the order changes only when a problem appears or
+ * is resolved.
  */
 export function orderShown(shown: ProblemList | undefined, { problems }: ProblemList): readonly Problem[] {
   if (shown === undefined) return problems;

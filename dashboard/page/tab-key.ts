@@ -1,6 +1,6 @@
 /**
  * A tab keeps its session key in memory, because browsers would send a cookie to every port of this machine, and so to
- * other programs. To survive a reload, the key stays in sessionStorage until the page has loaded again. A new tab asks
+ * other programs. The key is in sessionStorage only during a reload. A new tab asks
  * the other tabs for the key.
  */
 const storageName = 'kuorum-key';

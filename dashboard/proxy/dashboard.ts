@@ -35,7 +35,7 @@ export interface DashboardSettings {
 
 export interface Dashboard {
   readonly port: number;
-  /** returns a URL that works once */
+  /** returns a single-use login URL */
   newLink(): string;
   close(): Promise<void>;
 }
@@ -91,7 +91,7 @@ const handlersOf = (
   };
 };
 
-/** Starts the dashboard's server on 127.0.0.1. It uses the identity of `config` and has none of its own. */
+/** Starts the dashboard's server on 127.0.0.1. It calls the API server only with the credentials in `config`. */
 export async function startDashboard(settings: DashboardSettings): Promise<Dashboard> {
   const { config, port, pageFolder, isReadOnly, cluster, namespace, replicas } = settings;
   const api = new ApiAccess(config);

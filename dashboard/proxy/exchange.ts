@@ -1,6 +1,6 @@
 import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
 
-/** One exchange with a page, from the handler's side. */
+/** One request of the browser page and the stream of values that answers it, from the handler's side. */
 export interface Exchange<T extends TopicName> {
   /** aborts when the page ends the exchange or goes away */
   readonly signal: AbortSignal;
@@ -10,9 +10,7 @@ export interface Exchange<T extends TopicName> {
   readonly onMore: (listener: (input: InputOf<T>) => void) => void;
 }
 
-/**
- * A handler sends values to the page. The exchange ends when its promise resolves. It must stop when the signal aborts.
- */
+/** Sends values to the page, and must stop when the signal aborts. The exchange ends when the handler resolves. */
 export type Handler<T extends TopicName> = (input: InputOf<T>, exchange: Exchange<T>) => Promise<void>;
 
 export type Handlers = { readonly [T in TopicName]: Handler<T> };

@@ -56,7 +56,7 @@ export const openTerminal =
   (api: ApiAccess, config: ClientConfig): Handler<'terminal'> =>
   async (first, { signal, send, onMore }) => {
     let last = first;
-    onMore((next) => (last = next)); // until the socket opens
+    onMore((next) => (last = next)); // until the socket opens, only remember the latest terminal size
     const query = new URLSearchParams({ container: first.container, stdin: 'true', stdout: 'true', tty: 'true' });
     for (const word of shell) query.append('command', word);
     const path = await api.pathOf('pods', first.namespace, first.pod, 'exec');

@@ -6,11 +6,11 @@ import type { TableSource } from './table-list.ts';
 
 const columns = [
   { name: 'Name', description: '', type: 'text', isWide: false },
-  { name: 'Status', description: 'its state at this moment', type: 'text', isWide: false },
+  { name: 'Status', description: 'the state at the selected time', type: 'text', isWide: false },
   { name: 'Age', description: '', type: 'time', isWide: false },
 ] as const;
 
-/** Builds a table of a kind's objects at `atMs` from the record, because the API server has no tables of the past. */
+/** Builds a table of a kind's objects at `atMs` from the recorded history, because the API serves only the present. */
 export function pastTable(record: ClusterRecord, kind: string, namespace: string, atMs: number): TableSource {
   const rows = new Map<string, TableRow>();
   for (const recorded of record.objects.values()) {

@@ -5,7 +5,7 @@ import type { LogBatch } from '../model/log-lines.ts';
 import type { ApiAccess } from './api-access.ts';
 import { showLogs } from './show-logs.ts';
 
-void t.test('showLogs sends each line once if the stream of the log breaks', async (t) => {
+void t.test('showLogs repeats no line when it reopens a broken log stream', async (t) => {
   let log = '';
   let streams = 0;
   async function* stream(): AsyncGenerator<Buffer> {
@@ -42,7 +42,7 @@ async function firstBatch(stream: (request: { signals: [AbortSignal] }) => Async
   return batches.at(-1);
 }
 
-void t.test('showLogs drops a failure once the container has started', async (t) => {
+void t.test('showLogs clears an earlier failure once the container has started', async (t) => {
   let streams = 0;
   const batch = await firstBatch(async function* ({ signals }) {
     if (streams++ === 0) throw new Error('waiting to start');

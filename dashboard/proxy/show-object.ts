@@ -20,7 +20,7 @@ import { yamlOf } from './yaml-lines.ts';
 const relativesMax = 100;
 const depthMax = 3;
 const quietMsMin = 200;
-/** The pause after a read is this many times as long as the read, which limits CPU use. */
+/** After building and sending a view, we pause this many times as long as that took, to limit CPU use. */
 const quietFactor = 10;
 
 const relativeOf = ({ link, brief, createdMs }: Recorded, depth: number): Relative => ({
@@ -109,7 +109,7 @@ function withOthers(view: ObjectView, { record, knows, slices }: Others, atMs: n
   };
 }
 
-/** Returns the view of an object at a past moment, from the record. */
+/** Returns the view of an object at a past moment, from the history in the ClusterRecord. */
 function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectView {
   const { record } = others;
   for (const recorded of record.objects.values()) {
@@ -122,8 +122,8 @@ function pastView(others: Others, request: ObjectRequest, atMs: number): ObjectV
 }
 
 /**
- * Watches the EndpointSlices of a Service, because the ClusterRecord omits those that the controller manages.
- * Returns a getter for them, which returns undefined while they are unknown.
+ * Watches the EndpointSlices of a Service, because the ClusterRecord omits those that the EndpointSlice controller
+ * manages. Returns a getter for them, which returns undefined while they are unknown.
  */
 function followSlices(
   api: ApiAccess,

@@ -4,7 +4,7 @@ import type { Handler } from './exchange.ts';
 
 const periodMs = 1000;
 
-/** The replicas of a Kuorum cluster on this machine. Other clusters have none to show. */
+/** Reads and controls replicas. Only Kuorum clusters that run on this machine have such a source. */
 export interface ReplicaSource {
   read(): Promise<ReplicasView>;
   act(action: ReplicaAction, replica: string): Promise<void>;

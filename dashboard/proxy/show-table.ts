@@ -28,9 +28,9 @@ const orderIdOf = ({ filter, sortBy, isDescending }: TableRequest): string =>
 
 /** The list behind one table of a page. Scrolling reuses the sorted rows. */
 class TableView {
-  /** rings when there may be something to send */
+  /** signalled when there may be something to send */
   readonly bell = new WakeSignal();
-  /** rings when the page sends a new request, which should be answered at once */
+  /** signalled when the page sends a new request, which should be answered at once */
   readonly asked = new WakeSignal();
   readonly #api: ApiAccess;
   #request: TableRequest;
@@ -117,7 +117,7 @@ class TableView {
   }
 }
 
-/** Sends the part of a list that the page shows, and again when it changes. */
+/** Sends the rows of a list that the page shows, and sends them again whenever they change. */
 export const showTable =
   (api: ApiAccess, record: ClusterRecord): Handler<'table'> =>
   async (first, { signal, send, onMore }) => {

@@ -19,7 +19,7 @@ interface ApiTable {
     readonly cells: readonly unknown[];
     readonly object?: { readonly metadata?: ObjectMeta };
   }[];
-  /** servers without tables answer with a list */
+  /** servers that do not support the Table format answer with a plain list */
   readonly items?: readonly { readonly metadata?: ObjectMeta }[];
 }
 
@@ -42,7 +42,7 @@ export interface TableSource {
 }
 
 /**
- * One list of the API server as a table, with the server's own columns, kept up to date by a watch.
+ * A list of objects as a table, with the columns that the API server defines, kept up to date by a watch.
  * It is read in pages, so the first rows can be shown at once.
  */
 export class TableList implements Follower<ApiTable>, TableSource {

@@ -7,8 +7,8 @@ const linesBefore = 3;
 const linesMax = 14;
 
 /**
- * Returns the YAML without managedFields. It is safe to edit and send back, because the server keeps omitted
- * managedFields.
+ * Returns the YAML without managedFields. It is safe to edit and send back, because the server keeps the stored
+ * managedFields if an update omits them.
  */
 export function yamlOf({ apiVersion, kind, metadata = {}, ...rest }: AnyObject): string {
   const { managedFields: _, ...shown } = metadata;

@@ -28,7 +28,7 @@ export interface PodState {
   readonly container?: Fields;
   readonly isReady?: boolean;
   readonly restarts?: number;
-  /** why no node has room for it */
+  /** the scheduler's message, if the pod fits on no node */
   readonly unschedulable?: string;
 }
 
@@ -184,7 +184,7 @@ async function createNodes(admin: RestClient): Promise<void> {
         nodeInfo: { kubeletVersion: 'v1.37.2', containerRuntimeVersion: 'crun://1.21', osImage: 'Debian GNU/Linux 12' },
       },
     });
-    // the API server taints new nodes until the controllers have seen them
+    // replace the not-ready taint that the API server adds to new nodes, because no controller runs to remove it
     const taints = i === 3 ? [{ key: 'disk', value: 'ssd', effect: 'NoSchedule' }] : [];
     await admin.request('PATCH', `/api/v1/nodes/node-${i}`, {
       body: { spec: { taints } },
@@ -225,7 +225,7 @@ export async function addEvent(
   }
 }
 
-/** Fills an empty API server. */
+/** Creates the shop's nodes, namespaces and workloads in an empty cluster. */
 export async function createShop(admin: RestClient): Promise<void> {
   await createNodes(admin);
   for (const name of ['shop', 'billing']) await createNamespace(admin, name);

@@ -5,7 +5,7 @@ export interface ChangesRequest {
   readonly namespace: string;
   /** selects the history of one object; '' for all */
   readonly uid: string;
-  /** true to include the cluster's own changes: status updates, and objects that have an owner */
+  /** true to include what the cluster did by itself: status updates, and changes to objects that have an owner */
   readonly isWhole: boolean;
   readonly count: number;
 }

@@ -9,7 +9,7 @@ export interface LogSpan {
 type Style = Omit<LogSpan, 'text'>;
 
 /**
- * ECMA-48: control sequences, strings such as a window's title, and short escapes.
+ * Matches ECMA-48 control sequences, control strings (such as a window title) and short escapes.
  * The capture group has the parameters of a style change (SGR).
  */
 // oxlint-disable-next-line no-control-regex
@@ -21,7 +21,7 @@ function nearest(red = 0, green = 0, blue = 0): number {
   return Number(red > half) + 2 * Number(green > half) + 4 * Number(blue > half);
 }
 
-/** The palette has 16 basic colours, a cube of 6 × 6 × 6, and greys. */
+/** Maps an index of the 256-colour palette (16 basic colours, a 6 × 6 × 6 cube, greys) to a basic colour. */
 function ofPalette(index = 0): number {
   const cube = index - 16;
   return index < 16 ? index % 8 : index > 231 ? 0 : nearest(Math.floor(cube / 36), Math.floor(cube / 6) % 6, cube % 6);

@@ -34,7 +34,7 @@ const unwellPods = [
   { ...running, ...conditions('Ready', 'False') },
 ];
 
-/** Generates a cluster, and lists each object that it made unhealthy. */
+/** Generates the objects of a random cluster. `unwell` lists the unhealthy ones. */
 function clusterOf(choose: Choose, isHealthy: boolean): { objects: AnyObject[]; unwell: string[] } {
   const objects: AnyObject[] = [];
   const unwell: string[] = [];

@@ -24,7 +24,7 @@ export interface Problem {
    * first.
    */
   readonly broken: readonly ObjectLink[];
-  /** how many objects are broken, and how many of them are pods. `broken` may be cut short */
+  /** how many objects are broken, and how many of them are pods. `broken` may list fewer */
   readonly count: number;
   readonly pods: number;
   /** RFC 3339 */
@@ -36,7 +36,7 @@ const idOf = (broken: Broken): string => `${rootOf(broken).uid} ${broken.cause.i
 const rankOf = ({ cause }: { readonly cause: Cause }): number => levelRanks[cause.level];
 const isSymptom = ({ cause }: Broken): boolean => cause.follows !== undefined;
 
-/** True unless it is only a note. */
+/** True for a real problem; false for an informational note. */
 export const isFault = ({ cause }: { readonly cause: Cause }): boolean => cause.level !== 'good';
 
 /** Returns a function that maps a broken object to the object with the root cause, which may be the same object. */
@@ -52,7 +52,7 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
     const { link, cause } = broken;
     const isNew = (each: Broken | undefined): boolean => each !== undefined && !seen.has(each);
     const places = cause.follows === undefined || !isFault(broken) ? [] : [link.uid, ...cause.follows];
-    // an object that is merely not ready yet joins a known problem of its workload, such as an earlier pod's crash
+    // an object that is still starting is attributed to a known problem of its workload, such as a crashed pod
     const isStarting = cause.id === unknownId && cause.level === 'wait';
     const siblings = isStarting
       ? (within.get(rootOf(broken).uid) ?? []).slice(0, 1).filter((each) => !isSymptom(each))
@@ -79,8 +79,8 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
 }
 
 /**
- * Returns the problems, the worst first. Each broken object belongs to exactly one. For example, one problem covers
- * fifty pods that lack the same image, their Deployment, and the Service that has no ready pod as a result.
+ * Returns the problems, the worst first. Each broken object belongs to exactly one problem. For example, one problem
+ * covers fifty pods that lack the same image, their Deployment, and the Service that has no ready pod as a result.
  */
 export function problemsOf(all: readonly Broken[]): Problem[] {
   const originOf = originFinder(all);

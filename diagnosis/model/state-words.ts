@@ -1,4 +1,4 @@
-/** An object's health: `good` needs no colour, `wait` may recover by itself, and `bad` will not. */
+/** An object's health: `good` is healthy and not highlighted, `wait` may recover by itself, and `bad` will not. */
 export type Level = 'good' | 'wait' | 'bad';
 /** The sort order: the worst level comes first. */
 export const levelRanks: Readonly<Record<Level, number>> = { bad: 0, wait: 1, good: 2 };
@@ -9,8 +9,8 @@ const waitWords =
   /^(Pending|ContainerCreating|PodInitializing|Init:\d+\/\d+|Terminating|Released|NotReady|SchedulingGated|Progressing|Unschedulable|Suspended|Ready,SchedulingDisabled|Creating|Provisioning|WaitForFirstConsumer)$/;
 
 /**
- * Returns the health level for a table cell, from the words that Kubernetes uses for states. In the column `Ready`,
- * fewer ready than wanted, such as `0/3`, gives `wait`.
+ * Returns the health level for a table cell, from the words that Kubernetes uses for states. In the column `Ready`, an
+ * incomplete count such as `0/3` gives `wait`.
  */
 export function levelOfWord(column: string, word: string): Level {
   if (badWords.test(word.replace(/^Init:(?=[A-Z])/, ''))) return 'bad';

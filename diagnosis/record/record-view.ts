@@ -10,14 +10,14 @@ import type { ClusterRecord, Recorded } from './cluster-record.ts';
 export type HasAllObjects = (kind: string, namespace: string) => boolean;
 
 /**
- * A cache of unpacked objects that views of the same moment share, because the check of each pending pod reads all
- * nodes.
+ * Caches objects that were unpacked from the record. Views of the same moment share it, because the diagnosis of each
+ * pending pod reads all nodes.
  */
 export type Unpacked = Map<string, unknown>;
 
-/** A read-only view of the record at one moment, for the functions that find causes. */
+/** A read-only view of the cluster's recorded objects at one moment, for the functions that diagnose problems. */
 export class RecordView implements ClusterView {
-  /** the kinds that were read through this view, and the uids whose events were read */
+  /** what was read through this view: kinds of objects, and the uids of objects whose events were read */
   readonly read = new Set<string>();
   readonly nowMs: number;
   readonly #record: ClusterRecord;

@@ -1,6 +1,6 @@
 /**
- * Sends invalid input to a port: garbage, incomplete requests, too many connections, unknown certificates. Each gets a
- * defined answer, and the member serves others meanwhile.
+ * Sends invalid input to a port: garbage, incomplete requests, too many connections, unknown certificates. The store
+ * member must handle each in a defined way, and keep serving other clients.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';

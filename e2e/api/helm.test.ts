@@ -1,4 +1,4 @@
-/** Every installed version of Helm installs, upgrades, tests, rolls back and removes a chart on a cluster. */
+/** Installs, upgrades, tests, rolls back and removes a chart, with each version of Helm on this machine. */
 import { join } from 'node:path';
 import t from 'tap';
 import { writeHelmChart } from '../testing/peers/helm-chart.ts';

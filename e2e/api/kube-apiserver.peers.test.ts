@@ -1,6 +1,6 @@
 /**
  * Runs the real kube-apiserver on three members of `kuorum etcd`, over mutual TLS.
- * The tests check the store features that it needs, through its own API.
+ * The tests use the Kubernetes API to check the etcd features that kube-apiserver needs.
  */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -208,7 +208,7 @@ void t.test('the real kube-apiserver works on a store of three members', { skip 
     },
   );
 
-  await t.test('events expire with a lease of the store', async (t) => {
+  await t.test('an Event is stored with an etcd lease, so that it expires', async (t) => {
     const metadata = { name: 'something', namespace: 'default' };
     const involvedObject = { kind: 'ConfigMap', namespace: 'default', name: 'piece-1' };
     const body = {
@@ -255,7 +255,7 @@ void t.test('the real kube-apiserver works on a store of three members', { skip 
 
   const others = ['kube-controller-manager', 'kube-scheduler'] as const;
   await t.test(
-    'the real controllers and scheduler work with it',
+    'the real controllers and scheduler work on this store',
     { skip: skipUnlessInstalled(...others) },
     async (t) => {
       // use a long grace period, because no kubelet sends heartbeats for the node

@@ -132,7 +132,7 @@ void t.test('proxies pass requests on', { skip: address === undefined && 'no add
     t.match(await ask('GET', '/api/v1/nodes/n1/proxy/pods'), { code: 200, body: /"kind":"PodList"/ });
     t.match(await ask('GET', '/api/v1/nodes/n1:1/proxy/'), { code: 400, body: /address not allowed/ });
   });
-  t.equal(await upgraded(node, `${root}/pods/web/proxy/`), 'hello', 'an upgraded connection continues');
+  t.equal(await upgraded(node, `${root}/pods/web/proxy/`), 'hello', 'an upgraded connection carries data');
 });
 
 async function upgraded({ apiPort, ca }: OneNode, path: string): Promise<string> {

@@ -17,7 +17,7 @@ interface Outcome {
   readonly errors: string;
 }
 
-/** Runs kubectl in a folder of its own with the manifests that it reads. */
+/** Runs kubectl in a temporary folder, which also holds the manifests. */
 class Kubectl {
   readonly #folder = mkdtempSync(join(tmpdir(), 'kuorum-apply-'));
   readonly #kubeconfig: string;
@@ -125,7 +125,7 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
     t.strictSame(
       json.metadata?.managedFields?.map(({ manager, operation }) => `${manager} ${operation}`).sort(),
       ['kubectl Apply', 'kubectl-last-applied Apply'],
-      'no client-side apply entry is left; the second manager owns kubectl’s annotation',
+      'no client-side apply entry is left; kubectl-last-applied owns the last-applied annotation',
     );
     t.equal((await tool.run('apply -f conf.json')).code, 0, 'client-side apply works again');
   });

@@ -18,7 +18,7 @@ async function reportsOf(send: Send): Promise<Record<string, readonly unknown[]>
   return Object.fromEntries(
     (json as StorageVersionList).items.map(({ metadata, status }) => {
       const [report] = status?.storageVersions ?? [];
-      // kube-apiserver lists them in the random order of a Go map
+      // sort the versions, because kube-apiserver lists them in the random order of a Go map
       const served = report?.servedVersions?.toSorted();
       return [metadata?.name ?? '', [report?.encodingVersion, served, status?.commonEncodingVersion]];
     }),

@@ -16,7 +16,7 @@ import { startControllerManager } from '../../controllers/manager/controller-man
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-/** Starts two API servers on one store, and controllers with the identity that they have in a cluster. */
+/** Starts two API servers on one store, and controllers that authenticate as system:kube-controller-manager. */
 async function startAll(t: Test, features: readonly Feature[], ...others: string[]) {
   const etcd = new MemoryEtcd();
   const ca = await TestCa.make();

@@ -66,7 +66,7 @@ void t.test('an interrupted run prints the measurements so far', async (t) => {
   t.match(notes.at(-1), /^The run was interrupted/);
 });
 
-void t.test('an existing store and cluster keep their own data, and the benchmark removes its data', async (t) => {
+void t.test('a benchmark of an existing store and cluster removes only its own data', async (t) => {
   buildOnce();
   const store = await StoreProcesses.start('kuorum', 1, { hasTls: true });
   t.teardown(() => store.stop());

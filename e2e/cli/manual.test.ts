@@ -1,4 +1,4 @@
-/** The pages of the manual: links and paths resolve, the index lists each page, and guides are short. */
+/** Checks the manual: links and paths resolve, the index lists each page, and guides are short. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import t from 'tap';
@@ -36,7 +36,7 @@ void t.test('each link names a file and a heading that exist', (t) => {
   t.end();
 });
 
-void t.test('pages of the package link only to files of the package', (t) => {
+void t.test('pages shipped in the npm package link only to files that are shipped too', (t) => {
   const { files } = JSON.parse(readFileSync('package.json', 'utf8')) as { files: string[] };
   const isShipped = (file: string): boolean =>
     [...files, 'README.md', 'LICENSE'].some((entry) => `${file}/`.startsWith(join(entry, '/')));
@@ -50,7 +50,7 @@ void t.test('pages of the package link only to files of the package', (t) => {
 });
 
 void t.test('each repository path that the docs put in backticks exists', (t) => {
-  // generated files, placeholders in capitals, and a value of --runtime-config
+  // not checked: generated files, placeholders in capitals, and a value of --runtime-config
   const exempt = /^(dist|node_modules|bench\/runs|\.kuorum)\/|\/[A-Z]+(\/|$)|^api\/all$/;
   const missing = pages.flatMap((page) =>
     [...proseOf(page).matchAll(/`((\.?\w[\w-]*)\/[\w./-]+)`/g)]

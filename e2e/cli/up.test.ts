@@ -100,9 +100,9 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
       t.equal(await write(kubeconfig, 'before-ctrl-c'), 201);
 
       const again = await kuorum(upArguments);
-      t.equal(again.code, 0, 'a second up waits until all is ready, and leaves it running');
+      t.equal(again.code, 0, 'a second `up` waits for the cluster and leaves it running');
       t.match(again.stdout, /✓ replica-1 +was running[^]*The cluster was already running and stays up/);
-      t.strictSame(pidsOf(await cluster.status()), pidsOf(status), 'a second up restarts no process');
+      t.strictSame(pidsOf(await cluster.status()), pidsOf(status), 'a second `up` restarts no process');
 
       t.equal(await up.stop('SIGINT'), 0);
       t.match(up.output, /SIGINT: stopping\nStopped\. The data is kept/);
@@ -151,7 +151,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     checkStatusFields(t, JSON.parse(await cluster.run('status', '-o', 'json')) as ClusterStatus, dataDir);
   });
 
-  await t.test('up starts only stopped components', async (t) => {
+  await t.test('`up` starts only stopped components', async (t) => {
     const before = await cluster.status();
     await cluster.run('stop', 'node-1');
     const stopped = await cluster.status();
@@ -186,11 +186,11 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     await eventually('status shows a healthy cluster', async () => text.test(await cluster.run('status')));
   });
 
-  await t.test('down stops every process, and the next up finds the data', async (t) => {
+  await t.test('`down` stops every process, and the next `up` finds the data', async (t) => {
     const pids = pidsOf(await cluster.status());
     t.match(await cluster.run('down'), /stopped; its data is kept/);
     t.strictSame(leftOf(pids), []);
-    t.match(await cluster.run('down'), /stopped/, 'down twice is not an error');
+    t.match(await cluster.run('down'), /stopped/, 'a second `down` is not an error');
     await cluster.run('up', '--detach');
     t.ok(await exists(kubeconfig, 'before-ctrl-c'));
   });

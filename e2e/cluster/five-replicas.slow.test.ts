@@ -8,7 +8,7 @@ import { countingWriter } from '../testing/writers.ts';
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const path = '/api/v1/namespaces/default/configmaps';
 
-/** much longer than servers wait for a quorum; busy machines are slow */
+/** much longer than the servers' own quorum timeout, because busy machines are slow */
 const timeoutMs = 60_000;
 
 /** Retries a request, because the connection to a replica that was just killed may break during the first attempt. */

@@ -43,7 +43,7 @@ void t.test('the balancer heals a damaged replica once the other replicas are ru
   t.equal(healings(await cluster.status()), 'waiting - - healed -');
   await cluster.run('start', 'replica-3');
   await cluster.until('it has healed', (status) => healings(status) === 'healed - - healed -' && converged(status));
-  t.strictSame(setAside(), ['replica-1', 'replica-4'], 'only the newest damaged data of a replica stays');
+  t.strictSame(setAside(), ['replica-1', 'replica-4'], 'only a replica’s latest damaged copy is kept');
   t.match(await cluster.kubectl(['get', 'configmap', 'kept']), /kept/);
 });
 

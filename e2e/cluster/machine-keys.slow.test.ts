@@ -7,7 +7,7 @@ import { type TestMachine, machinesSkipReason, startMachines } from '../testing/
 const timeout = 1_200_000;
 t.setTimeout(timeout);
 
-/** All machines see their own file at this path. */
+/** The path is the same on all machines, but each machine has its own file there. */
 const path = '/home/keys.json';
 
 /** Writes the machine's encryption configuration, with one key for each letter. The first key encrypts. */

@@ -42,12 +42,12 @@ void t.test('with VXLAN, the kernel forwards pod traffic', { skip: machinesSkipR
   t.equal(await call('a', 'b'), addresses['a'], 'packets bypass the paused link process');
   await b.ok('kuorum kill link && kuorum start link');
   b.changeAddress('198.51.100.22');
-  t.equal(await call('a', 'b'), addresses['a'], 'after a restart of the link, at another address');
+  t.equal(await call('a', 'b'), addresses['a'], 'still works after b restarts its link and changes its address');
 
   await b.ok("sed -i 's/vxlan: true/vxlan: false/' cluster.yaml; kuorum down; kuorum up --detach");
   b.firewall('udp dport 6445 drop');
   await a.until("kubectl get pod b -o 'jsonpath={..restartCount} {..ready}'", /[1-9] true/);
   addresses['b'] = await a.ok("kubectl get pod b -o 'jsonpath={.status.podIP}'");
   t.equal(await call('a', 'b'), addresses['a'], 'without VXLAN, packets use the link again');
-  for (const machine of [b, a]) await machine.ok('kuorum reset --yes'); // removes cgroups, which outlive a machine
+  for (const machine of [b, a]) await machine.ok('kuorum reset --yes'); // removes cgroups, which outlive test machines
 });

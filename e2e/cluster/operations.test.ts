@@ -1,5 +1,5 @@
 /**
- * Runs the commands of the guides on operations, in order and on one cluster, and compares their output with the pages.
+ * Runs the commands of the operations guides, in order and on one cluster, and checks for the documented output.
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -39,7 +39,7 @@ void t.test(
     t.ok(steps.length > 30, 'the pages show commands');
     const program = `${process.execPath} ${join(process.cwd(), 'bin', 'kuorum.cjs')}`;
     const run = (command: string) => {
-      // like the reader's cluster, this one is in ./.kuorum, but it has its own folder and port
+      // as in the guides, the cluster is in ./.kuorum, but the test uses a temporary working folder and a free port
       const own = command
         .replaceAll(/\bkuorum (?=[a-z])/g, `${program} `)
         .replace(/ up (?=--replicas)/, ` up --port ${port} --runtime simulated `)

@@ -42,7 +42,7 @@ const mayBeEmpty = new RegExp(
   ].join('|'),
 );
 
-/** Alerts about latency, which may be pending when other tests keep the machine busy. */
+/** Latency alerts are ignored, because other tests may keep the machine busy. */
 const aboutSpeed = /Slow|Duration|Latency/;
 
 interface Answer<T> {

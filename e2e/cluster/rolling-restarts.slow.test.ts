@@ -1,4 +1,4 @@
-/** No request fails while pods are replaced under load, on any route from this machine. */
+/** No request fails while pods are replaced under load, via a load balancer, a NodePort or the Service's URL. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';

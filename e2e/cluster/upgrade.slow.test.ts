@@ -1,6 +1,6 @@
 /**
  * Upgrades a running cluster with real containers.
- * KUORUM_PREVIOUS names the built folder of an earlier release; by default it is a copy of this one.
+ * KUORUM_PREVIOUS is the folder of the built release to upgrade from; default: a copy of the current build.
  */
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,7 +24,7 @@ function copyOfThis(folder: string): string {
 
 if (!hasOwnNetwork) void t.test('kuorum upgrade', options, (t) => inOwnNetwork(t, options.timeout));
 else {
-  void t.test('an upgrade keeps the majority, all writes and the containers', options, async (t) => {
+  void t.test('an upgrade keeps the quorum, loses no write and restarts no container', options, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-upgrade-'));
     process.env['KUORUM_IMAGES'] = join(folder, 'images');
     const env = buildOnce();

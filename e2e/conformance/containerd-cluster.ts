@@ -1,6 +1,6 @@
 /**
  * A cluster of one replica and two nodes, each with its own containerd. Kubelets, proxy and nameserver can each be
- * Kuorum's or the upstream program. Call this in a separate network namespace, because the proxy writes firewall rules.
+ * Kuorum's or the upstream program. Start it in its own network namespace, because the proxy writes firewall rules.
  */
 import { execFile, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
@@ -116,7 +116,7 @@ async function startNameserver(
 }
 
 export interface ContainerdClusterParts {
-  /** real programs that replace `kuorum proxy` and `kuorum dns` */
+  /** upstream programs that replace `kuorum proxy` and `kuorum dns` */
   readonly addons: readonly Addon[];
   readonly kubelet?: Maker;
 }

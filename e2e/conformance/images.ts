@@ -9,8 +9,8 @@ import { findPeer } from '../../testing/peers.ts';
 /** The programs in the images. `npm run peers -- conformance` builds them. */
 const programs = ['agnhost', 'nonewprivs', 'resource-consumer', 'consume-cpu', 'sample-apiserver', 'etcd-3.7'] as const;
 /**
- * Tools that are copied from this machine with their libraries, because Debian's busybox lacks them, or lacks options
- * that the tests use.
+ * Tools that are copied from this machine, together with their shared libraries. Debian's busybox lacks these tools, or
+ * options that the tests use.
  */
 const tools = ['bash', 'curl', 'dig', 'getent', 'nc', 'printenv', 'wget'] as const;
 /** Further tools in agnhost, which tests use to inspect nodes and the network. */
@@ -21,7 +21,7 @@ export const missingImagePrograms = (): string[] =>
   [...programs, ...tools, ...hostTools, 'stress'].filter((name) => findPeer(name) === undefined);
 
 const testImage = (name: string): string => `registry.k8s.io/e2e-test-images/${name}`;
-/** A stand-in for nginx, with the same folder and port. Tests need only some web server. */
+/** A stand-in for nginx, with the same folder and port. Any web server is enough for the tests. */
 const web = ['sh', '-c', "trap 'exit 0' TERM QUIT; httpd -f -p 80 -h /usr/share/nginx/html & wait"];
 
 /** The names are those in test/utils/image/manifest.go of the suite's release. */

@@ -3,7 +3,7 @@
 const isUsual = (name: string): boolean => !/\[(Feature:[^\]]*|Disruptive|Flaky)\]/.test(name);
 const isLong = (name: string): boolean => /\[(Slow|Serial)\]/.test(name);
 
-/** Tests of these drivers skip themselves unless the cluster is in that cloud. */
+/** Tests of these drivers skip themselves unless the cluster runs in the driver's cloud. */
 const ofCloudDriver = /\[Driver: (aws|azure-|cinder|gce|pd\.csi|vsphere|windows-)/;
 
 /** A test belongs to the first set that matches it. The names of tests contain their labels. */

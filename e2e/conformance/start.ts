@@ -1,10 +1,10 @@
 /**
- * Runs the conformance suite of the Kubernetes project against a cluster of ours, which it starts and removes:
+ * Starts a Kuorum cluster, runs the Kubernetes conformance suite against it, and removes the cluster:
  *
  *     npm run conformance                                        the tests that can pass on simulated nodes
- *     npm run conformance -- --containers --focus sig-node       tests that need real containers, of one area
+ *     npm run conformance -- --containers --focus sig-node       the sig-node tests that need real containers
  *     npm run conformance -- --set all --left --lanes 8          resumes the test sets beyond conformance
- *     npm run conformance -- --list                              names only
+ *     npm run conformance -- --list                              prints the test names, and runs nothing
  *
  * docs/reference/conformance.md describes all options. obstacles.ts lists the tests that need real containers, and
  * sets.ts defines the sets beyond conformance.
@@ -74,7 +74,7 @@ const endMs = systemClock.monotonicMs() + (timeoutMs ?? 0);
 const secondsLeft = (): number => Math.ceil((endMs - systemClock.monotonicMs()) / 1000);
 const logs = mkdtempSync(join(tmpdir(), 'kuorum-conformance-'));
 
-/** The tests of the result file: the conformance tests, those of a feature, or those of all further sets. */
+/** True if the result file lists this test: it lists the conformance tests, those of --feature, or those of any set. */
 const isListed = (name: string): boolean =>
   sets ? setOf(name) !== undefined : name.includes(flags.feature ? `[Feature:${flags.feature}]` : '[Conformance]');
 
@@ -106,7 +106,7 @@ async function runTests(
   if (text === '') {
     const message = `e2e.test wrote no report: see ${log}`;
     if (run === undefined) throw new Error(message);
-    // a test can crash its process, and the other lanes keep running
+    // a test can crash its e2e.test process; do not throw, so that the parallel processes keep running
     print(message);
     process.exitCode = 1;
     return [];
@@ -187,7 +187,7 @@ async function runOn(
   record: (outcomes: readonly TestOutcome[]) => void,
 ): Promise<void> {
   print(`${names.length} tests; output of e2e.test: ${logs}`);
-  // Ctrl-C also reaches e2e.test, which writes its report and ends. Then the cluster stops
+  // do not exit on Ctrl-C: e2e.test gets it too, and must write its report before we stop the cluster
   let isInterrupted = false;
   const interrupt = (): void => void (isInterrupted = true);
   process.on('SIGINT', interrupt);
@@ -224,7 +224,7 @@ function printOutcome({ name, outcome, seconds, reason }: TestOutcome): void {
   if (reason !== undefined) print(`${' '.repeat(18)}${reason}`);
 }
 
-/** Runs the selected tests, and writes the file after each batch. Resolves with the exit code. */
+/** Runs the selected tests, and writes the result file after each batch. Resolves with the exit code. */
 async function runSelected(program: string): Promise<number> {
   const keeps = flags.merge || flags.left || sets !== undefined;
   let tests = mergeOutcomes(keeps ? knownOutcomes() : [], (await runTests(program)).map(notRun));

@@ -42,7 +42,7 @@ interface Cluster {
   readonly post: (path: string, body: object) => Promise<object>;
 }
 
-/** Starts an API server with the prepared metrics. */
+/** Starts an API server, and registers the metrics adapter that serves the prepared metrics. */
 async function startCluster(adapterPort: number): Promise<Cluster> {
   const etcd = new MemoryEtcd();
   const proxyClient = await (await TestCa.make('CN=front proxy CA')).issue('CN=front-proxy');
@@ -61,7 +61,7 @@ const core = '/api/v1/namespaces/default';
 const deployments = '/apis/apps/v1/namespaces/default/deployments';
 const autoscalers = '/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers';
 
-/** Creates the target and its pods, whose statuses no other controller changes, and then the autoscaler. */
+/** Creates the target Deployment, its pods, and then the autoscaler. No controller overwrites the statuses set here. */
 async function create({ server, post }: Cluster, { name, wanted, pods, spec }: AutoscalerCase): Promise<void> {
   const labels = { app: name };
   const put = async (path: string, object: object, status: object): Promise<void> => {

@@ -1,4 +1,4 @@
-/** The controller of ResourcePoolStatusRequests, with the permissions that it has in a cluster. */
+/** Tests the ResourcePoolStatusRequest controller with the RBAC permissions that it has in a real cluster. */
 import t from 'tap';
 import type { ResourcePoolStatusRequestStatus } from '../../api/types/resource-v1alpha3.ts';
 import { startTestServer } from '../../testing/api-server.ts';
@@ -44,7 +44,7 @@ void t.test('a request waits for all slices of a pool, and fails for a pool with
   await publish('a', 'd.io', 1);
   for (const driver of ['other.io', 'd.io']) await requests.create({ metadata: { name: driver }, spec: { driver } });
   t.match(await answer('other.io'), { poolCount: 0 });
-  t.equal((await requests.get('d.io')).status, undefined, 'a slice is missing');
+  t.equal((await requests.get('d.io')).status, undefined, 'no status while a slice is missing');
   await publish('b', 'd.io', 1);
   t.hasStrict(await answer('d.io'), { pools: [{ totalDevices: 2 }], conditions: [{ type: 'Complete' }] });
 

@@ -53,7 +53,7 @@ const driverPod = {
   },
 };
 
-/** A volume with its claim. */
+/** Returns a PersistentVolume and its claim. */
 function disk(name: string, volumeMode: string): object[] {
   const common = { accessModes: ['ReadWriteOnce'], storageClassName: 'disks', volumeMode };
   const csi = { driver, volumeHandle: name, fsType: 'ext4', volumeAttributes: { size: '16M' } };

@@ -17,7 +17,7 @@ const timeoutMs = 180_000;
 buildOnce();
 const { startCluster } = createRequire(import.meta.url)('../../dist/library.cjs') as typeof library;
 
-void t.test("the dashboard's history equals the store's while replicas die, freeze and are cut off", async (t) => {
+void t.test("the dashboard's history matches the store's despite kills, pauses and partitions", async (t) => {
   const cluster = await startCluster({ replicas: 3, controllers: false });
   const api = new ApiAccess(loadKubeconfig(cluster.kubeconfig));
   const end = new AbortController();
@@ -52,7 +52,7 @@ void t.test("the dashboard's history equals the store's while replicas die, free
     }
   })();
   const someWrites = (wanted = count + 10) => eventually('writes succeed', () => count >= wanted, timeoutMs);
-  // the dashboard is connected to one of the replicas, so kill each of them
+  // kill each replica in turn, to be sure to hit the one that the dashboard is connected to
   const faults = [
     ...['replica-1', 'replica-2', 'replica-3'].map((name) => async () => {
       await Cluster.open(cluster.dataDir).kill(name);
@@ -72,7 +72,7 @@ void t.test("the dashboard's history equals the store's while replicas die, free
   await writing;
   await cluster.apply(mapOf('last', -1));
 
-  // the store's history, without any watch: the differences between its lists at consecutive revisions
+  // reconstruct the store's history without a watch, by comparing the lists at consecutive revisions
   const stored: string[] = [];
   let before = new Map<string | undefined, string | undefined>();
   for (let revision = Number(resourceVersion); !before.has('last'); revision++) {

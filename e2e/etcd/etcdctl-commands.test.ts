@@ -1,6 +1,6 @@
 /**
- * The commands of etcdctl that run for a while or concern several members, on three members of Kuorum. The output
- * of single commands is compared word for word in parity/etcdctl.test.ts.
+ * Tests etcdctl's long-running and multi-member commands against three Kuorum members. For simple commands,
+ * parity/etcdctl.test.ts compares the output with etcd's word for word.
  */
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
@@ -64,7 +64,7 @@ async function commands(t: Test, program: string): Promise<void> {
       .trim();
   };
   const runInBackground = (text: string, input?: string): Running => new Running(program, text.split(' '), env, input);
-  // a member that has just started and knows no leader yet refuses watches that need one
+  // a member that has just started and knows no leader yet refuses watches that require a leader
   const isHealthy = async (): Promise<boolean> => (await execute(program, ['endpoint', 'health'], { env })).code === 0;
   await eventually('all members know a leader', isHealthy, timeoutMs);
 
@@ -94,7 +94,7 @@ async function commands(t: Test, program: string): Promise<void> {
     await first.prints(/^gate\/[0-9a-f]+\n/m);
     const second = runInBackground('lock gate');
     await eventually(
-      'the second is in line',
+      'the second client is waiting',
       async () => (await etcdctl('get --prefix gate/ --keys-only')).match(/gate\//g)?.length === 2,
       timeoutMs,
     );
@@ -111,7 +111,7 @@ async function commands(t: Test, program: string): Promise<void> {
     await listener.prints(/one\n/);
     const second = runInBackground('elect crown two');
     await eventually(
-      'the second is in line',
+      'the second client is waiting',
       async () => (await etcdctl('get --prefix crown/ --keys-only')).match(/crown\//g)?.length === 2,
       timeoutMs,
     );
@@ -131,7 +131,7 @@ async function commands(t: Test, program: string): Promise<void> {
     t.match(await etcdctl(`lease timetolive ${id} --keys`), /attached keys\(\[leased\]\)/);
     await etcdctl(`lease revoke ${id}`);
     await keeping.prints(/expired or revoked/);
-    t.equal(await within(keeping.ended, 'it ends'), 0);
+    t.equal(await within(keeping.ended, 'keep-alive exits'), 0);
   });
 
   await t.test('endpoint health, status and hashkv of all members; move-leader', async (t) => {
@@ -157,7 +157,7 @@ async function commands(t: Test, program: string): Promise<void> {
       });
       if (code !== 0 || !/Leadership transferred from [0-9a-f]+ to /.test(stdout)) return false;
       const follow = async (): Promise<boolean> => (await statuses()).every(({ Status }) => Status.leader === other);
-      return eventually('all follow it', follow, 5000).then(
+      return eventually('all members follow the new leader', follow, 5000).then(
         () => true,
         () => false,
       );
@@ -178,7 +178,7 @@ async function commands(t: Test, program: string): Promise<void> {
     const there = { ...env, ETCDCTL_ENDPOINTS: new URL(mirror.urls[0] ?? '').host };
     const copied = async (key: string): Promise<string> =>
       (await execute(program, ['get', '--print-value-only', key], { env: there })).stdout.trim();
-    await eventually('the first is copied', async () => (await copied('copy/1')) === 'one', timeoutMs);
+    await eventually('the existing key is copied', async () => (await copied('copy/1')) === 'one', timeoutMs);
     await etcdctl('put m/2 two');
     await eventually('a later write is copied', async () => (await copied('copy/2')) === 'two', timeoutMs);
     await copying.stop();
@@ -203,7 +203,7 @@ async function commands(t: Test, program: string): Promise<void> {
       (await execute(program, ['member', ...text.split(' ')], { env: asked })).stdout;
     const add = 'member add m4 --learner --peer-urls=http://127.0.0.1:9';
     let added = '';
-    // as with etcd, members count as healthy when they have been connected for five seconds
+    // retry: as in etcd, adding a member fails until the existing members have been connected for five seconds
     const isAdded = async (): Promise<boolean> => {
       const { code, stdout } = await execute(program, add.split(' '), { env: asked });
       added = stdout;

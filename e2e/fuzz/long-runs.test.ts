@@ -14,7 +14,7 @@ void t.test('parsers handle a long run of one character in linear time', (t) => 
   const cases = {
     'base64 in JSON': () => t.throws(() => messageFromJson(message, `{"key":"${run('=')}a"}`), /bytes/),
     'the approval of a CRD': () => t.equal(approvalCondition(definition as never)?.status, 'False'),
-    'a path of RBAC': () => t.equal(pathMatches(`${run('*')}a*`, '/a'), false),
+    'an RBAC non-resource URL': () => t.equal(pathMatches(`${run('*')}a*`, '/a'), false),
   };
   for (const [name, work] of Object.entries(cases)) t.ok(cpuMs(work) < 3000, name);
   t.end();

@@ -10,7 +10,7 @@ export interface RawAnswer {
 
 export interface RawRequest {
   readonly method: string;
-  /** the path, which is sent unchanged, even with dots */
+  /** the path, which is sent unchanged, even if it has `.` or `..` segments */
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;

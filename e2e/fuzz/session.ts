@@ -17,7 +17,7 @@ export interface Failure {
 
 /**
  * The maximum CPU time per request, for client and server together. On a slow CPU, the limit rises to `shareOfStartMax`
- * of the CPU time that the startup took.
+ * times the CPU time of the session's startup.
  */
 const cpuMsMax = 1_500;
 const shareOfStartMax = 0.5;
@@ -27,7 +27,7 @@ const cpuMsSince = (before?: NodeJS.CpuUsage): number => {
 };
 const checkPeriod = 8;
 
-/** API groups whose objects make the server refuse or redirect other requests. The fuzzer deletes them at once. */
+/** API groups whose objects make the server refuse or redirect other requests. The fuzzer deletes such objects. */
 const interferingGroups: ReadonlySet<string> = new Set([
   'admissionregistration.k8s.io',
   'apiregistration.k8s.io',
@@ -58,7 +58,7 @@ function validObjects(): Map<string, object[]> {
   return found;
 }
 
-/** A server and its fuzzer in one process, so that the fuzzer also notices damage to the process. */
+/** A server and its fuzzer in one process, so that the fuzzer also notices prototype pollution and CPU usage. */
 export class FuzzSession {
   readonly #server: TestServer;
   readonly #client: RawClient;
@@ -139,7 +139,7 @@ export class FuzzSession {
     if (!target.verbs.includes('list')) return undefined;
     const get = (accept: string): Promise<RawAnswer> =>
       this.#client.send({ method: 'GET', path: target.path, headers: { accept } });
-    if ((await get('application/json')).status === 404) return undefined; // the definition is gone
+    if ((await get('application/json')).status === 404) return undefined; // its CRD was deleted
     const json = await get('application/json');
     const table = await get(tableForm);
     const yaml = await get('application/yaml');

@@ -130,7 +130,7 @@ export class StreamSession {
     return new StreamSession({ server, kubelet, runtime, identity }, seed, current);
   }
 
-  /** Opens one connection. Resolves with its kind when the client has finished. */
+  /** Fuzzes one connection. Resolves with the name of its variant, and whether the server upgraded it. */
   async step(index: number): Promise<{ readonly way: string; readonly wasUpgraded: boolean }> {
     const random = seededRandom(this.#seed * 1_000_003 + index);
     this.#current.random = seededRandom(this.#seed * 7_919 + index);
@@ -171,7 +171,7 @@ export class StreamSession {
     }
   }
 
-  /** Returns problems that remain after the connections, such as leaks. */
+  /** Returns problems that remain after the connections have closed, such as leaks. */
   async problems(): Promise<string[]> {
     const found: string[] = [];
     const untilMs = systemClock.monotonicMs() + closedWithinMs;

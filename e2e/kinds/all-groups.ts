@@ -70,6 +70,6 @@ export const allGroups: readonly KindGroup[] = [
   olderGroup,
 ];
 
-/** Collects the groups of cases that can share an API server, by their `server` settings. */
+/** Maps each `server` setting to the groups of cases that use it. Those groups can share an API server. */
 export const byServer = (groups: readonly KindGroup[]): Map<ServerSettings | undefined, KindGroup[]> =>
   grouped(groups, ({ server }) => server);

@@ -2,7 +2,7 @@
 
 const uid = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g;
 const time = /\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d+)?Z/g;
-/** Addresses in both servers' ranges for Services, and random ones in a range that a case adds. */
+/** Matches addresses in either server's Service CIDR, and those allocated randomly from a CIDR that a case adds. */
 const address = /\b(10\.(0\.0|96\.\d+)\.\d+|192\.0\.2\.\d{2,3})\b(\/\d+)?/g;
 const age = /^(\d+[ysmhd])+$|^<unknown>$/;
 const texts: readonly (readonly [RegExp, string])[] = [
@@ -16,8 +16,8 @@ const texts: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Matches a struct of Kubernetes' internal types in an error message. Kuorum prints the API's fields instead, in their
- * own order.
+ * Matches a struct of Kubernetes' internal types in an error message. Kuorum prints the public API's fields instead,
+ * and in another order.
  */
 const internalStruct =
   /(?:Invalid|Unsupported|Duplicate) value: (?:\[?\{.*"(?:[A-Z]\w+|managedFields|lastTransitionTime)":|<value>)/;
@@ -39,8 +39,8 @@ function valueEnd(text: string, from: number): number {
 }
 
 /**
- * Matches the diff between two versions of an object in an error message. Kuorum only names the change, and
- * kube-apiserver prints it line by line.
+ * Matches the diff between two versions of an object in an error message. kube-apiserver prints this diff line by line,
+ * but Kuorum only names the change.
  */
 const difference = /(immutable after creation[^\n"]*|pod updates may not change[^\n"]*)(\n|\\n)[^]*$/;
 
@@ -72,7 +72,7 @@ const varying: Readonly<Record<string, string>> = {
   healthCheckNodePort: '<port>',
 };
 
-/** Sorts managedFields entries by their content. Servers sort them by time, which may fall into different seconds. */
+/** Sorts managedFields entries by their content. Servers sort them by timestamp, so their order varies between runs. */
 function sortedEntries(entries: unknown[]): unknown[] {
   const key = (entry: unknown): string => {
     const { operation, manager, apiVersion, subresource } = entry as Readonly<Record<string, string | undefined>>;

@@ -20,7 +20,7 @@ export interface GoField {
 export interface GoType {
   readonly name: string;
   readonly markers: readonly string[];
-  /** for `type PodPhase string` */
+  /** the underlying type, such as `string` in `type PodPhase string` */
   readonly of?: string;
   readonly fields?: readonly GoField[];
 }
@@ -49,7 +49,7 @@ function fieldsOf(line: string, markers: readonly string[]): GoField[] {
 class Comment {
   #markers: string[] = [];
 
-  /** true if the line is a comment or blank */
+  /** Consumes the line and returns true if it is a comment or blank. */
   took(line: string): boolean {
     if (line === '') this.#markers = [];
     if (line === '') return true;

@@ -1,4 +1,4 @@
-/** A new project of kubebuilder with defaulting, validating and conversion webhooks, tested by envtest on Kuorum. */
+/** Runs envtest on Kuorum for a new kubebuilder project with defaulting, validating and conversion webhooks. */
 import { join } from 'node:path';
 import t from 'tap';
 import { kuorum } from '../../testing/local-cluster.ts';

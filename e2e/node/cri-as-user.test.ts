@@ -29,7 +29,7 @@ void t.test(
     const start = () => spawn('setpriv', asUser, { env, cwd: home, stdio: ['ignore', 'ignore', 'pipe'] });
     const client = createCriClient(`unix://${home}/.local/share/kuorum/cri/kuorum-cri.sock`);
     const isUp = (): Promise<unknown> =>
-      eventually('it serves', () =>
+      eventually('the runtime answers', () =>
         client.call('Version', {}).then(
           () => true,
           () => false,
@@ -51,7 +51,7 @@ void t.test(
     const image = { image: 'kuorum.dev/hello' };
     const pod = podNamed('hello', join(home, 'logs'));
     const { podSandboxId, containerId } = await startContainer(client, pod, containerOf('', { image, command: [] }));
-    await eventually('it has printed', async () =>
+    await eventually('the container has printed', async () =>
       (await readFile(join(home, 'logs/c/0.log'), 'utf8')).includes('Hello from pod hello'),
     );
     const ask = { containerId, cmd: ['sh', '-c', 'id -u'], tty: false, stdin: false, stdout: true, stderr: true };
@@ -60,7 +60,7 @@ void t.test(
     let heard = '';
     socket.on('message', (message: Buffer) => (heard += message.toString('utf8', 1)));
     await once(socket, 'close');
-    t.match(heard, /^0\n/, 'exec is reached from outside the namespaces');
+    t.match(heard, /^0\n/, 'the exec URL is reachable from outside the namespaces');
 
     t.strictSame(await stop(), [0, null]);
     runtime = start();

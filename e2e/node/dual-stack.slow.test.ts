@@ -1,4 +1,4 @@
-/** A cluster with IPv6 and IPv4, IPv6 first: nodes, pods, Services and names of both families. */
+/** A dual-stack cluster whose primary family is IPv6. Nodes, pods, Services and DNS names must have both families. */
 import { execFileSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { existsSync } from 'node:fs';
@@ -44,7 +44,7 @@ const ask = (host) => new Promise((resolve) => {
 });
 (async () => { for (const host of process.argv.slice(1)) await ask(host); })();`;
 
-/** Answers datagrams at the addresses, which it adds to this network namespace. */
+/** Adds the `outside` addresses to this network namespace, and starts a UDP echo server on each. */
 async function answerOutside(t: Test): Promise<void> {
   for (const host of outside) {
     const isV6 = host.includes(':');

@@ -26,7 +26,7 @@ require('node:https').createServer({ cert: process.env.CERT, key: process.env.KE
   response.end(JSON.stringify(answer));
 }).listen(8443);`;
 
-/** Calls the API by its address with the pod's service account, and then calls the server above by its name. */
+/** Calls the API server's IP address with the pod's service account, then the server above by its Service name. */
 const client = `
 const { readFileSync } = require('node:fs');
 const account = '/var/run/secrets/kubernetes.io/serviceaccount/';
@@ -105,7 +105,7 @@ else {
     await run('client', 'node-2', client);
     const answers = async (): Promise<string[]> =>
       (await rest.request('GET', `${namespace}/pods/client/log`)).text.split('\n').filter((line) => line !== '');
-    await eventually('a pod on another node has its answers', async () => (await answers()).length === 2);
+    await eventually('a pod on another node has logged both responses', async () => (await answers()).length === 2);
     const [ofApi = '', ofService = ''] = await answers();
     t.match(JSON.parse(ofApi), { message: /"system:serviceaccount:default:default" cannot list resource "nodes"/ });
     t.hasStrict(JSON.parse(ofService), { groupVersion: 'pod.example.com/v1' });

@@ -14,7 +14,7 @@ import { watchStreamCases } from './cases/watch-stream-cases.ts';
 import { wireCases } from './cases/wire-cases.ts';
 import type { ParityCase } from './parity-case.ts';
 
-/** All cases, by the file with their answers. */
+/** All cases, keyed by the name of the file that holds their expected answers. */
 export const allCases: Readonly<Record<string, readonly ParityCase[]>> = {
   range: rangeCases,
   put: putCases,

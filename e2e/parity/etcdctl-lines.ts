@@ -182,7 +182,7 @@ export function withoutIds(output: string): string {
       .trimEnd()
       .replaceAll(/\b127\.0\.0\.1:\d+/g, '<endpoint>')
       .replaceAll(/("raft_term":|"RaftTerm" : )\d+/g, '$1<term>')
-      // a member's id comes first in its line, without leading zeros
+      // in a member list, the id starts the line, and may be shorter because it has no leading zeros
       .replaceAll(/\b\d{15,20}\b|\b[0-9a-f]{15,16}\b|^[0-9a-f]+(?=, (un)?started, )/gm, (id) => named(id))
   );
 }

@@ -11,7 +11,7 @@ const cases = Object.values(allCases).flat();
 const answers = new Map(Object.keys(allCases).flatMap((name) => [...readAnswers(name)]));
 
 /**
- * True if a case runs on this release line. An older etcd runs only the cases that it answers like the current release.
+ * True if a case applies to this minor version of etcd. Versions before the case's `since` answer differently.
  */
 const isOn = ({ since }: ParityCase, line: string): boolean => since === undefined || since <= line;
 

@@ -5,7 +5,7 @@ import { Session } from './session.ts';
 import type { Identity } from './transcript.ts';
 import { WireClient } from './wire-client.ts';
 
-/** The number of writes before the first case, so that its revisions differ clearly from other numbers in requests. */
+/** The number of writes before the first case, so that revisions cannot be mistaken for small numbers in requests. */
 const revisionsBefore = 100;
 const everything = { key: new Uint8Array(1), rangeEnd: new Uint8Array(1) };
 const unknownIdentity: Identity = { clusterId: 0n, memberId: 0n };
@@ -19,7 +19,7 @@ async function identityOf(client: WireClient): Promise<Identity> {
 /** Empties the store. Resolves with its revision. */
 async function empty(session: Session): Promise<number> {
   const { leases } = await session.quietly<LeaseLeasesResponse>('Lease/LeaseLeases', {});
-  // short leases may expire at any time
+  // ignore errors, because a short lease may have expired in the meantime
   for (const { ID } of leases) await session.client.call('Lease/LeaseRevoke', { ID });
   await session.quietly('KV/DeleteRange', everything);
   const { header } = await session.quietly<RangeResponse>('KV/Range', { key: 'a' });

@@ -5,7 +5,7 @@ import { EtcdCalls } from '../../store/etcd/client/etcd-calls.ts';
 import type { Fields } from '../../store/etcd/client/etcd-calls.ts';
 import { within } from '../../testing/within.ts';
 
-/** Long enough for a busy machine. No case waits for this timeout. */
+/** Long enough for a busy machine. No test case expects to reach this timeout. */
 const timeoutMs = 120_000;
 const answerBytesMax = 64 * 1024 * 1024;
 
@@ -123,7 +123,7 @@ export class WireClient {
   }
 }
 
-/** Returns a gRPC message with its prefix. `compressed` only sets the flag. */
+/** Adds gRPC's length prefix to a message. `compressed` sets the flag, but does not compress the bytes. */
 export function framed(bytes: Uint8Array, compressed = false): Buffer {
   const prefix = Buffer.alloc(5);
   prefix[0] = compressed ? 1 : 0;

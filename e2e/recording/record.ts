@@ -31,7 +31,7 @@ const prompt = '\u001b[32m$\u001b[0m ';
 /** Replaces this machine's folder and port with the default ones. */
 const asReaderSees = (text: string): string => text.replaceAll(home, '~').replaceAll(`:${port}`, ':6443');
 
-/** Runs a command, and returns its lines with the time since its start. */
+/** Runs a command, and returns its output lines, each with the time since the command started. */
 function run(command: string): Promise<TimedLine[]> {
   const own = command
     .replaceAll(/npx kuorum ([a-z]+)/g, `${process.execPath} ${program} $1 --data-dir ${dataDir}`)

@@ -14,7 +14,7 @@ const barHeight = 30;
 /** How long the last screen stays before the recording starts again. */
 const restMs = 6_000;
 
-/** The classes for the colour codes of `picocolors`. */
+/** The CSS classes for the colour codes of `picocolors`. */
 const classes: Readonly<Record<string, string>> = {
   '1': 'bold',
   '2': 'dim',
@@ -54,7 +54,7 @@ const style = `
   .yellow { fill: #e3b341; } .cyan { fill: #79c0ff; }`;
 
 /**
- * Draws a terminal of `rows` lines as an animated picture without scripts.
+ * Draws a terminal of `rows` lines as an SVG that is animated with CSS alone.
  * Each line appears at its time, and the screen scrolls. If animations are off, it shows the last screen.
  */
 export function terminalSvg(lines: readonly TimedLine[], rows: number, columns: number): string {

@@ -1,7 +1,7 @@
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 
-/** Random choices from one seed. */
+/** Makes random choices that are reproducible from a seed. */
 export class Dice {
   readonly #random: Random;
 

@@ -14,7 +14,7 @@ interface FilterRequest {
   readonly NodeNames: readonly string[];
 }
 
-/** Pods with this annotation pass the extender's filter and reach the binding, which the extender fails. */
+/** Only pods with this annotation pass the extender's filter. The extender then rejects their binding. */
 export const failBindingAnnotation = 'test/choose';
 
 export interface RecordingExtender {
@@ -26,7 +26,7 @@ export interface RecordingExtender {
   stop(): void;
 }
 
-/** Records which nodes a scheduler still considers and which one it chooses. No pod gets a node. */
+/** Records which nodes pass a scheduler's filters, and which one it chooses. No pod is bound. */
 export async function startRecordingExtender(): Promise<RecordingExtender> {
   const passed = new Map<string, readonly string[]>();
   const chosen = new Map<string, string>();

@@ -10,7 +10,7 @@ import type { Profile } from '../../controllers/scheduler/profile.ts';
 import type { StoredObjects } from '../../controllers/scheduler/testing/stored-objects.ts';
 import type { Verdict } from './peer-scheduler.ts';
 
-/** Runs our scheduler's plugins on pods, in a cluster with these objects. */
+/** Runs our scheduler's plugins on pods, against a cluster that consists of the `stored` objects. */
 export class OurScheduler {
   readonly #cache: ClusterCache;
   readonly #profiles: readonly Profile[];

@@ -77,7 +77,7 @@ export interface RandomPodOptions {
   readonly withoutPorts?: boolean;
 }
 
-/** Some pods have ended, and some are being resized. */
+/** Returns a random status for a bound pod: usually none, sometimes that of a finished pod or of a pending resize. */
 const placedStatus = (dice: Dice): PodStatus | undefined =>
   dice.of<PodStatus | undefined>(
     undefined,

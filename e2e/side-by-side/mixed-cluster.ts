@@ -37,7 +37,7 @@ const timeoutMs = 240_000;
 const realEtcd = (): string | undefined =>
   ['etcd-3.7', 'etcd-3.6', 'etcd'].map(findPeer).find((path) => path !== undefined);
 
-/** The option `skip` for tests that need all upstream components. */
+/** The reason to skip a test that needs all upstream components; false if they are installed. */
 export const realPartsMissing: false | string =
   skipUnlessInstalled('kube-apiserver', 'kube-controller-manager', 'kube-scheduler') ||
   (realEtcd() === undefined && 'etcd not installed');

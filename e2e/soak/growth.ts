@@ -1,4 +1,4 @@
-/** Decides whether a figure of a long run still grows in its second half. */
+/** Detects leaks: decides whether a measured figure still grows in the second half of a soak run. */
 
 export type Unit = 'MB of memory' | 'descriptors' | 'mounts' | 'processes' | 'MB on disk' | 'files' | 'series';
 
@@ -16,8 +16,8 @@ export interface Trend extends Omit<Figure, 'value'> {
 }
 
 /**
- * How much a level may rise without counting as growth: this amount, or 5%. Some slack is needed because the load
- * differs from sample to sample.
+ * How much a figure may rise from the third to the fourth quarter without counting as growth: this amount or 5%,
+ * whichever is more. Some slack is needed because the load differs from sample to sample.
  */
 const slack: Readonly<Record<Unit, number>> = {
   'MB of memory': 8,

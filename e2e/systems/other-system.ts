@@ -16,8 +16,8 @@ export function otherSystemSkipReason(...programs: readonly string[]): false | s
 }
 
 /**
- * Runs a new user's first commands in namespaces that imitate another system. `differences` say how that system differs
- * from this one, such as `without=runc`; other-system.sh lists the choices.
+ * Runs the commands that a new user tries first, in Linux namespaces that imitate another system. `differences` say how
+ * that system differs from this one, such as `without=runc`; other-system.sh lists the choices.
  */
 export async function onOtherSystem(differences: readonly string[]): Promise<{ isRight: boolean; output: string }> {
   const args = [here('other-system.sh'), here('../..'), ...differences];

@@ -1,9 +1,9 @@
 /**
- * `npm run systems`: tests the main flow as an ordinary user of several releases of Debian, with a mount below
- * /var/lib. Each release runs first in namespaces of this machine, with crun, with runc and with each Node.js. Then it
- * boots three times in an emulator with systemd and cgroup v2: normally, after a power cut, and to test a system unit.
- * The emulator takes ten to thirty times as long as the namespaces; `--accel kvm` is faster, and `--no-emulator` leaves
- * it out.
+ * `npm run systems`: tests Kuorum's main flow as a non-root user on several Debian releases. Each has a mount below
+ * /var/lib, as on a machine that runs Docker. A release first runs in Linux namespaces on this machine: with crun, with
+ * runc and with each Node.js version. Then it boots three times in QEMU with systemd and cgroup v2: normally, after a
+ * power cut, and to test Kuorum as a systemd service. QEMU takes ten to thirty times as long as the namespaces;
+ * `--accel kvm` speeds it up, and `--no-emulator` skips it.
  */
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';
@@ -93,8 +93,8 @@ const replica = "pgrep -f '[k]uorum replica-1'";
 const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
 
 /**
- * Steps that test the system unit, run as root. The ordinary user has no login session, and the npm package that
- * notifies systemd is removed.
+ * Steps that test Kuorum as a system-wide systemd service. Root runs them. The service must work although its user has
+ * no login session, and although the npm package that notifies systemd is missing.
  */
 const unitSession: readonly Step[] = [
   {

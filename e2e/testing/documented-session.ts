@@ -3,7 +3,7 @@ import type { Test } from 'tap';
 import { pause } from '../../testing/local-cluster.ts';
 import type { Outcome } from '../../testing/local-cluster.ts';
 
-/** A command in a page, with the output that the page shows. */
+/** A command in a documentation page, with the output that the page shows for it. */
 export interface Step {
   readonly command: string;
   readonly expected: string[];
@@ -28,7 +28,7 @@ export const picturedSession = (): Step[] => sessionOf(readFileSync(tutorial, 'u
 
 /**
  * Returns a pattern for the output. A line `...` matches any lines, and `...` inside a line any text.
- * Any run of whitespace matches any other.
+ * The amount of whitespace does not matter.
  */
 export function patternOf(lines: readonly string[]): RegExp {
   const linePattern = (line: string): string =>

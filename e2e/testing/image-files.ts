@@ -24,7 +24,7 @@ export async function placeProgram(name: string, path: string, mode?: number): P
 /** Copies a program and the libraries that it loads. */
 export async function placeWithLibraries(root: string, name: string, path: string): Promise<void> {
   const program = findPeer(name) ?? name;
-  // a program without libraries may still need the dynamic loader, which ldd lists for /bin/sh
+  // add /bin/sh so that ldd always lists the dynamic loader, which even a program without libraries may need
   const { stdout } = await run('ldd', [program, '/bin/sh']);
   const libraries = [...stdout.matchAll(/(\/\S+) \(0x/g)].map(([, found = '']) => found);
   for (const library of libraries) await copy(library, join(root, library));

@@ -5,7 +5,7 @@ import type { Step } from './documented-session.ts';
 import type { TestMachine } from './test-machines.ts';
 
 /**
- * Returns the steps of a page's `console` blocks whose prompts name a machine: `a$ kuorum status`.
+ * Returns the steps of a Markdown page's `console` blocks whose prompts name a machine: `a$ kuorum status`.
  * The machine's name is appended to each command.
  */
 export const machineSessionOf = (page: string): Step[] =>
@@ -27,6 +27,6 @@ export function machinePlayer(machines: Readonly<Record<string, TestMachine>>) {
 /** Timeouts long enough to avoid spurious elections on a busy machine, for tests that do not measure time. */
 export const longTimeoutsYaml = 'timeouts: {heartbeat: 1s, election: 6s, lease: 30s}';
 
-/** Lets `newcomer` join with an invitation from `inviter`, and resolves with what it prints. */
+/** Joins `newcomer` to the cluster with an invitation from `inviter`, and resolves with the join's output. */
 export const joinBy = async (inviter: TestMachine, newcomer: TestMachine, invite = '', join = ''): Promise<string> =>
   newcomer.ok(`${await inviter.ok(`kuorum invite ${invite}`)} ${join}`);

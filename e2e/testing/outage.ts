@@ -8,7 +8,7 @@ import { median } from '../../bench/report/median.ts';
 
 export interface Outage {
   readonly replica: string;
-  /** for each writer, the time from the signal to the end of the first acknowledged write that began after it */
+  /** for each writer, the time from the leader's kill or pause until a write that began afterwards was acknowledged */
   readonly outagesMs: readonly number[];
 }
 
@@ -47,10 +47,10 @@ export async function faultLeader(
   writers: readonly Writer[],
 ): Promise<Outage> {
   const status = await cluster.until('one leader', (s) => s.replicas.filter((r) => r.role === 'leader').length === 1);
-  // on a busy machine, the leader may change before the command starts
+  // watch all running replicas, because on a busy machine the leader may change before the command starts
   const running = status.replicas.filter(({ pid }) => processStateOf(pid ?? 0) === 'running');
   const reached = (): ReplicaStatus | undefined => running.find(({ pid }) => processStateOf(pid ?? 0) !== 'running');
-  // there may be no leader at that moment, so repeat the command
+  // retry the command, because it fails while there is no leader
   const commandSucceeds = async (): Promise<boolean> => (await cluster.tryRun(command, 'leader')).code === 0;
   const struck = eventually(`kuorum ${command} leader succeeds`, commandSucceeds, recoveryTimeoutMs);
   struck.catch(() => {}); // awaited below

@@ -30,7 +30,7 @@ const cases: Readonly<Record<string, readonly [condition: Condition<never>, why:
     { status: { readyReplicas: 3, phase: 'Up' }, spec: { replicas: null } },
     'status.readyReplicas is 1, expected 3\nstatus.phase is absent, expected "Up"\nspec.replicas is 3, expected none',
   ],
-  'a list without an element': [
+  'a list that lacks the expected element': [
     { spec: { template: { spec: { containers: [{ name: 'db' }] } } } },
     /^spec\.template\.spec\.containers is \[.*expected it to contain \{"name":"db"\}$/,
   ],

@@ -50,7 +50,7 @@ async function missesFunction(object: unknown, check: (object: never) => unknown
   return `this is not true: ${check.toString()}`;
 }
 
-/** Returns undefined if the object meets the condition, and otherwise a description of the difference. */
+/** Returns why the object does not meet the condition; undefined if it does. */
 export async function missing(object: unknown, condition: Condition<never>): Promise<string | undefined> {
   if (typeof condition === 'string') return missesCondition(object as Conditioned, condition);
   if (typeof condition === 'function') return missesFunction(object, condition as (object: never) => unknown);

@@ -5,7 +5,7 @@ import type { ListOptions, Target } from './types.ts';
 export interface ObservedState {
   /** undefined if the object does not exist */
   readonly object?: KubeObject | undefined;
-  /** changes with each state of the object; `absent` if it does not exist, `unknown` if the API cannot answer */
+  /** changes whenever the object changes; `absent` if it does not exist, `unknown` if the API cannot answer */
   readonly version: string;
   /** why there is no object */
   readonly absence?: string;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { objectLines } from './report.ts';
 
-void t.test('objectLines shows the status first, leaves out managedFields, and is bounded', (t) => {
+void t.test('objectLines shows the status first, leaves out managedFields, and truncates long objects', (t) => {
   const object = {
     apiVersion: 'v1',
     kind: 'Pod',

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../client/types.ts';
 
 const objectLinesMax = 60;
 
-/** Metadata that a reader of a failed test needs. managedFields alone would be longer than the rest. */
+/** The metadata fields that the report of a failed test shows. managedFields is left out, because it is so long. */
 const metadataShown = ['name', 'namespace', 'generation', 'deletionTimestamp', 'finalizers', 'labels', 'annotations'];
 
 /** The object as YAML, with the status first, because the output may be truncated. */

@@ -10,7 +10,7 @@ const eventsQueuedMax = 10_000;
 export type CriHandlers = {
   [M in CriMethodName]?: (request: CriMethods[M][0], call: CallContext) => CriMethods[M][1] | Promise<CriMethods[M][1]>;
 };
-/** Calls the listener with each new event, until the caller calls the returned function. */
+/** Calls the listener with each new event. Returns a function that unsubscribes. */
 export type Subscribe = (listener: (event: ContainerEvent) => void) => () => void;
 
 /** Sends events until the client ends the call. */
@@ -59,7 +59,7 @@ async function streamList(list: Handler, field: string, stream: ServerStream<unk
   }
 }
 
-/** Both services of runtime.v1. Methods without a handler fail with the error of `unsupported`. */
+/** Returns the methods of RuntimeService and ImageService. Those without a handler throw `unsupported(name)`. */
 export function criServiceMethods(
   handlers: CriHandlers,
   subscribe: Subscribe,

@@ -24,7 +24,7 @@ export class AnswerCache {
   #revision = 0;
 
   /**
-   * Returns the cached answer to an equal query, with the new query's id. `revision` grows with each change of a
+   * Returns the cached answer to the same question, with this query's id. `revision` grows with each change of a
    * Service or an endpoint, and answers from another revision are not used.
    */
   find(query: Buffer, revision: number): Buffer | undefined {

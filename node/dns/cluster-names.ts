@@ -6,9 +6,9 @@ import type { Service, ServicePort } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { grouped } from '../../base/grouped.ts';
 
-/** The objects from which names are made. */
+/** The Services and EndpointSlices from which DNS records are built. */
 export interface NameSource {
-  /** grows with each change of an object */
+  /** increases whenever one of the objects changes */
   readonly revision: number;
   service(namespace: string, name: string): Service | undefined;
   slicesOf(namespace: string, service: string): readonly EndpointSlice[];
@@ -30,7 +30,7 @@ const version = '1.1.0';
 /** How long clients may cache a record, in seconds. */
 export const ttl = 5;
 
-/** The SOA record. It tells resolvers not to cache missing names, because they may exist a moment later. */
+/** The SOA record. It tells resolvers not to cache NXDOMAIN, because the name may exist a moment later. */
 export const authority = (domain: string, seconds = 0): SoaAnswer => ({
   type: 'SOA',
   name: domain,
@@ -92,7 +92,7 @@ const srv = (name: string, target: string, port: number, count: number): SrvAnsw
 
 type PortFilter = (port: { readonly name?: string; readonly protocol?: string }) => boolean;
 
-/** Reads the port from labels such as `_http._tcp`. Without labels, all ports match. */
+/** Returns a filter for the port in DNS labels such as `_http._tcp`. Without labels, all ports match. */
 function portFilter(labels: readonly string[]): PortFilter {
   const [name, protocol] = labels;
   if (name === undefined) return () => true;
@@ -165,7 +165,7 @@ function podNames(asked: string, labels: readonly string[]): FoundName {
 }
 
 /**
- * Reads `5.1.244.10.in-addr.arpa`, or an IPv6 address with each of its 32 digits as a label. Undefined for other names.
+ * Returns the address in a name under `in-addr.arpa` or `ip6.arpa`, such as `5.1.244.10.in-addr.arpa`; else undefined.
  */
 function reversedAddress(name: string): string | undefined {
   const labels = name.split('.').toReversed();
@@ -215,7 +215,7 @@ const machineNames = ['host.kuorum.internal', 'host.docker.internal'];
 
 /**
  * Resolves the names by which pods reach this machine.
- * Such a name with a search domain appended is reported as `missing`, so that the lookup needs no external resolver.
+ * With a search domain appended, such a name is `missing`, so that the query never goes to an external resolver.
  */
 export function findMachine(name: string, addresses: readonly string[]): FoundName | undefined {
   const lower = name.toLowerCase();

@@ -32,8 +32,8 @@ function shared<T>(value: T): T {
 }
 
 /**
- * Fields of Services that are dropped to save memory. They affect neither DNS names nor the ports opened on this
- * machine.
+ * Fields of Services that are dropped to save memory. They affect neither DNS names nor the Service ports opened on
+ * this machine.
  */
 const unused: ReadonlySet<string> = new Set([
   'selector',
@@ -69,7 +69,7 @@ const smallSlice = ({ metadata, addressType, ports, endpoints }: EndpointSlice):
   };
 };
 
-/** The cluster's names, kept up to date by watching Services and EndpointSlices. */
+/** The cluster's DNS names, kept up to date by watching Services and EndpointSlices. */
 export class KnownNames implements NameSource {
   readonly #factory: InformerFactory;
   readonly services: Informer<Service>;

@@ -7,7 +7,7 @@ import type { KubeClient, KubeObject } from '../../client/types.ts';
 import { KnownNames } from './known-names.ts';
 
 const count = 5000;
-/** If equal parts of the objects were not shared, the names would take 10.9 MB. */
+/** KnownNames stores identical parts of its objects only once. Without that, it would use 10.9 MB. */
 const usedMbMax = 8.5;
 
 const metadata = (i: number): object => ({
@@ -54,7 +54,7 @@ const client = {
   }),
 } as unknown as KubeClient;
 
-void t.test(`the names of ${count} Services take less than ${usedMbMax} MB`, async (t) => {
+void t.test(`KnownNames uses less than ${usedMbMax} MB for ${count} Services`, async (t) => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const usedMb = (): number => {

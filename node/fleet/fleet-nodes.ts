@@ -41,7 +41,7 @@ const slimmed = (node: Node): Node => {
   return { apiVersion, kind, metadata: { name, uid, resourceVersion }, status };
 };
 
-/** Registers many simulated nodes, and keeps them alive. */
+/** Registers many simulated nodes, and keeps them Ready by renewing their Leases. */
 export class FleetNodes {
   readonly #options: FleetNodesOptions;
   readonly #informer: Informer<Node>;

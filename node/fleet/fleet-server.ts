@@ -58,7 +58,7 @@ export class FleetServer {
       } catch (error) {
         this.#log.warn(
           { error: messageOf(error), nodes: this.#ports.size },
-          'cannot open a log port for the remaining nodes',
+          'cannot open kubelet API ports for the remaining nodes',
         );
         return;
       }

@@ -105,7 +105,7 @@ for (const [name, [spec, phase, reason]] of Object.entries(endings)) {
   });
 }
 
-void t.test('start=fail fails a pod that never restarts, and ready=false needs a probe to take effect', async (t) => {
+void t.test('start=fail fails a pod with restartPolicy Never, and ready=false needs a probe', async (t) => {
   const { create, get } = await start(t, 1);
   const probed = { containers: [{ name: 'c', image: 'web', readinessProbe: { tcpSocket: { port: 80 } } }] };
   create('unstarted', 'node-0', { restartPolicy: 'Never' }, { 'kuorum.dev/simulate': 'start=fail' });

@@ -23,7 +23,7 @@ export interface PodMoment {
   /** by container name */
   readonly restarts: ReadonlyMap<string, BackoffEntry>;
   readonly waiting: ReadonlyMap<string, Waiting>;
-  /** the time of its next state change; undefined if there is none */
+  /** the time of the pod's next state change; undefined if there is none */
   readonly nextMs: number | undefined;
   /** when its main containers ended, or an init container failed, with no restart to follow */
   readonly doneMs?: number | undefined;
@@ -106,7 +106,7 @@ function observedRun(pod: Pod, container: Container, index: number, run: Run): O
 
 const pullFailed: Waiting = {
   reason: 'ImagePullBackOff',
-  message: 'the annotation kuorum.dev/simulate says so',
+  message: 'the annotation kuorum.dev/simulate sets pull=fail',
   retryAtMs: Infinity,
 };
 
@@ -163,7 +163,7 @@ export function podAt(pod: Pod, startedMs: number, nowMs: number, ips: readonly 
   return { observed: { sandboxes: [sandbox], containers }, restarts, waiting, nextMs, doneMs };
 }
 
-/** Returns when a deleted pod gets SIGTERM (`toldMs`) and SIGKILL (`killedMs`). Infinity for other pods. */
+/** Returns when a pod gets SIGTERM (`toldMs`) and SIGKILL (`killedMs`). Both are Infinity unless it is deleted. */
 function stopTimes(
   { metadata }: Pod,
   nowMs: number,
@@ -239,7 +239,7 @@ export function podStateAt(
   return { ...moment, observed: { sandboxes, containers }, nextMs: undefined, hasEnded: true, failure };
 }
 
-/** Returns the state at `nowMs` of a pod that has a status. */
+/** Returns a pod's state at `nowMs`, using the start time and addresses in its status. */
 export function podNow(pod: Pod, nowMs: number): ObservedPod {
   const { startTime } = pod.status ?? {};
   if (startTime === undefined) return { sandboxes: [], containers: [] };

@@ -49,7 +49,7 @@ async function findImage(
   return undefined;
 }
 
-/** Returns an image's full name from the index, or the archive's name with the tag from the index. */
+/** Returns the image name from the descriptor's annotations. If they have only a tag, returns `baseName:tag`. */
 function nameIn({ annotations }: Descriptor, baseName: string): string | undefined {
   const full = annotations?.['io.containerd.image.name'];
   const name = full ?? annotations?.['org.opencontainers.image.ref.name'];

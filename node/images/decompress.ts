@@ -12,7 +12,7 @@ const chunkSize = 1024 * 1024;
 
 type Compression = 'gzip' | 'zstd' | 'none';
 
-/** Finds the compression by the first four bytes, because media types are often wrong. */
+/** Detects the compression format from the first four bytes, because media types are often wrong. */
 function compressionOf(start: Buffer): Compression {
   if (start[0] === 0x1f && start[1] === 0x8b) return 'gzip';
   const magic = start.length < 4 ? 0 : start.readUInt32LE(0);

@@ -7,9 +7,9 @@ interface Change {
 }
 
 /**
- * Batches concurrent changes of one process, so that they acquire the lease only once. Otherwise a hundred containers
- * that start together would wait for the lease one by one. A change may return items to delete. `takeAway` receives the
- * items of the whole batch, and returns deletions that run after the lease is released.
+ * Batches a process's concurrent changes to the image store, so that they share one hold of its lease (a lock).
+ * Otherwise a hundred containers that start together would wait for the lease one by one. A change may return items to
+ * delete. `takeAway` receives the items of the whole batch, and returns deletions that run after the lease is released.
  */
 export class GroupedChanges {
   readonly #lease: string;

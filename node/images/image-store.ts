@@ -41,7 +41,7 @@ export interface StoredImage {
   readonly layers: readonly string[];
   readonly config: ImageConfig;
   /**
-   * true if a container of any node or cluster uses the image. Only `list` sets this, because it reads all containers
+   * true if a container of any node or cluster uses the image. Set only by `list`, because the check is expensive
    */
   readonly isInUse?: boolean;
   /** True for `kuorum.dev/hello`. Its containers need this machine's Node.js and tools (see `machineFiles`). */
@@ -178,8 +178,8 @@ export class ImageStore {
   }
 
   /**
-   * Pulls an image, with only the missing layers. Simultaneous pulls of an image with the same credentials share one
-   * download. An image that was loaded from a file stays unchanged, because the user prefers it to the registry's.
+   * Pulls an image, and downloads only missing layers. Simultaneous pulls of an image with the same credentials share
+   * one download. An image that was loaded from a file stays unchanged, because the user prefers it to the registry's.
    */
   async pull(reference: string, auth?: PullAuth, { isForced = false }: PullOptions = {}): Promise<StoredImage> {
     const parsed = parseReference(reference);
@@ -208,8 +208,8 @@ export class ImageStore {
   }
 
   /**
-   * Removes the unused images that have no name, or with `all` every unused image. Also removes the remains of
-   * interrupted work.
+   * Removes the unused images that have no name, or with `all` every unused image. Also removes files that interrupted
+   * pulls, loads and removals left behind.
    */
   async prune({ all = false } = {}): Promise<StoredImage[]> {
     let pruned: StoredImage[] = [];
@@ -233,7 +233,7 @@ export class ImageStore {
 
   /**
    * Keeps an image's layers until `release`, even if the image is removed.
-   * Containers call this with their id before they mount the layers.
+   * Call it before mounting the layers, with the container's id as `owner`.
    */
   async use(owner: string, id: string): Promise<void> {
     await this.#changes.run(async () => {

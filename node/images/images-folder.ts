@@ -3,7 +3,7 @@ import { chmod, mkdir, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 
-/** True for the host's root user. Ordinary users also have uid 0 in their own namespace. */
+/** True for the host's root user. Checks uid_map too, because any user can have uid 0 in a user namespace. */
 function isRoot(): boolean {
   if (process.getuid?.() !== 0) return false;
   try {
@@ -27,7 +27,7 @@ const parts = ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming'];
 
 /**
  * Creates a store's folders and makes them private, so that other users cannot read private images or run their set-uid
- * programs. A top folder that the user chose keeps its mode, because it may hold other things.
+ * programs. If the user chose the store's path, that folder itself keeps its mode, because it may hold other things.
  */
 export async function makeStoreFolders(store: string): Promise<void> {
   const own = [...(store.endsWith('/kuorum/images') ? [store] : []), ...parts.map((name) => join(store, name))];

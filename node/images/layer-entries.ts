@@ -18,7 +18,7 @@ export interface LayerRules {
   readonly entriesMax: number;
 }
 
-/** A hard link to a file that its own layer does not have. */
+/** A hard link whose target is in a lower layer. */
 export interface LowerLink {
   readonly path: string;
   readonly original: string;
@@ -40,7 +40,7 @@ const undeclaredFolder: Folder = { mode: 0o755, uid: 0, gid: 0, mtime: 0, attrib
 
 const asText = (path: string): string => Buffer.from(path, 'latin1').toString();
 
-/** Returns a clean relative path: `/usr//./bin/` → `usr/bin`. It is empty for the layer's own folder. */
+/** Returns a clean relative path: `/usr//./bin/` → `usr/bin`. It is empty for the layer's root folder. */
 function insideLayer(path: string): string {
   const parts = path.split('/').filter((part) => part !== '' && part !== '.');
   if (parts.includes('..')) throw new ImageError('invalid', `a path in the layer leads out of it: ${path}`);
@@ -56,7 +56,7 @@ export const parentsOf = (path: string): string[] => [...path.matchAll(/\//g)].m
  *     etc/.wh.motd          →  etc/motd, a character device 0/0
  *     opt/.wh..wh..opq      →  opt/ again, with the attribute overlay.opaque=y
  *
- * A whiteout affects only lower layers, at any position in the archive (OCI image-spec, layer.md). So if a layer has
+ * A whiteout affects only lower layers, wherever it is in the archive (OCI image-spec, layer.md). So if a layer has
  * both a whiteout and a folder for one path, the folder becomes opaque; a file replaces the whiteout. This class writes
  * every header itself, so `tar` gets only checked headers: each entry comes after its parent folders, and no path leads
  * through a symbolic link.
@@ -91,7 +91,7 @@ export class LayerEntries {
     return this.#unpackedBytes;
   }
 
-  /** The folders that have no entry of their own. */
+  /** The parent folders that the layer's archive implies but has no entry for. */
   get undeclared(): string[] {
     return [...this.#undeclared].map(asText);
   }
@@ -106,7 +106,7 @@ export class LayerEntries {
       .map(([path, original]) => ({ path: asText(path), original: asText(original) }));
   }
 
-  /** Returns the next part of the new archive. */
+  /** Consumes a chunk of the layer's tar stream, and returns the next part of the output. */
   push(chunk: Buffer): Buffer[] {
     this.#parser.push(chunk);
     const out = this.#out;
@@ -133,7 +133,7 @@ export class LayerEntries {
     if (++this.#entries > entriesMax) throw new ImageError('too-large', `the layer has more than ${entriesMax} files`);
   }
 
-  /** Resolves the symlinks of this layer among a path's parent folders, with the layer as the root. */
+  /** Resolves symlinks in a path's parent folders. It sees only this layer, and treats the layer as `/`. */
   #resolved(text: string): string {
     const ahead = insideLayer(text).split('/');
     let parts: string[] = [];
@@ -167,7 +167,7 @@ export class LayerEntries {
     }
   }
 
-  /** Returns true if the entry's content follows in the output. */
+  /** Converts one entry's header. Returns true if the entry's content must be copied to the output. */
   #entry(header: TarHeader, out: Buffer[]): boolean {
     const { type } = header;
     const path = this.#resolved(header.path);
@@ -196,7 +196,7 @@ export class LayerEntries {
       this.#folder(path, header, out);
       return false;
     }
-    if (path === '') throw new ImageError('invalid', 'the layer replaces its own folder with a file');
+    if (path === '') throw new ImageError('invalid', 'the layer replaces its root folder with a file');
     this.#seen.set(path, undefined);
     if (lower !== undefined) {
       if (this.#lowerLinks.set(path, lower).size <= lowerLinksMax) return false;

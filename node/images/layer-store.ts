@@ -30,7 +30,7 @@ async function removeTree(folder: string, asRoot: AsRoot | undefined): Promise<v
     await rm(folder, { recursive: true, force: true });
   } catch {
     if (asRoot !== undefined) {
-      // some files belong to subordinate users
+      // some files belong to the user's subordinate UIDs, so delete them as root of a user namespace
       const [program = '', ...args] = asRoot(['rm', '-rf', '--', folder]);
       await run(program, args);
       return;
@@ -84,7 +84,7 @@ export class LayerStore {
     return text === undefined ? undefined : (JSON.parse(text) as LayerFacts);
   }
 
-  /** Returns the layers to mount for an image with their sizes, the lowest first. Undefined if one is absent. */
+  /** Returns the ids and sizes of the layers to mount for an image, the lowest first. Undefined if one is absent. */
   async stackOf(diffIds: readonly string[]): Promise<Map<string, number> | undefined> {
     const facts = await Promise.all(diffIds.map((diffId) => this.#factsOf(diffId)));
     const copiesIds = facts.some((each) => each?.lowerLinks) ? copiesIdsOf(diffIds) : [];
@@ -190,7 +190,7 @@ export class LayerStore {
     await Promise.all(names.map((name) => this.#removeTree(join(this.#folder, name))));
   }
 
-  /** Deletes unfinished folders of dead processes. */
+  /** Deletes the unfinished layer folders that dead processes have left behind. */
   async removeInterrupted(): Promise<void> {
     const names = (await readdir(this.#folder)).filter((name) => name.startsWith('.'));
     for (const name of names) {

@@ -17,7 +17,7 @@ async function loader(root: string) {
   return { store, load };
 }
 
-void t.test('a hard link to a lower layer resolves to the file that its own image has at that path', async (t) => {
+void t.test('a hard link in a shared layer resolves to the file in the lower layers of each image', async (t) => {
   const root = t.testdir();
   const { store, load } = await loader(root);
   const upper = [
@@ -41,7 +41,7 @@ void t.test('a hard link to a lower layer resolves to the file that its own imag
     t.equal(await readFile(join(own, 'replaced'), 'utf8'), 'own');
   }
   await store.prune();
-  t.equal((await store.resolve('two:1'))?.layers.length, 4, 'the copies are not orphans');
+  t.equal((await store.resolve('two:1'))?.layers.length, 4, 'prune keeps the layer with the copied files');
   for (const name of ['one', 'two']) await store.remove(`${name}:1`);
   const left = (await store.list()).map(({ layers }) => layers.length);
   t.equal(

@@ -1,7 +1,7 @@
 /**
  * A layer may have a hard link to a file of a lower layer. Images that share this layer may have different layers below
- * it, so the link cannot be stored in the layer itself. The layer only lists the link. A small extra layer above it,
- * one for each distinct stack, has a copy of the file:
+ * it, so the link cannot be stored in the layer itself. Instead, its layer.json lists the link. For each distinct stack
+ * of layers, a small extra layer above it holds a copy of the file:
  *
  *     copies   bin/ls          named by the ids of all layers below it
  *     upper    (bin/ls → bin/busybox in layer.json)
@@ -19,7 +19,7 @@ import type { LayerRules, LowerLink } from './layer-entries.ts';
 
 const run = promisify(execFile);
 
-/** Returns one id per layer: the id of the extra layer of copies above it, whether or not it needs one. */
+/** Returns, for each layer, the id of the `copies` layer above it, even if no such layer is needed. */
 export function copiesIdsOf(diffIds: readonly string[]): string[] {
   let below = '';
   return diffIds.map((diffId) => (below = digestOf(Buffer.from(`copies ${below} ${diffId}`))));
@@ -75,8 +75,8 @@ async function findInLayers(original: string, layers: readonly string[]): Promis
 }
 
 /**
- * Copies the originals of links into an empty folder. `lower` has the folders of the layers below the links, the lowest
- * first.
+ * Copies the target of each hard link to the link's path in the empty `folder`. `lower` has the folders of the layers
+ * below the one with the links, lowest first.
  */
 export async function copyOriginals(
   links: readonly LowerLink[],

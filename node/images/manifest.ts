@@ -60,7 +60,7 @@ export function parseDocument(bytes: Buffer, what: string): unknown {
 function descriptor(value: unknown): Descriptor {
   const { digest, size } = isObject(value) ? value : {};
   if (typeof digest !== 'string' || !isDigest(digest))
-    throw invalid('the manifest names content without a sha256 digest');
+    throw invalid('the manifest has a descriptor without a sha256 digest');
   if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0)
     throw invalid(`the manifest gives no size for ${digest}`);
   return value as Descriptor;
@@ -85,7 +85,7 @@ const architectures: Readonly<Record<string, string>> = {
   mipsel: 'mipsle',
 };
 
-/** Returns this machine's platform. Containers always need Linux. */
+/** Returns the image platform for this machine. Its OS is always Linux, because containers run only on Linux. */
 export const thisPlatform = (): Platform => ({
   os: 'linux',
   architecture: architectures[process.arch] ?? process.arch,
@@ -95,12 +95,12 @@ const platformText = ({ os, architecture, variant }: Platform): string =>
   [os, architecture, variant].filter((part) => part !== undefined && part !== '').join('/');
 
 const isSame = (a: Platform, b: Platform): boolean => a.os === b.os && a.architecture === b.architecture;
-/** False for attestations, which an index lists as images for no platform. */
+/** False for attestations, which an index lists as images with the architecture `unknown`. */
 const isOfImage = ({ platform }: Descriptor): boolean => platform === undefined || platform.architecture !== 'unknown';
 
 /**
  * Returns the images of an index that can run on this platform, the best first.
- * If there is none, the error lists the available platforms.
+ * If there is none, throws an error that lists the available platforms.
  */
 export function choosePlatform(manifests: readonly Descriptor[], wanted: Platform, image: string): Descriptor[] {
   const images = manifests.filter(isOfImage);

@@ -48,7 +48,7 @@ export const isZeroBlock = (block: Buffer): boolean => block.every((byte) => byt
 
 function checksum(block: Buffer): number {
   let sum = 0;
-  // the checksum's own field counts as spaces
+  // the bytes of the checksum field are summed as if they were spaces
   for (let i = 0; i < blockBytes; i++) sum += i >= 148 && i < 156 ? 0x20 : (block[i] ?? 0);
   return sum;
 }

@@ -91,14 +91,14 @@ void t.test(
     t.equal(layer.diffId, `sha256:${createHash('sha256').update(archive).digest('hex')}`);
     t.equal((await lstat(join(root, 'whole/big'))).size, 3_000_000);
     await t.rejects(unpack(whole.subarray(0, -20), await folderIn(root, 'cut')), { code: 'invalid' });
-    // runs of zeros: 4 bytes for 128 KB each, 32 GB in all
+    // a decompression bomb: each 4-byte block expands to 128 KB of zeros, 32 GB in all
     const runs = Buffer.alloc(1024 * 1024, Buffer.from([0x02, 0x00, 0x10, 0x00]));
     const bomb = Buffer.concat([Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 7 << 3]), runs]);
     const source = await decompressed(Readable.from([bomb]));
     t.equal(((await source[Symbol.asyncIterator]().next()).value as Buffer).length, 128 * 1024);
     t.ok(source.destroyed || source.readableLength < 100, 'no more is decompressed than is read');
     source.destroy();
-    // a window of 1 TB
+    // a frame that demands a decompression window of 1 TB
     const greedy = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 30 << 3, 1, 0, 0, ...Buffer.alloc(30)]);
     await t.rejects(unpack(greedy, await folderIn(root, 'greedy')), { code: /too-large|invalid/ });
   },
@@ -111,7 +111,7 @@ const overlayOf = async (upper: string, lower: string, script: string): Promise<
   return (await run('unshare', [...namespaces, 'sh', '-c', mount])).stdout.trim();
 };
 
-void t.test('an unpacked layer hides lower files, with whiteouts at any position', async (t) => {
+void t.test('whiteouts hide the files of a lower layer, wherever they come in the archive', async (t) => {
   const root = t.testdir();
   const lower = await folderIn(root, 'lower');
   const names = ['kept', 'gone', 'opaque/old', 'replaced/old', 'first/old', 'file', 'last/old'];
@@ -236,7 +236,7 @@ void t.test('unpackLayer refuses damaged and oversized layers with a specific er
   }
 });
 
-void t.test('root keeps owners, capabilities and devices', { skip: !isRoot && 'not root' }, async (t) => {
+void t.test('unpacking as root keeps owners, capabilities and devices', { skip: !isRoot && 'not root' }, async (t) => {
   const folder = t.testdir();
   const capability = Buffer.from('0100000200200000000000000000000000000000', 'hex').toString('latin1');
   const attributes = new Map([

@@ -25,9 +25,8 @@ export interface KubeletOptions {
    */
   readonly podNetwork?: 'own' | 'current';
   /**
-   * For `oci`: a time, in ms since 1970. Pods with missing images are simulated until a registry answers a pull after
-   * this time.
-   * If absent, pods wait for their images, as in Kubernetes.
+   * For `oci`: a Unix time in ms. As long as no registry has answered a pull since this time, pods with missing images
+   * are simulated. If absent, pods wait for their images, as in Kubernetes.
    */
   readonly simulatesOfflineSinceMs?: number;
   /** for `oci`: this node's options for the shared image store */
@@ -39,13 +38,13 @@ export interface KubeletOptions {
   /** the folder for pods' volumes and logs, and the embedded runtime's state */
   readonly dataDir: string;
   /**
-   * `/var/log`, if the node exposes its pods' logs in the subfolder `pods`. The kubelet then keeps links to the logs in
-   * the subfolder `containers`
+   * the node's log folder (`/var/log`), if it exposes pod logs in its subfolder `pods`. The kubelet then fills the
+   * subfolder `containers` with links to those logs
    */
   readonly nodeLogs?: string;
   /**
-   * the common folder for persistent volumes of this machine's nodes.
-   * If absent, they are in `dataDir`, and only this node can use them
+   * the folder for persistent volumes that all nodes of this machine share. If absent, the volumes are in `dataDir`,
+   * and only this node can use them
    */
   readonly sharedVolumesFolder?: string;
   /**

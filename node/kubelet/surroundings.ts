@@ -39,7 +39,7 @@ export interface KubeletEnvironment {
   readonly cgroups: { readonly roots: CgroupRoots; readonly driver: 'cgroupfs' | 'systemd' };
 }
 
-/** Asks the runtime for its cgroup driver, which older ones do not report. */
+/** Asks the runtime for its cgroup driver. Falls back to `configured`, because older runtimes do not report it. */
 async function cgroupDriver(
   cri: CriClient,
   configured: KubeletSettings['cgroupDriver'],

@@ -54,7 +54,7 @@ ls ${shown}
 touch ${shown}/file 2>&1 | grep -o 'Read-only'
 `;
 
-/** A script that runs `command` for each controller's cgroup (`$each`) with cgroup v1, and does nothing with v2. */
+/** Returns a script that runs `command` for each cgroup v1 hierarchy (`$each`). On cgroup v2 it does nothing. */
 const inCgroups = (command: string): string =>
   `[ -f /sys/fs/cgroup/cgroup.controllers ] || for each in /sys/fs/cgroup/*; do [ ! -f "$each/cgroup.procs" ] || ${command}; done 2>/dev/null`;
 
@@ -94,14 +94,14 @@ void t.test(
       'Read-only',
     ]);
     t.ok(existsSync(join(dir, 'node-1', 'log', 'own')));
-    t.equal((await node(1)).pid, first.pid, 'a node that runs is left alone');
+    t.equal((await node(1)).pid, first.pid, 'ensureNode does not restart a running node');
 
     await ask(first, inCgroups('mkdir "$each/left"'));
     const pid = (await first.run('sleep', 'exec sleep 1000')) ?? 0;
     await first.run('pause', 'kill -STOP -1');
     await eventually('the process is paused', () => processStateOf(pid) === 'paused');
     await first.kill();
-    t.equal(processStateOf(pid), 'gone', 'its processes end with it');
+    t.equal(processStateOf(pid), 'gone', 'killing a node ends its processes');
     t.not(second.pid, undefined, 'the other node keeps running');
     t.notOk(existsSync('/var/lib/kubelet/own'));
 

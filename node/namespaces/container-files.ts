@@ -5,8 +5,8 @@ import { asRootMethods } from './as-root-of-user.ts';
 const run = promisify(execFile);
 
 /**
- * Runs a command on files that containers' users own. An ordinary user needs to be root in a user namespace for that.
- * If no user namespace works, containers cannot have run as other users, so this runs the command directly.
+ * Runs a command as root of a user namespace, so that a non-root user can access files that containers' users own. If
+ * no user namespace works, containers cannot have run as other users, so this runs the command directly.
  */
 async function runAsRoot(command: readonly string[]): Promise<void> {
   const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(asRootMethods());

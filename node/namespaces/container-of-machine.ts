@@ -16,10 +16,10 @@ const capabilities =
     .map((name) => `CAP_${name}`);
 
 const ownNamespaces = ['pid', 'mount', 'ipc', 'uts', 'network', 'user'];
-/** Folders that only root can mount, or that the user cannot enter. */
+/** Top-level folders that we do not bind-mount, because only root can mount them or the user cannot enter them. */
 const skippedFolders = ['proc', 'lost+found'];
 
-/** Returns an OCI container that sees this machine's files, and runs `sh ./first.sh` in `folder`. */
+/** Returns the spec of an OCI container that sees this machine's files, and runs `sh ./first.sh` in `folder`. */
 export function containerOfMachine(entries: readonly MachineEntry[], ids: OwnIds, folder: string) {
   const { uid, gid, uids, gids } = ids;
   const mapping = (own: number, ranges: OwnIds['uids']) =>

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, readlinkSync, rmdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** Returns the cgroups' name for the cluster whose init processes have their folders in `folder`. */
+/** Returns a cluster's cgroup name. `folder` is the parent of the working directories of its init processes. */
 export const clusterCgroup = (folder: string): string =>
   `kuorum-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`;
 
@@ -20,7 +20,7 @@ const entriesOf = (folder: string): string[] => {
   }
 };
 
-/** Returns the cgroups of this user, in the hierarchies of cgroup v1 and v2. */
+/** Returns the cluster cgroups that this user owns, in the hierarchies of cgroup v1 and v2. */
 function ownCgroups(root: string): string[] {
   const hierarchies = [root, ...entriesOf(root).map((name) => join(root, name))];
   return hierarchies
@@ -58,8 +58,8 @@ function removeEmpty(path: string): void {
 }
 
 /**
- * Removes the empty cgroups of this user's deleted clusters. No other program does that if a cluster's data folder was
- * deleted and its processes were killed. Returns the names of the clusters' cgroups.
+ * Removes the empty cgroups of this user's deleted clusters. They are left behind if someone deletes a cluster's data
+ * folder and kills its processes. Returns the names of the removed cgroups.
  *
  * Inside a container it removes nothing, because it cannot see whether clusters outside are still running.
  */

@@ -3,7 +3,7 @@ import { join, relative } from 'node:path';
 /** One of this machine's mounts. */
 export interface MachineMount {
   readonly path: string;
-  /** the mount's options, not its file system's, such as `rw,nosuid,relatime` */
+  /** the per-mount options, such as `rw,nosuid,relatime`, without the file system's options */
   readonly options: string;
 }
 
@@ -31,14 +31,14 @@ export function mountsIn(text: string): MachineMount[] {
   return [...mounts.values()];
 }
 
-/** Adds a mount for each top folder, for launchers that mount them one by one. */
+/** Adds an entry for each top-level folder, such as /usr, for launchers that bind-mount each of them separately. */
 export function withTopFolders(mounts: readonly MachineMount[], names: readonly string[]): MachineMount[] {
   const { options = 'rw' } = mounts.find(({ path }) => path === '/') ?? {};
   const missing = names.map((name) => `/${name}`).filter((path) => !mounts.some((mount) => mount.path === path));
   return [...mounts, ...missing.map((path) => ({ path, options }))];
 }
 
-/** The kernel's own folders, which containers need unchanged. */
+/** The kernel's virtual file systems. They are not made read-only, because containers need them as they are. */
 const ofKernel = ['/proc', '/sys', '/dev'];
 
 /** Returns the mounts to make read-only, so that a node cannot change this machine. */

@@ -5,6 +5,6 @@ exec 3<&0
 unshare --user sh -c 'until [ "$(id -u)" = 0 ]; do sleep 0.01; done; exec "$@"' sh "$@" <&3 3<&- &
 inside=$!
 until [ "$(readlink /proc/$inside/ns/user)" != "$(readlink /proc/self/ns/user)" ]; do sleep 0.01; done
-# shellcheck disable=SC2086,SC2015 # each map is several words, and either program may fail
+# shellcheck disable=SC2086,SC2015 # the id maps must split into words; kill must run if either program fails
 newgidmap $inside $gids && newuidmap $inside $uids || { kill $inside; exit 1; }
 wait $inside

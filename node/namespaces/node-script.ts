@@ -10,7 +10,7 @@ export interface NodeNamespaces {
   readonly name: string;
   /** the name of the cluster's cgroups */
   readonly cgroup: string;
-  /** the folder of the init process */
+  /** the working folder of the node's init process */
   readonly folder: string;
   /** the folder that holds the node's private /var/lib/kubelet, /tmp and so on; see `ownFolders` */
   readonly files: string;
@@ -18,20 +18,20 @@ export interface NodeNamespaces {
   readonly kept: readonly string[];
   /** the node's addresses, one for each IP family */
   readonly addresses: readonly string[];
-  /** a range for each family, with a comma between them */
+  /** one CIDR for each IP family, separated by a comma */
   readonly podCidr: string;
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
   /**
-   * a loopback range of this machine, such as `127.25.43.0/24`, that routes to Services inside the node too. If absent,
-   * all of 127.0.0.0/8 stays local to the node
+   * a loopback range, such as `127.25.43.0/24`, that leads to Services both on this machine and inside the node. If
+   * absent, all of 127.0.0.0/8 stays local to the node
    */
   readonly machineRange?: string;
   readonly nameserver: string;
   readonly mtu?: number | undefined;
 }
 
-/** Folders that a node replaces by its own, with their names below `files`. */
+/** Folders of which each node has a private version. The values are the names of those versions below `files`. */
 export const ownFolders: Readonly<Record<string, string>> = {
   '/var/lib/kubelet': 'kubelet',
   '/var/log': 'log',
@@ -54,8 +54,8 @@ const linkNode = readFileSync(new URL('./link-node.sh', import.meta.url), 'utf8'
 const prepareNode = readFileSync(new URL('./prepare-node.sh', import.meta.url), 'utf8');
 
 /**
- * Returns the commands for the node's side of its link, and for the routes from the outer network to the node and its
- * pods.
+ * Returns the `ip` commands for the node's veth link: `inside` sets up the node's end, and `outside` routes from the
+ * outer network namespace to the node and its pods.
  */
 function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: NodeNamespaces): {
   outside: string[];

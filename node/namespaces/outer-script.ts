@@ -10,15 +10,15 @@ export interface OuterNamespaces {
   /** the folder of the init process */
   readonly folder: string;
   /**
-   * the cluster and its nodes end when this file is deleted. The path is relative to `folder`, so that it does not
-   * match the state file of a new cluster at the same location
+   * the cluster and its nodes end when this file is deleted. The path is relative to `folder`, so that a new cluster's
+   * state file at the same absolute path does not keep the old cluster running
    */
   readonly stateFile: string;
   /** the name of the cluster's cgroups */
   readonly cgroup: string;
   /** folders in which nodes may write */
   readonly writable: readonly string[];
-  /** the commands that add the folders that nodes need and this machine lacks */
+  /** shell commands that create folders which nodes need but which are missing on this machine */
   readonly addMissing: readonly string[];
   /** the namespaces end after this time */
   readonly secondsMax?: number | undefined;
@@ -35,7 +35,7 @@ const checkSeconds = 5;
  */
 export function outerScript(options: OuterNamespaces): string {
   const { folder, stateFile, cgroup, writable, addMissing, toProtect, apiAddresses, secondsMax } = options;
-  // sort the writable folder that contains `folder` last: mounting it back hides the temporary mounts in `kept/`
+  // the writable folder that contains `folder` comes last, because restoring its mount hides the mounts in `kept/`
   const kept = outermost(writable).sort((a, b) => Number(isBelow(folder, a)) - Number(isBelow(folder, b)));
   return [
     begin(),

@@ -38,7 +38,7 @@ export function idMap(own: number, ranges: readonly IdRange[]): [inside: number,
 export interface OwnIds {
   readonly uid: number;
   readonly gid: number;
-  /** undefined if root is the only user inside */
+  /** the subordinate uids; undefined if there are none, so that root is the only user in the namespace */
   readonly uids: readonly IdRange[] | undefined;
   readonly gids: readonly IdRange[] | undefined;
 }
@@ -74,7 +74,7 @@ export function ownIds(): OwnIds {
   return { uid, gid, uids, gids };
 }
 
-/** Maps the users of a process' user namespace. Without subordinate ids and `newuidmap`, only root is mapped. */
+/** Writes the uid and gid maps of a process. Without subordinate ids and `newuidmap`, only root is mapped. */
 export async function mapIds(pid: number, { uid, gid, uids, gids }: OwnIds): Promise<void> {
   if (uids !== undefined && gids !== undefined) {
     try {

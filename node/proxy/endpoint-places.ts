@@ -11,7 +11,7 @@ export interface EndpointPlace {
   readonly isReady: boolean;
   /** true if it is terminating, but still answers */
   readonly isLeaving: boolean;
-  /** the nodes and zones in its hints */
+  /** the nodes and zones in its topology hints */
   readonly forNodes: readonly string[];
   readonly forZones: readonly string[];
 }
@@ -48,7 +48,7 @@ export function endpointPlaces(
   view: NodeView,
 ): EndpointPlace[] {
   const places = new Map<string, EndpointPlace>();
-  // Go writes empty lists as null
+  // `endpoints` and `ports` may be null, because Go writes empty lists that way
   for (const { addressType, endpoints, ports } of slices) {
     if (addressType !== family) continue;
     const port = ports?.find((each) => (each.name ?? '') === name && (each.protocol ?? 'TCP') === protocol)?.port;

@@ -37,7 +37,7 @@ export interface KernelServicesOptions {
   readonly log: Log;
 }
 
-/** Uses nftables rules, which keep working without this process. */
+/** Routes Services with nftables rules, which keep working without this process. */
 export class KernelServices implements ServiceBackend {
   readonly #run: RunNft;
   readonly #log: Log;
@@ -81,7 +81,7 @@ export class KernelServices implements ServiceBackend {
     return this.#run(hashProbe).then(
       () => true,
       (error: unknown) => {
-        const why = 'the kernel has no nft_hash, so UDP clients stay with endpoints that are gone';
+        const why = 'the kernel has no nft_hash, so UDP flows keep going to removed endpoints';
         this.#log.warn({ error: messageOf(error) }, why);
         return false;
       },

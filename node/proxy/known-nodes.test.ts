@@ -3,7 +3,7 @@ import type { Node } from '../../api/types/core-v1.ts';
 import { halvesOf } from '../cri/pod-addresses.ts';
 import { isSimulatedOn } from './known-nodes.ts';
 
-void t.test('endpoints of simulated pods are recognized in both families', async (t) => {
+void t.test('endpoints of simulated pods are recognized in both IP families', async (t) => {
   const podCIDRs = ['10.244.1.0/24', 'fd00:10:244:1::/64'];
   const status = { nodeInfo: { containerRuntimeVersion: 'kuorum://1' } };
   const node = { spec: { podCIDR: podCIDRs[0], podCIDRs }, status } as Node;

@@ -36,6 +36,6 @@ export function isSimulatedOn(node: Node | undefined, { addresses, targetRef }: 
   return isOwnRuntime(version) && podRangesOf(node).some(isSimulatedIn);
 }
 
-/** Returns the facts about a node that matter to Services, so that other changes can be ignored. */
+/** Serializes the node's fields that affect Service routing, so that changes to other fields can be ignored. */
 export const nodeFacts = (node: Node): string =>
   JSON.stringify([zoneOf(node), podRangesOf(node), node.status?.nodeInfo?.containerRuntimeVersion]);

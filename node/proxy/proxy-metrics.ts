@@ -6,7 +6,7 @@ import { DurationHistogram } from '../../base/metrics/duration-histogram.ts';
 import { histogram, metric, metricsContentType } from '../../base/metrics/metrics-text.ts';
 import { listenAt } from './health-servers.ts';
 
-/** The maximum number of changes per sync whose latency is measured. */
+/** Each sync measures the latency of at most this many changes. */
 const pendingMax = 1_000;
 
 export class ProxyMetrics {

@@ -25,7 +25,7 @@ export interface ConnectServer {
 const connectionsMax = 10_000;
 const headTimeoutMs = 10_000;
 
-/** Answers the client. The first line also contains the reason, because kube-apiserver shows only that line. */
+/** Sends an error response. The reason is also in the status line, because kube-apiserver shows only that line. */
 function answer(client: Socket, code: number, reason: string): void {
   const line = reason.replace(/[^\x20-\x7e]+/g, ' ');
   const body = `${line}\n`;
@@ -34,7 +34,7 @@ function answer(client: Socket, code: number, reason: string): void {
   );
 }
 
-/** Serves an HTTP proxy on a unix socket, which accepts only CONNECT. */
+/** Serves a CONNECT-only HTTP proxy on a unix socket. */
 export async function serveConnect({ socket, dial, passesUdp = false }: ConnectServerOptions): Promise<ConnectServer> {
   const server = createServer({ headersTimeout: headTimeoutMs }, (_request, response) => {
     response.writeHead(405, { allow: 'CONNECT', connection: 'close' }).end('only CONNECT is served here\n');

@@ -7,7 +7,7 @@ import { connectUnix } from '../../base/net/unix-socket.ts';
 import { targetText } from '../../base/net/connect-target.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
-/** The reason for a failed connection, as an answer to CONNECT. */
+/** A failed connection, with the HTTP status for the response to CONNECT. */
 export class DialError extends Error {
   override readonly name = 'DialError';
   /** 403 if the client may not use the address, 502 if nothing answers there, 504 after the time limit */
@@ -48,11 +48,11 @@ export function dial({ host, port }: Target, addresses?: readonly LookupAddress[
   return untilConnected(connect(options), targetText({ host, port }));
 }
 
-/** A header of CONNECT requests. `udp` requests a stream of datagrams. */
+/** A header of CONNECT requests. With the value `udp`, the tunnel carries datagrams. */
 export const protocolHeader = 'x-protocol';
 const headBytesMax = 16 * 1024;
 
-/** Resolves with the answer's first line. Data after its headers stays unread. */
+/** Resolves with the status line of the proxy's response. Data after the headers stays unread. */
 function readHead(socket: Socket): Promise<string> {
   return new Promise((resolve, reject) => {
     let head = Buffer.alloc(0);

@@ -16,8 +16,8 @@ export interface Router {
 }
 
 /**
- * Connects a node's network with the machine: the kubelet reaches the API servers, and they reach the node, its pods
- * and Services. This process must be in the node's network.
+ * Connects a node's network with the machine: the kubelet can reach the API servers, and they can reach the node, its
+ * pods and Services. This process must run in the node's network namespace.
  */
 export async function startNodeRouter({ runDir, name, apiPort }: NodeRouterOptions): Promise<Router> {
   const addresses = [{ host: '127.0.0.1', port: apiPort }];

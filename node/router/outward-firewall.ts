@@ -54,8 +54,8 @@ async function setIptables(family: IpFamily, inside: readonly string[]): Promise
 }
 
 /**
- * Redirects outbound TCP connections from this process' network to the listeners of `outward-relay.ts`, except those to
- * `inside`, which are ranges of this family. The error names the missing program or feature.
+ * Redirects the outbound TCP connections of this network namespace to the listeners of `outward-relay.ts`. Connections
+ * to the CIDRs in `inside` are exempt. On failure, the error names the missing program or kernel feature.
  */
 export async function redirectOutward(family: IpFamily, inside: readonly string[]): Promise<void> {
   const byNft = isInstalled('nft') ? await run('sh', ['-c', nftFromInput], nftRules(family, inside)) : undefined;

@@ -9,7 +9,7 @@ export interface Images {
   list(): Promise<readonly StoredImage[]>;
   remove(reference: string): Promise<void>;
   pull(reference: string, auth?: PullAuth): Promise<StoredImage>;
-  /** Keeps the layers of an image, even after it is removed, until `release`. */
+  /** Keeps an image's layers on disk until `release(owner)`, even if the image is removed before that. */
   use(owner: string, id: string): Promise<void>;
   release(owner: string): Promise<void>;
   usedBytes(): Promise<number>;

@@ -6,7 +6,7 @@ import { isInitialUserNamespace, ownIds } from './id-ranges.ts';
 
 const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 
-/** Reads the limits of this process. Its containers cannot get more. */
+/** Reads the privileges and kernel features that this process has. Its containers cannot get more than these. */
 export async function machineLimits(): Promise<MachineLimits> {
   const status = await textOf('/proc/self/status');
   const capabilities = capabilitiesIn(/^CapEff:\s*(\w+)/m.exec(status)?.[1] ?? '0');

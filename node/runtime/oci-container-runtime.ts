@@ -27,7 +27,7 @@ export interface OciContainerRuntimeOptions {
   readonly images: Images;
   /** default: the best one that works on this machine */
   readonly oci?: OciRuntime;
-  /** `own`: a network namespace that only pods are in; `current`: the one of this process, which gets a bridge */
+  /** where the pods' bridge is: in a separate network namespace (`own`), or in that of this process (`current`) */
   readonly network: 'own' | 'current';
   readonly podCidr?: string;
   /** where to serve exec, attach and port-forward for clients outside this process's network namespace */
@@ -73,7 +73,7 @@ export class OciContainerRuntime {
     this.#hostPorts = parts.hostPorts;
   }
 
-  /** Opens the runtime and takes over the pods and containers of an earlier one in the same folder. */
+  /** Opens the runtime and adopts the pods and containers that an earlier runtime left in the same folder. */
   static async open(options: OciContainerRuntimeOptions): Promise<OciContainerRuntime> {
     const { folder, images, clock, log, podCidr = '' } = options;
     await makeTraversable(folder);

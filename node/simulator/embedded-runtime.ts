@@ -48,8 +48,8 @@ export interface EmbeddedRuntimeOptions {
 }
 
 /**
- * How long a simulated program keeps running after its input ends, so that a client that retries with a second protocol
- * gets the same answer.
+ * How long a simulated program keeps running after its stdin ends. The delay lets a client that retries its attach with
+ * another streaming protocol get the same error.
  */
 const inputEndsAfterMs = 1000;
 export const containersMax = 10_000;
@@ -110,7 +110,7 @@ export class EmbeddedRuntime {
     this.#file.changed();
   }
 
-  /** Stops the simulation and writes the state. Running containers continue when it opens again. */
+  /** Stops the simulation and writes the state. Running containers continue after the next `open`. */
   async close(): Promise<void> {
     for (const cancel of this.#timers.values()) cancel();
     this.#timers.clear();
@@ -160,7 +160,7 @@ export class EmbeddedRuntime {
     return id;
   }
 
-  /** Resumes a pod with its addresses and containers. A program that exits by itself starts from the beginning. */
+  /** Recreates an earlier pod with its addresses and containers. Programs with a fixed run time start over. */
   resume(pod: EarlierPod): void {
     const { sandbox, containers } = recordsOf(pod, this.images, this.nowMs);
     this.sandboxes.set(sandbox.id, sandbox);
@@ -309,8 +309,8 @@ export class EmbeddedRuntime {
   }
 
   /**
-   * Releases a stopped sandbox's addresses, except those that a ready sandbox has too. That can happen after a pod was
-   * resumed with its old address.
+   * Releases a stopped sandbox's addresses, unless a ready sandbox uses them too. Two sandboxes can share an address
+   * after a pod was resumed with its old address.
    */
   #release(sandbox: SandboxRecord): void {
     const used = [...this.sandboxes.values()].filter(({ state }) => state === sandboxState.ready).flatMap(addressesOf);

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Image } from '../cri/types.ts';
 
-/** The reported size of every image, because the embedded runtime stores none. */
+/** The made-up size that is reported for every image. The embedded runtime stores no image data. */
 const imageSizeBytes = 1_000_000;
 
 /** Returns containerd's form of a name: `nginx` → `docker.io/library/nginx:latest`. A digest is kept. */

@@ -109,7 +109,7 @@ void t.test('a container is created, runs, prints, stops on SIGTERM and is remov
   const sandbox = await client.call('PodSandboxStatus', { podSandboxId });
   t.equal(sandbox.status.network?.ip, '10.1.2.2');
   const printed = (): Promise<string> => readFile(join(logs, 'c/0.log'), 'utf8').catch(() => '');
-  await eventually('it printed', async () => (await printed()) !== '');
+  await eventually('the container has written its log', async () => (await printed()) !== '');
   await client.call('StopContainer', { containerId, timeout: 30 });
   t.hasStrict(await statusOf(client, containerId), { state: containerState.exited, exitCode: 143, reason: 'Error' });
   t.match(await printed(), /^\S+Z stdout F hello\n$/);
@@ -119,7 +119,7 @@ void t.test('a container is created, runs, prints, stops on SIGTERM and is remov
   await client.call('RemovePodSandbox', { podSandboxId });
 });
 
-void t.test('StopContainer kills a container that ignores SIGTERM after the timeout', async (t) => {
+void t.test('after the timeout, StopContainer kills a container that ignores SIGTERM', async (t) => {
   const { client, dataDir } = await runtimeIn(t, '10.1.2.0/24');
   const sandbox = sandboxConfig('a', dataDir, { 'kuorum.dev/simulate': 'term=ignore' });
   const { containerId } = await start(client, sandbox, containerConfig('c', ['server']));
@@ -138,7 +138,7 @@ void t.test('events report each change with the state of the whole pod', async (
       if (isContainer && event.containerEventType === containerEventType.stopped) break;
     }
   })();
-  await client.call('Version', {}); // ensures that the stream's call is sent before the next calls
+  await client.call('Version', {}); // a round trip, so that the event stream is open before the next calls
   await start(client, sandboxConfig('a', dataDir), containerConfig('c', ['sh', '-c', 'exit 7']));
   await reading;
   abort.abort();
@@ -168,7 +168,7 @@ void t.test('sandboxes and containers continue after a restart of the runtime', 
   t.equal(status.status.network?.ip, '10.1.2.3', 'the address of the first pod stays taken');
 });
 
-void t.test('addresses run out, with an error that names the range', async (t) => {
+void t.test('when pod addresses run out, the error names the range', async (t) => {
   const { client } = await runtimeIn(t, '10.1.2.0/30');
   await client.call('RunPodSandbox', { config: sandboxConfig('a', '') });
   const error = await client.call('RunPodSandbox', { config: sandboxConfig('b', '') }).catch((e: unknown) => e);

@@ -8,7 +8,7 @@ const streamed: Readonly<Record<string, string>> = {
   PortForward: 'port-forward',
 };
 
-/** Returns the error for a method that needs a process. */
+/** Returns the error for a CRI method that the simulator cannot serve, because it runs no real processes. */
 export function unsupported(name: string): GrpcError {
   const what = streamed[name];
   const why =

@@ -47,8 +47,7 @@ function leaveJoint(current: Configuration): Configuration {
 }
 
 function simpleChange(current: Configuration, changes: readonly ConfChangeSingle[]): Configuration {
-  if (isJoint(current))
-    throw new ConfChangeError('the configuration is joint; no simple change is possible until it is left');
+  if (isJoint(current)) throw new ConfChangeError('the configuration is joint; leave it before making a simple change');
   const draft = draftOf(current);
   applyChanges(draft, changes);
   const added = [...draft.incoming].filter((id) => !current.incoming.has(id)).length;

@@ -7,7 +7,7 @@ const earlyAttemptsMax = 8;
 /** The number of quick retries if the campaign after an election timeout fails. */
 const retriesAfterTimeout = 3;
 /**
- * Members start early campaigns this many steps apart, in the order of their ids (their "rank"). So each can collect
+ * Members start early campaigns this many countdown steps apart, in id order (their "rank"). So each can collect
  * its pre-votes before the next one starts.
  */
 const stepsPerRank = 3;
@@ -74,7 +74,7 @@ export class ElectionTimer {
     this.#planAfterGrace();
   }
 
-  /** Plans the next early campaign after a failed one, up to the limit. */
+  /** Schedules the next early campaign after a failed one, if any attempts are left. */
   retryEarly(): void {
     this.#graceTicksLeft = 0;
     this.#earlySteps = this.#steps * 2 ** Math.min(backoffMax, Math.max(0, this.#attempts - 1));
@@ -86,8 +86,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Gives a running election a full timeout, because each vote waits for a disk write. Only
-   * `retryEarly` shortens the wait.
+   * Lets an election in progress take a full election timeout, because each vote needs a disk write. Only `retryEarly`
+   * cuts that timeout short.
    */
   awaitElection(): void {
     this.elapsed = 0;
@@ -129,8 +129,8 @@ export class ElectionTimer {
   }
 
   /**
-   * True during the leader's lease: until the minimum election timeout has passed, no member votes for another
-   * candidate (thesis, section 4.2.3).
+   * True during the leader's lease: for the minimum election timeout after hearing from the leader, a member votes for
+   * no other candidate (thesis, section 4.2.3).
    */
   get withinLease(): boolean {
     return this.elapsed < this.#electionTicks;

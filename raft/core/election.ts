@@ -7,8 +7,8 @@ export type Campaign = 'pre-election' | 'election' | 'transfer';
 const transferReason = 'leadership transfer';
 
 /**
- * True if the leader itself requested this campaign, so leases do not block it. The reason may have
- * details after the prefix.
+ * True if the vote request is part of a leadership transfer, so the leader's lease does not block it. Details may
+ * follow the prefix in `context`.
  */
 export const overridesLeases = ({ context }: Message): boolean => context?.startsWith(transferReason) === true;
 
@@ -17,7 +17,7 @@ const reasonOfContext = (context: string | undefined): string => context ?? 'ele
 /** Campaigns, unless that would be useless or unsafe. Returns whether it did. */
 export function maybeCampaign(raft: Raft, reason: string, transfer = false): boolean {
   if (raft.role === 'leader' || !raft.isPromotable || hasUnappliedConfChange(raft)) return false;
-  // Wait until our vote is on disk. A new campaign needs another write, so on a slow disk no election would finish.
+  // Wait until our vote is on disk. Otherwise, on a slow disk, each campaign would be cut short by the next one.
   if (!transfer && raft.isSavingVote) return false;
   if (!transfer && raft.stalls.abstains) return false;
   raft.campaignReason = reason;
@@ -45,7 +45,7 @@ function campaign(raft: Raft, kind: Campaign): void {
     becomePreCandidate(raft, reason);
     // A pre-vote asks about the next term without entering it.
     requestVotes(raft, 'pre-vote', raft.term + 1, reason);
-    // A disconnected leader counts as a refusal. So we notice at once that we cannot win, and retry sooner.
+    // Count a disconnected leader as a refusal, so that we notice a lost pre-vote without a timeout and retry sooner.
     if (raft.closedLeader !== '') raft.tracker.recordPreVote(raft.closedLeader, false);
     countPreVote(raft, raft.id, true);
     return;
@@ -97,8 +97,8 @@ export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Messag
 
 /**
  * After its timeout, a candidate asks for pre-votes again but still counts late votes, so an election succeeds even if
- * disks are slower than the timeout. It cannot lead the same term twice: becoming leader, becoming follower and
- * restarting all remove its own vote from the count.
+ * disks are slower than the timeout. A member still cannot become leader twice in one term: becoming leader, becoming
+ * follower and restarting all remove its own vote from the count.
  */
 export function handleVoteResponse(raft: Raft, { from, reject }: Message): void {
   if (from === raft.id && raft.isSavingVote) {
@@ -112,8 +112,8 @@ export function handleVoteResponse(raft: Raft, { from, reject }: Message): void 
 }
 
 /**
- * Sections 5.2 and 5.4.1.
- * Learners answer too, because a configuration that they do not know yet may have made them voters.
+ * Answers a vote or pre-vote request (Raft paper, sections 5.2 and 5.4.1). Learners answer too, because they may have
+ * been promoted without knowing it yet.
  */
 export function handleVoteRequest(raft: Raft, message: Message): void {
   const isPreVote = message.type === 'pre-vote';
@@ -163,9 +163,9 @@ function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
 /**
  * Vote requests and refusals carry the sender's commit index, which is valid in any term. Some groups cannot elect a
  * leader without it, because a member uses a new configuration only once it knows that the entry is committed:
- * - a removed member that missed its removal stops asking for votes;
- * - a leader that removed itself may still be counted as a voter, and refuses because its log is longer (in the thesis,
- *   section 4.2.2, such a leader continues to lead);
+ * - a removed member that missed its removal would keep asking for votes;
+ * - a leader that removed itself may still be counted as a voter, and denies its vote as its log is longer (in the
+ *   thesis, section 4.2.2, such a leader continues to lead);
  * - a learner that does not know of its promotion may have the longest log, and then no other member can be elected.
  */
 export function learnCommitted(raft: Raft, { commit, commitTerm }: Message): void {
@@ -176,7 +176,7 @@ export function learnCommitted(raft: Raft, { commit, commitTerm }: Message): voi
 
 const responseType = (message: Message): MessageType => (message.type === 'pre-vote' ? 'pre-vote-resp' : 'vote-resp');
 
-/** Remembers why a candidate campaigns, to explain the change of leader it may bring. */
+/** Remembers why a candidate campaigns, so that we can report the reason if it becomes leader. */
 export function noteCandidacy(raft: Raft, message: Message): void {
   raft.noteCandidacy(message.term, message.from, reasonOfContext(message.context));
 }

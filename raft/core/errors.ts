@@ -3,7 +3,7 @@ export class LogCompactedError extends Error {
   override name = 'LogCompactedError';
 }
 
-/** The requested log position is beyond the end. */
+/** The requested log position is beyond the end of the log. */
 export class LogUnavailableError extends Error {
   override name = 'LogUnavailableError';
 }

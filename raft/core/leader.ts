@@ -18,7 +18,7 @@ export function handleAppendResponse(raft: Raft, message: Message): void {
 
 /**
  * Finds the next entry to probe.
- * The follower has skipped entries that cannot match ours; we skip our entries that cannot match the follower's.
+ * The follower's hint skips its entries that cannot match ours. We then skip our entries that cannot match the hint.
  *
  *     index     1 2 3 4 5 6 7 8 9
  *     leader    1 3 3 3 5 5 5 5 5      append after (9, t5) is refused
@@ -59,7 +59,7 @@ export function handleHeartbeatResponse(raft: Raft, message: Message): void {
   if (message.context !== undefined) confirmRound(raft, message.context, message.from);
 }
 
-/** Messages in flight are probably lost, so the leader probes the peer's log again. */
+/** Messages in flight to an unreachable peer are probably lost, so the leader probes its log again. */
 export function handleUnreachable(raft: Raft, peer: NodeId): void {
   const progress = raft.tracker.progress.get(peer);
   if (raft.role === 'leader' && progress?.state === 'replicate') progress.becomeProbe();
@@ -107,7 +107,7 @@ export function tickLeader(raft: Raft): void {
 }
 
 /**
- * Counts a tick for each follower that lacks entries. A follower is "starved" if for a long time it has answered
+ * Increments `starvedTicks` of each follower that is behind. A follower is "starved" if for a long time it has answered
  * heartbeats but received no appends. A follower with a slow disk does receive appends, so it is not starved. Returns
  * true if the starved followers form a quorum, so that they could elect a leader by themselves.
  */

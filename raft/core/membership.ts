@@ -14,7 +14,7 @@ const leaveJointData = encodeConfChange({ transition: 'auto', changes: [], data:
 
 /** Called when the change's entry is applied. The new configuration takes effect on this member. */
 export function applyConfChange(raft: Raft, change: ConfChange): ConfState {
-  // The entry was handed out before a snapshot arrived. The snapshot's configuration already includes or supersedes it.
+  // A snapshot arrived while this entry waited to be applied. Its configuration includes or supersedes the change.
   if (raft.log.unstable.snapshot) return confStateOf(raft.tracker.configuration);
   const configuration = changeConfiguration(raft.tracker.configuration, change);
   raft.tracker.switchTo(configuration, raft.log.lastIndex);
@@ -55,6 +55,6 @@ export function appliedTo(raft: Raft, index: number): void {
   if (raft.campaignOnceApplied) handleTimeoutNow(raft);
   if (raft.role !== 'leader' || !raft.tracker.configuration.autoLeave || raft.log.applied < raft.pendingConfIndex)
     return;
-  // If the uncommitted tail is full, the append fails and is retried after the next applied entry.
+  // If uncommitted entries are at their size limit, the append fails and is retried after the next applied entry.
   if (appendAsLeader(raft, [{ type: 'conf-change', data: leaveJointData }])) raft.pendingConfIndex = raft.log.lastIndex;
 }

@@ -5,7 +5,7 @@ import type { Message, MessageType, NodeId } from './types.ts';
 /**
  * Messages that must wait for our disk write, because their receivers rely on our log or vote being durable. Besides
  * acknowledgements and votes, these include vote requests: a request describes our log, and voters rely on that
- * description. If we crashed and lost the unsynced tail after receiving such a vote, we could win the election without
+ * description. If we crashed and lost the unsynced tail after sending the request, we could win the election without
  * all committed entries (sections 5.2 and 5.4.1).
  */
 const waitsForDisk: ReadonlySet<MessageType> = new Set(['app-resp', 'vote', 'vote-resp']);
@@ -24,7 +24,7 @@ export class Outbox {
     return this.#now.length === 0 && this.#afterAppend.length === 0;
   }
 
-  /** `from` is filled in, unless the message is forwarded for another member. */
+  /** Queues a message. Sets `from` to our id, unless we forward the message on behalf of another member. */
   send(message: UnsentMessage): void {
     const queue = waitsForDisk.has(message.type) ? this.#afterAppend : this.#now;
     queue.push(wholeMessage(message, this.#self));

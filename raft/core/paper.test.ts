@@ -5,8 +5,8 @@ import { renderMessage } from './testing/render.ts';
 import type { Entry, Message, MessageType, Term } from './types.ts';
 
 /**
- * The rules of the Raft paper (extended version) for one member, by section. Pre-vote and check-quorum are the
- * thesis's additions and are off here.
+ * Tests one member against the rules of the extended Raft paper. Titles start with the paper's section number. Pre-vote
+ * and check-quorum come from Ongaro's thesis, not the paper, so they are off by default here.
  */
 const paperConfig: MemberConfig = { ...defaultMemberConfig, preVote: false, checkQuorum: false };
 
@@ -215,7 +215,7 @@ void t.test('5.3: a follower refuses an append that does not match its log, with
 void t.test('5.3: a follower replaces conflicting entries with the leader’s', (t) => {
   const cases: [name: string, index: number, logTerm: number, entries: Entry[], terms: number[]][] = [
     ['conflict at the end', 2, 2, [entry(3, 3)], [1, 2, 3]],
-    ['conflict before', 1, 1, [entry(2, 3), entry(3, 4)], [1, 3, 4]],
+    ['conflict at an existing entry', 1, 1, [entry(2, 3), entry(3, 4)], [1, 3, 4]],
     ['the first entry again, no conflict', 0, 0, [entry(1, 1)], [1, 2]],
     ['all entries conflict', 0, 0, [entry(1, 3)], [3]],
   ];
@@ -274,7 +274,7 @@ void t.test('5.4.2: a leader commits by counting replicas only for entries of it
   t.end();
 });
 
-void t.test('6: members refuse votes soon after a leader’s heartbeat', (t) => {
+void t.test('6: a member ignores vote requests if it has recently had a heartbeat', (t) => {
   const subject = new Subject({ log: [1], config: { checkQuorum: true } });
   subject.receive('heartbeat', '2', 1);
   t.strictSame(subject.receive('vote', '3', 5, { index: 9, logTerm: 4 }), []);

@@ -3,7 +3,7 @@ import { maxPendingReads } from './read-only.ts';
 import { broadcastHeartbeat } from './sending.ts';
 import type { LogIndex, Message, NodeId, Refusal } from './types.ts';
 
-/** Section 8: record the commit index, confirm that we still lead, then respond. */
+/** A linearizable read (Raft paper, section 8): record the commit index, confirm that we still lead, then respond. */
 export function handleReadIndexAsLeader(raft: Raft, message: Message): Refusal | undefined {
   if (message.context === undefined) return undefined;
   if (raft.hasCommittedInTerm) return startRead(raft, message.from, message.context);

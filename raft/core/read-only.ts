@@ -13,10 +13,10 @@ export interface ReadRequest {
 export const maxPendingReads = 4096;
 
 /**
- * Reads that wait for proof that we still lead (section 8): a quorum must answer a heartbeat with the number of the
- * read's round. A response to a later round also proves earlier ones, so a confirmed read releases all reads before it.
- * We number the rounds ourselves. If we used the request's context instead, late responses to the first copy of a
- * repeated request would confirm the second one.
+ * Reads that wait for proof that we still lead (Raft paper, section 8). Each read gets a round number, and a quorum
+ * must answer a heartbeat that carries it. A response to a later round also proves earlier ones, so a confirmed read
+ * releases all reads before it. The request's context cannot replace the round number: late responses to a request
+ * would then confirm its retry.
  */
 export class ReadOnly {
   readonly #pending = new Map<string, { request: ReadRequest; acks: Set<NodeId> }>();
@@ -34,7 +34,7 @@ export class ReadOnly {
     return round;
   }
 
-  /** Adds `from` to the members that confirmed the round and returns them; undefined if no read waits for it. */
+  /** Records that `from` confirmed the round. Returns all members that did; undefined if the round is not pending. */
   acknowledge(round: string, from: NodeId): ReadonlySet<NodeId> | undefined {
     const acks = this.#pending.get(round)?.acks;
     acks?.add(from);

@@ -77,8 +77,7 @@ export function becomeLeader(raft: Raft): void {
     own.becomeReplicate();
     own.recentActive = true;
   }
-  // The log's tail may contain a configuration change, so the leader applies the whole tail before proposing another
-  // change.
+  // Unapplied entries may include a configuration change, so the leader accepts no new one until all are applied.
   raft.pendingConfIndex = raft.log.lastIndex;
   const appended = appendAsLeader(raft, [{ type: 'normal', data: emptyData }]);
   assert(appended, 'no size limit applies to the empty entry of a new term');

@@ -1,12 +1,12 @@
 /** A leader steps down when a majority has received none of its appends for this many election timeouts. */
 const stalledTimeouts = 2;
 /**
- * After stepping down, it does not campaign for this many election timeouts, times the number of its recent stalls (at
- * most `doublingsMax`). The pause is long because members with slow disks need longer to elect a leader.
+ * After stepping down, a leader does not campaign for this many election timeouts per recent stall (counting at most
+ * `doublingsMax` stalls). The pause is long because members with slow disks need longer to elect a leader.
  */
 const abstainedTimeouts = 5;
 /**
- * A stall may only mean that the links are slow.
+ * The cause of a stall may just be slow links.
  * So each stall doubles the time that the leader waits before it steps down again, at most this many times. The wait is
  * reset after `rememberedTimeouts` election timeouts without a stall.
  */

@@ -18,13 +18,13 @@ import { becomeFollower } from './roles.ts';
 import { handleTransferAsFollower, handleTransferAsLeader } from './transfer.ts';
 import type { Message, MessageType, Refusal, Role } from './types.ts';
 
-/** Returns the reason if it drops a request. */
+/** A handler that drops a request returns the reason. */
 type Handler = (raft: Raft, message: Message) => Refusal | undefined | void;
 type Handlers = Partial<Record<MessageType, Handler>>;
 
 const voteRequests: Handlers = { vote: handleVoteRequest, 'pre-vote': handleVoteRequest };
 
-/** Wraps a handler for a message from our term's leader: this member first becomes its follower. */
+/** Wraps a handler so that this member first becomes a follower of the sender, which is the current term's leader. */
 const concede =
   (handle: Handler): Handler =>
   (raft, message) => {
@@ -94,7 +94,7 @@ function admitHigherTerm(raft: Raft, message: Message): boolean {
   const isPreVote = message.type === 'pre-vote';
   if (isPreVote || message.type === 'vote') {
     if (raft.holdsLease && !overridesLeases(message)) {
-      // We still hear the leader, so no candidate may disturb it (section 6, last part).
+      // We heard from the leader recently, so no candidate may depose it (section 6, last part).
       // A pre-vote is rejected explicitly, and a vote request is ignored.
       if (isPreVote) rejectVote(raft, message);
       return false;
@@ -116,8 +116,8 @@ function answerLowerTerm(raft: Raft, message: Message): void {
     // A pre-candidate never enters a higher term, so it learns our term only from this rejection.
     rejectVote(raft, message);
   } else if (message.type === 'app' || message.type === 'heartbeat') {
-    // Tell the outdated leader our term, so that it steps down. If leases make the others ignore our vote requests,
-    // this response is the only way for that leader to learn our term.
+    // Tell the outdated leader our term, so that it steps down. Members that still hear from that leader ignore our
+    // vote requests, so this response may be its only way to learn our term.
     if (raft.config.preVote || raft.config.checkQuorum) {
       raft.outbox.send({ type: 'app-resp', to: message.from, term: raft.term, index: 0 });
     }

@@ -93,16 +93,16 @@ export interface Message {
   readonly logTerm?: Term;
   readonly entries?: readonly Entry[];
   readonly commit?: LogIndex;
-  /** vote requests and refusals: the term of the entry at `commit`, so that members with that entry can commit it */
+  /** in vote requests and rejections: the term of the entry at `commit`. A receiver with that entry commits it */
   readonly commitTerm?: Term;
-  /** a refusal; in `heartbeat-resp`: no append has arrived since the last heartbeat */
+  /** true if the request is rejected. In `heartbeat-resp`: true if no append has arrived since the last heartbeat */
   readonly reject?: boolean;
   /** `app-resp` with `reject`: the last index at which the logs may agree; `logTerm` is the follower's term there */
   readonly rejectHint?: LogIndex;
   /**
-   * `read-index` and its response: the request's identity; `heartbeat` and its response: the leader's round for reads.
-   * `vote`: the reason; 'leadership transfer' makes voters ignore leases. `transfer-leader`: target and reason,
-   * with a space between; `timeout-now`: the reason.
+   * `read-index` and its response: the request's id. `heartbeat` and its response: the id of the round that confirms
+   * pending reads. `vote`: why the member campaigns; 'leadership transfer' makes voters ignore leases.
+   * `transfer-leader`: target and reason, with a space between; `timeout-now`: the reason.
    */
   readonly context?: string;
   /** `snap`: describes the snapshot; the driver sends its data */
@@ -132,13 +132,13 @@ export interface LeaderChange {
 }
 
 /**
- * The driver's work, in this order. Readys may overlap (the next may be taken while the disk works on this one), but
- * their writes reach the disk in the order of the Readys, and a Ready's `afterAppend` waits for its own writes and
- * those of all earlier Readys, even if it has none itself.
+ * A batch of work for the driver, to be done in the order below. The driver may take the next Ready while this one is
+ * being written, but must write Readys in order. It may deliver `afterAppend` only when the writes of this Ready (if
+ * any) and of all earlier Readys are durable.
  *
  * 1. send `messages` at once (a leader's appends and heartbeats may be sent before its own disk has finished);
  * 2. make `snapshot` durable, then `entries` and `hardState` in one write (fsync when `mustSync`);
- * 3. when durable: deliver `afterAppend`: those addressed to this node itself through `step`, the others over the wire;
+ * 3. once they are durable, deliver `afterAppend`: pass messages for this node to `step`, and send the others;
  * 4. apply `committed` in order (may start at once: they are already durable on a quorum; the driver must not apply an
  *    entry that it has not itself made durable).
  */
@@ -176,8 +176,8 @@ export interface RaftConfig {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   /**
-   * The ticks between heartbeats of an idle group; default: `heartbeatTicks`. It may be at most slightly more than half
-   * of `electionTicks`, so that a follower campaigns only after a heartbeat is really missing.
+   * The ticks between heartbeats of an idle group; default: `heartbeatTicks`. It must not exceed about half of
+   * `electionTicks`, so that a follower campaigns only if a heartbeat is lost, not if it is a little late.
    */
   readonly restingHeartbeatTicks?: number | undefined;
   readonly storage: LogStorage;
@@ -199,8 +199,9 @@ export interface RaftConfig {
    */
   readonly disableConfChangeValidation?: boolean;
   /**
-   * The leader sends a new commit index with its next entries, or when the driver calls `tellCommit`. Under load this
-   * saves half of the messages. The commit of a forwarded proposal or a configuration change is still sent at once.
+   * If true, the leader sends a new commit index only with its next entries, or when the driver calls `tellCommit`.
+   * Under load this saves half of the messages. The commit of a forwarded proposal or a configuration change is still
+   * sent at once.
    */
   readonly lazyCommit?: boolean;
 }
@@ -258,7 +259,7 @@ export interface RaftStatus {
 /** The core's whole API; implemented by the class `RawNode` in raw-node.ts. */
 export interface RawNodeApi {
   tick(): void;
-  /** the number of ticks (at least 1) until the first tick that can have an effect, if no other event comes first */
+  /** the number of ticks (at least 1) until the next heartbeat or timeout is due, unless another event comes first */
   readonly ticksAtRest: number;
   /**
    * Makes an idle leader send its next heartbeat now.
@@ -266,8 +267,8 @@ export interface RawNodeApi {
    */
   heartbeatAhead(): void;
   /**
-   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call counts down
-   * one step. At zero the member campaigns: for the first time after `peerClosed`, or again after a failed campaign.
+   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call advances a
+   * short countdown, which `peerClosed` or a failed campaign has started. When it ends, the member campaigns.
    */
   tickEarly(): void;
   readonly isElectingEarly: boolean;
@@ -275,14 +276,11 @@ export interface RawNodeApi {
   step(message: Message): void;
   campaign(reason: string): void;
   /**
-   * Reports that the connection to `peer` closed. Followers of that peer start an early pre-vote after a few ticks.
+   * Reports that the connection to `peer` closed. If that peer is our leader, a pre-vote starts after only a few ticks.
    * Call it after `step` for the last message from that connection. It has no effect without preVote and checkQuorum.
    */
   peerClosed(peer: NodeId): void;
-  /**
-   * 'dropped' without a leader, during a leadership transfer, or if the uncommitted tail is full; `refusal` tells the
-   * reason
-   */
+  /** 'dropped' without a leader, during a leadership transfer, or above `maxUncommittedBytes`; see `refusal` */
   propose(data: Uint8Array): 'accepted' | 'dropped';
   /** also 'dropped' while another change is not applied yet, or if the change is unsafe */
   proposeConfChange(change: ConfChange): 'accepted' | 'dropped';
@@ -312,9 +310,9 @@ export interface RawNodeApi {
   /** Returns the next Ready. You may take further ones before its writes are durable. */
   ready(): Ready;
   /**
-   * The entries of a Ready are durable in our own log (and readable through LogStorage); index and term are those of
-   * its last entry. Call it once for every Ready with entries, in their order, even if one fdatasync covered several of
-   * them.
+   * Reports that a Ready's entries are durable in our log (and readable through LogStorage); index and term are those
+   * of its last entry. Call it once for every Ready with entries, in their order, even if one fdatasync covered several
+   * of them.
    */
   appended(index: LogIndex, term: Term): void;
   /** the state machine has restored the snapshot at `index`, it is durable, and LogStorage begins after it */

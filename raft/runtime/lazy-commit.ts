@@ -4,7 +4,7 @@ import type { Wal } from './wal/wal.ts';
 
 /** how long a leader waits for new entries that can carry the commit index */
 const sendDelayMs = 2;
-/** how long the write of a commit index waits for new entries that it can be batched with */
+/** how long a new commit index may stay unwritten, so that it can share a WAL write with new entries */
 const unwrittenMs = 1_000;
 
 export interface LazyCommitHost {

@@ -10,9 +10,9 @@ const electionMs = 500;
 
 interface Case {
   readonly name: string;
-  /** the report of a surviving member that is not the old leader */
+  /** the reason for the change, as the former followers report it */
   readonly reason: RegExp;
-  /** the old leader's report, if it survives */
+  /** the reason that the old leader reports, if it survives */
   readonly own?: RegExp;
   readonly happens: (group: ToyGroup, leader: ToyNode) => Promise<void> | void;
 }
@@ -56,7 +56,7 @@ for (const { name, reason, own, happens } of cases) {
     const leader = await group.leader();
     await group.write(leader, 'before');
     await group.agreeOn('before');
-    // a busy machine may have had elections before
+    // on a busy machine there may have been earlier elections, so only later terms count
     const { term } = leader.member.status();
     const started = performance.now();
     await happens(group, leader);

@@ -8,7 +8,6 @@ import type { LogWindow } from './log/log-window.ts';
 import type { Recovered } from './log/recover.ts';
 import type { RaftNodeOptions } from './types.ts';
 
-/** The parts of a member. */
 export interface MemberParts {
   readonly options: RaftNodeOptions;
   readonly clock: Clock;

@@ -4,8 +4,8 @@ import type { NodeStatus } from './types.ts';
 import type { Wal } from './wal/wal.ts';
 
 /**
- * Builds the status without object spreads. Each request calls this several times, and an object with a fixed shape is
- * ten times as fast to create.
+ * Builds the status without object spreads. Each request calls this several times, and a plain object literal is ten
+ * times as fast to create.
  */
 export function nodeStatus(
   raft: RaftStatus,

@@ -106,8 +106,8 @@ void t.test('readBarrier covers all earlier writes, on any member', async (t) =>
     await group.write(leader, `value ${i}`);
     const follower = group.follower();
     const indexes = await Promise.all([follower.member.readBarrier(), follower.member.readBarrier()]);
-    t.ok(follower.machine.values.includes(`value ${i}`), 'the follower has applied it');
-    t.equal(indexes[0], indexes[1], 'reads that waited together shared a round');
+    t.ok(follower.machine.values.includes(`value ${i}`), 'the follower has applied the write');
+    t.equal(indexes[0], indexes[1], 'concurrent reads share one ReadIndex round');
   }
 });
 

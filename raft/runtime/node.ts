@@ -25,13 +25,13 @@ const limits = {
 } as const;
 
 /**
- * The interval of an idle group's heartbeats, as a share of the election timeout. It applies only if the timeout is too
- * short to align heartbeats with the process's other periodic work (see `idleHeartbeatMs`).
+ * The heartbeat interval of an idle Raft group, as a fraction of the election timeout. It applies only if the timeout
+ * is too short to align heartbeats with the process's other periodic work (see `idleHeartbeatMs`).
  */
 const restingShare = 1 / 3;
 /**
- * An idle leader sends heartbeats at the process's periodic wake-up. If the wake-up is this many ticks late, the core's
- * own heartbeat timer sends them instead.
+ * An idle leader sends heartbeats when the process wakes up for its periodic work. If the wake-up is this many ticks
+ * late, the core's own heartbeat timer sends them instead.
  */
 const beatSpareTicks = 2;
 
@@ -48,8 +48,8 @@ export interface RaftNodeHooks extends Partial<RaftPlatform> {
 
 /**
  * Starts a member: locks its data directory, reads the log, brings the state machine up to date, and listens for peers.
- * Rejects with a DataDirLockedError, WrongDataDirError, CorruptFileError or DiskError that says what to do, or if it
- * cannot listen on the peer URL. After a rejection, nothing stays open.
+ * Rejects if it cannot listen on the peer URL, or with a DataDirLockedError, WrongDataDirError, CorruptFileError or
+ * DiskError, whose message says what to do. After a rejection, nothing stays open.
  */
 export async function openRaftNode(options: RaftNodeOptions, hooks: RaftNodeHooks = {}): Promise<RaftMember> {
   const { clock, random, disk, startTransport } = { ...systemPlatform, ...hooks };

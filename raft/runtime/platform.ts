@@ -11,17 +11,17 @@ import type { PeerAddress, RaftNode } from './types.ts';
 
 /** All connections of one member to its peers. */
 export interface PeerTransport {
-  /** in the order of the listening URLs */
+  /** the bound port of each listen URL, in the same order */
   readonly ports: readonly number[];
-  /** counters by peer, if it keeps any */
+  /** traffic counters by peer, if the transport keeps any */
   readonly traffic?: RaftNode['peerTraffic'];
-  /** both connections to the peer are open */
+  /** true if the inbound and the outbound connection to the peer are both open */
   isUp(peer: NodeId): boolean;
   /** also disconnects from peers that are not in the list */
   setPeers(peers: readonly PeerAddress[]): void;
   /** never waits; drops messages that it cannot send, and calls `onUnreachable` */
   send(message: Message): void;
-  /** sends an image; resolves when it is durable at the peer */
+  /** resolves when the snapshot is durable at the peer */
   sendSnapshot(offer: Message, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   close(): Promise<void>;
 }

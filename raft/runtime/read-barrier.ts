@@ -1,7 +1,7 @@
 import type { LogIndex, ReadState } from '../core/types.ts';
 import { RaftUnavailableError } from './types.ts';
 
-/** The limit of waiting reads; further ones are refused. */
+/** The maximum number of waiting reads; further ones are refused. */
 const waitersMax = 100_000;
 
 /**
@@ -21,7 +21,7 @@ export interface ReadBarrierHost {
   appliedIndex(): LogIndex;
   leader(): string;
   nowMs(): number;
-  /** requests a turn, which calls `startRound` */
+  /** schedules a turn of the member's processing loop, which calls `startRound` */
   wake(): void;
 }
 
@@ -71,7 +71,7 @@ export class ReadBarrier {
     return waiter.promise;
   }
 
-  /** Called once per turn. */
+  /** Starts a round if reads are waiting and no round is in progress. The member's loop calls it once per turn. */
   startRound(): void {
     if (this.#round !== undefined || this.#collecting.length === 0) return;
     this.#round = { waiters: this.#collecting, contexts: new Set(), askedAtMs: 0 };

@@ -28,7 +28,7 @@ class StillClock implements Clock {
       if (this.#timer === timer) this.#timer = undefined;
     };
   }
-  /** `lateMs`: the process is stalled for this long, and then runs the due timers */
+  /** Advances the clock by `ms`. For the first `lateMs` of that time, the process is stalled and no timer fires. */
   pass(ms: number, lateMs = 0): void {
     const endMs = this.ms + ms;
     this.ms += lateMs;
@@ -81,7 +81,7 @@ void t.test('the tick count keeps up with the clock, even if the timer skips idl
   t.end();
 });
 
-void t.test('an idle member ticks with shared wake-ups, without its own timer', (t) => {
+void t.test('an idle member ticks on the periodic beat of the process, without its own timer', (t) => {
   let rest = 40;
   let beats = 0;
   const { clock, seen, ticker } = start({ ticksAtRest: () => rest, beatMs: 500, onBeat: () => beats++ });

@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 /**
  * Schedules a member's turns; a turn handles one Ready. A turn runs either at once or after all pending callbacks, but
  * never inside another turn.
- * Even an empty turn costs an event loop iteration, so callers wake it only when there is work.
+ * Even an empty turn costs an event loop iteration, so call `wake` only when there is work.
  */
 export class TurnScheduler {
   readonly #clock: Clock;

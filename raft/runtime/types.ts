@@ -16,12 +16,12 @@ export interface StateMachine {
    */
   apply(entries: readonly AppliedEntry[]): void | Promise<void>;
   /**
-   * A leader calls this before it appends a change, after all earlier changes are applied. Returning false refuses the
-   * change. An admitted change is applied, unless it is lost in a change of leader. The machine can detect a duplicate
-   * proposal by the change's id.
+   * A leader calls this before it appends a configuration change; all earlier ones are applied by then. Returning false
+   * refuses the change. An admitted change is applied, unless it is lost in a change of leader. The machine can detect
+   * a duplicate proposal by the change's id.
    */
   admitsConfChange?(change: ConfChange): boolean;
-  /** A configuration change was applied; `data` is the change's context. */
+  /** Called when a configuration change is applied. `change.data` is the context that its proposer attached. */
   applyConfChange(index: LogIndex, change: ConfChange, confState: ConfState): void;
   /**
    * Returns a consistent image of the state, at least as new as the last `apply`, in chunks of at most 1 MiB.
@@ -45,8 +45,8 @@ export interface PeerAddress {
 }
 
 /**
- * TLS for peer connections, which are plain text without it. If the settings name a CA, peers need a certificate from
- * that CA.
+ * The TLS settings for peer connections. Without them, the connections are unencrypted. If they name a CA, peers need a
+ * certificate from that CA.
  */
 export type TlsFiles = TlsSettings;
 
@@ -69,7 +69,7 @@ export interface RaftNodeOptions {
   readonly isRemoved?: (id: NodeId) => boolean;
   /** called when a peer says that this member was removed; may be called often */
   readonly onRemoved?: () => void;
-  /** further methods of the peer port */
+  /** gRPC methods to serve on the peer port besides those of Raft */
   readonly peerMethods?: readonly Method[];
   /** 'existing' joins a cluster: the member waits for its leader */
   readonly initialState: 'new' | 'existing';
@@ -79,7 +79,7 @@ export interface RaftNodeOptions {
   readonly heartbeatMs: number;
   /** default 1000 */
   readonly electionMs: number;
-  /** entries applied since the last snapshot before the log is cut; default 10,000 */
+  /** the log is compacted once this many entries were applied since the last snapshot; default 10,000 */
   readonly snapshotCount: number;
   /** entries that stay in the log for slow followers after a snapshot; default 5,000 */
   readonly catchUpEntries: number;
@@ -90,7 +90,7 @@ export interface RaftNodeOptions {
 
 /** A change of leader with its reason. `leader` is '' if the group lost its leader. */
 export interface LeaderRecord {
-  /** the kind and, after a colon, details: 'leadership transfer: disk stuck for 1004 ms' */
+  /** a category, a colon and details, for example 'leadership transfer: disk stuck for 1004 ms' */
   readonly reason: string;
   readonly atMs: number;
   readonly term: Term;
@@ -105,11 +105,11 @@ export interface NodeStatus extends RaftStatus {
   readonly recentLeaderChanges: readonly LeaderRecord[];
   /** the number of leaders seen since the start */
   readonly leaderChanges: number;
-  /** the number of leaders seen, by the kind of reason; there are only a few kinds */
+  /** `leaderChanges` by the category of `LeaderRecord.reason`; there are only a few categories */
   readonly leaderChangesByReason: ReadonlyMap<string, number>;
   /** the longest time between two heartbeats of one leader that this member heard as a follower */
   readonly heartbeatGapMaxMs: number;
-  /** the greatest delay of this process' timer, because of a long turn of the event loop or a busy CPU */
+  /** the longest time by which a Raft tick was late, for example because the event loop was blocked or the CPU busy */
   readonly tickLateMaxMs: number;
   /** the duration of the last fdatasync; `fsyncMaxMs` is the longest since the start */
   readonly fsyncLastMs: number;
@@ -138,7 +138,7 @@ export class RaftUnavailableError extends Error {
 /** A member of a Raft group: core, log, snapshots, transport and ticker. Implemented by `openRaftNode` in node.ts. */
 export interface RaftNode {
   readonly id: NodeId;
-  /** the same as in `status`, but faster */
+  /** a subset of `status()` that is cheaper to read */
   readonly standing: { readonly role: Role; readonly term: Term; readonly leader: NodeId };
   readonly peerTraffic: ReadonlyMap<NodeId, PeerTraffic>;
   /** Hands opaque bytes to the core. If they are committed, the StateMachine gets them through `apply`. */
@@ -160,7 +160,7 @@ export interface RaftNode {
   status(): NodeStatus;
   /** calls back after each change of leader or role */
   onLeaderChange(listener: (status: NodeStatus) => void): () => void;
-  /** the machine calls it when its durable state has advanced, so that the log can be cut */
+  /** the state machine calls this when its durable state has advanced, so that the log can be compacted */
   stateDurable(index: LogIndex): void;
   /** resolves with the error that ended the node, for example a broken disk or a corrupt log */
   readonly failed: Promise<Error>;

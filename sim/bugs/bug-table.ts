@@ -4,7 +4,7 @@ import type { Bug, Simulation } from './bug.ts';
 /** Returns the name under which the results of the bug-free build are recorded. */
 export const cleanName = (simulation: Simulation): string => `no-bug-${simulation}`;
 
-/** The result of the last hunt for a bug. */
+/** The result of the latest simulator runs that searched for one planted bug. */
 export interface HuntRecord {
   readonly simulation: Simulation;
   readonly seeds: number;
@@ -18,13 +18,13 @@ export interface HuntRecord {
 
 const intro = `# Deliberate bugs
 
-Planted bugs show that the checks of the [simulator](simulation.md) can fail. A bug is a piece of the product's source and its replacement
+Planted bugs show that the checks of the [simulator](simulation.md) can fail. Each bug is a find-and-replace edit of the product's source
 (\`sim/bugs\`). Only test builds contain it. Each build runs seeds 1, 2, 3, … until a check fails.
 
 | column   | meaning                                                                                                  |
 | -------- | -------------------------------------------------------------------------------------------------------- |
 | etcd     | the issue or pull request of etcd that had this bug                                                      |
-| run      | _cluster_: whole clusters, about 60 simulated seconds per seed; _core_: groups of \`raft/core\` alone, a dozen kinds per seed with 6,000 random events each, for features that the store never uses |
+| run      | _cluster_: whole clusters, about 60 simulated seconds per seed; _core_: only \`raft/core\`, to cover features that the store never uses; each seed runs a dozen kinds of Raft group for 6,000 random events each |
 | found by | the check that failed                                                                                    |
 | seeds    | how many seeds it took                                                                                   |
 
@@ -50,7 +50,7 @@ function summary(bugs: readonly Bug[], record: Readonly<Record<string, HuntRecor
   const most = Math.max(0, ...found.map(({ seeds }) => seeds));
   const lines = [
     `**The simulator finds ${found.length} of ${bugs.length} bugs**: ${within(1)} with the first seed, ${within(10)} within 10 seeds, ` +
-      `${within(100)} within 100, and the last one after ${most}.`,
+      `${within(100)} within 100, and the hardest after ${most}.`,
   ];
   for (const simulation of ['cluster', 'core'] as const) {
     const clean = record[cleanName(simulation)];

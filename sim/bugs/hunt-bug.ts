@@ -11,7 +11,7 @@ export interface HuntLimits {
   readonly simulation?: Simulation | undefined;
   /** the simulated time of each seed; undefined for the simulation's default */
   readonly seconds?: number | undefined;
-  /** a seed that takes longer in real time counts as a finding: the run hangs */
+  /** the real-time limit for one seed. A seed that exceeds it is reported as a hang, which counts as finding the bug */
   readonly seedTimeoutMs?: number;
 }
 
@@ -21,7 +21,7 @@ export interface Hunt {
   readonly simMs: number;
   /** includes the start of the process, but not the build */
   readonly realMs: number;
-  /** the checker that found it; undefined if none did */
+  /** the checker that found the bug; undefined if none did */
   readonly foundBy?: string | undefined;
   readonly text?: string | undefined;
 }

@@ -1,6 +1,6 @@
 import type { Bug } from './bug.ts';
 
-/** Mistakes in reads, changes of the configuration, snapshots, flow control and leadership transfer. */
+/** Bugs to inject into reads, configuration changes, snapshots, flow control and leadership transfer. */
 export const extensionBugs: readonly Bug[] = [
   {
     name: 'read-without-quorum',
@@ -16,7 +16,7 @@ export const extensionBugs: readonly Bug[] = [
   },
   {
     name: 'read-round-of-request',
-    what: 'rounds of heartbeats for reads use the id of the request, so late answers can confirm a repeated request',
+    what: 'ReadIndex heartbeat rounds reuse the id of the request, so late responses can confirm a repeated request',
     edits: [
       {
         file: 'raft/core/read-only.ts',
@@ -25,7 +25,7 @@ export const extensionBugs: readonly Bug[] = [
       },
     ],
     notFound:
-      'it takes a repeated request after an election, and a repeated answer after that; raft/testdata/read-index.txt finds it',
+      'it needs a duplicated request after an election, and then a duplicated response; raft/testdata/read-index.txt finds it',
   },
   {
     name: 'read-before-first-commit',
@@ -131,7 +131,7 @@ export const extensionBugs: readonly Bug[] = [
   },
   {
     name: 'snapshot-drops-tail',
-    what: 'a snapshot of entries that the follower already has deletes the acknowledged entries after them',
+    what: 'a follower that gets a snapshot of entries it already has drops the acknowledged entries after them',
     simulation: 'core',
     edits: [
       {

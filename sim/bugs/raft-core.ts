@@ -105,7 +105,7 @@ export const coreBugs: readonly Bug[] = [
   },
   {
     name: 'leader-acks-before-fsync',
-    what: 'a leader counts itself, applies and answers before its own fsync; as the only member, it is the quorum',
+    what: 'a leader counts its own copy before its fsync, so a sole member applies and answers too early',
     etcd: '14370',
     edits: [
       {
@@ -216,7 +216,7 @@ export const coreBugs: readonly Bug[] = [
   },
   {
     name: 'commit-by-refused-append',
-    what: 'a follower adopts the commit index of an append that does not fit its log',
+    what: 'a follower adopts the commit index of an append that does not match its log',
     edits: [
       {
         file: 'raft/core/follower.ts',

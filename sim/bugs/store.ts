@@ -85,7 +85,7 @@ export const storeBugs: readonly Bug[] = [
   },
   {
     name: 'repeated-under-a-new-number',
-    what: 'a member repeats a possibly lost proposal under a new number',
+    what: 'a member resends a possibly lost proposal with a new sequence number',
     edits: [
       {
         file: proposer,
@@ -143,7 +143,7 @@ export const storeBugs: readonly Bug[] = [
   },
   {
     name: 'lost-proposal-forgotten',
-    what: 'a member neither repeats nor fails a proposal that was lost with its leader, so the client hangs',
+    what: 'a member neither retries nor fails a proposal that was lost with its leader, so the client hangs',
     edits: [
       {
         file: proposer,

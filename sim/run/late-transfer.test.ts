@@ -1,4 +1,4 @@
-/** A timeout-now message reaches a process after a pause. The leader that sent it aborted the transfer long ago. */
+/** A paused member resumes and receives a timeout-now message for a transfer that the leader aborted long ago. */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
 import { inMacroTask } from '../simulator/testing/settle.ts';

@@ -116,8 +116,8 @@ export function addMember(env: FaultEnv): (() => void) | undefined {
 }
 
 /**
- * Chooses the member to remove. It prefers a member with a damaged disk: that one may never restart, so removing a
- * healthy member instead could leave too few for a quorum.
+ * Chooses the member to remove, preferring one with a damaged disk. Such a member may never restart, so removing a
+ * healthy member instead could lose the quorum.
  */
 function victim(env: FaultEnv, pick: number): SimMember | undefined {
   const [rotten] = env.rotten;
@@ -143,7 +143,7 @@ export function replaceMember(env: FaultEnv, pick: number): (() => void) | undef
 
 const canChange = (env: FaultEnv): boolean => env.sim.cluster.leader() !== undefined && !env.membershipBusy;
 
-/** Completes interrupted changes according to the cluster's own list. Returns false if no member can answer yet. */
+/** Finishes interrupted membership changes, based on the cluster's member list. False if no member answers yet. */
 export async function settleMembership(env: FaultEnv): Promise<boolean> {
   const { cluster } = env.sim;
   const list = await listMembers(env, Math.floor(env.sim.nowMs));

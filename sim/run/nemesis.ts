@@ -11,7 +11,7 @@ export const describeFault = ({ id, fault, atMs, untilMs }: PlannedFault): strin
 /** Begins and ends the faults of a schedule. */
 export class Nemesis {
   readonly #env: FaultEnv;
-  /** the faults that had a target, in order */
+  /** the faults that were injected, in order; a fault that finds no target is skipped */
   readonly happened: PlannedFault[] = [];
   #over = false;
 

@@ -12,7 +12,7 @@ const startedAtMs = performance.now();
 const elapsedS = (): number => (performance.now() - startedAtMs) / 1000;
 const rounded = (value: number): number => Math.round(value * 10) / 10;
 
-/** Sums up all seeds that have run, here and in other processes. */
+/** Aggregates the results of all finished seeds, from this process and from workers. */
 export class Progress {
   readonly totals: Counts = {};
   readonly failed: RunResult[] = [];
@@ -68,7 +68,7 @@ export class Progress {
   writeSummary(file: string): void {
     const { from, run } = this.#options;
     const cpuS = this.#cpuS();
-    // summaries are published, so they name the file without the machine's folders
+    // summaries are published, so remove the local directory from the file's path
     const args = process.argv.slice(2).map((arg) => arg.replace(file, basename(file)));
     const summary = {
       date: this.#startedAt,

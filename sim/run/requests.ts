@@ -28,7 +28,7 @@ export interface ClientState {
 export interface Drawn {
   readonly request: Request;
   readonly sorting?: Sorting;
-  /** the response to a compaction waits until the space is free */
+  /** for a compaction: the member responds only after it has removed the old revisions from its backend */
   readonly physical?: boolean;
 }
 
@@ -53,7 +53,7 @@ const compareResults = ['=', '!=', '<', '>'] as const;
 const compareTargets = ['value', 'version', 'create', 'mod', 'lease'] as const;
 const leaseTtlMaxS = 6;
 const leasesPerClientMax = 3;
-/** The share of long values. Long values make the store split snapshots, batches and responses into several parts. */
+/** The fraction of values that are long. These make the store split snapshots, batches and responses into parts. */
 const longValueChance = 0.04;
 /** A long value's length is the square of a random number below this, so most are far below the maximum. */
 const longValueRoot = 200;
@@ -239,7 +239,7 @@ export class RequestSource {
     return oldest + this.#random.below(Math.max(1, revision - oldest + 1));
   }
 
-  /** Often returns the revision of a delete, because a compaction must handle its tombstone with care. */
+  /** Picks a revision to compact to. It is often that of a delete, because a tombstone there is an edge case. */
   #compactTo(known: ClientState): number {
     const { lastDelete, compactRevision } = known;
     return lastDelete > compactRevision && this.#chance(0.4) ? lastDelete : this.#pastRevision(known);

@@ -16,7 +16,7 @@ import type { Counts } from './stats.ts';
 import { WatcherClient } from './watcher.ts';
 import { WorkloadClient } from './workload.ts';
 
-/** A violation with its description. The first one of a run is probably the cause. */
+/** A violation with its description. The first one of a run probably caused the others. */
 export interface RunViolation {
   /** 'invariant', 'member-failed', 'unhandled', 'check', 'liveness', or a checker's name */
   readonly kind: string;
@@ -32,7 +32,7 @@ export interface RunResult {
   readonly counts: Counts;
   /** a hash of all events, which is equal for equal runs */
   readonly fingerprint: string;
-  /** the faults that had a target */
+  /** the planned faults that found a target and were injected */
   readonly happened: readonly PlannedFault[];
 }
 

@@ -133,8 +133,8 @@ const plannedMax = 1000;
 const outages: ReadonlySet<FaultGroup> = new Set<FaultGroup>(['partitions', 'crashes', 'lag', 'pauses']);
 
 /**
- * Leaves out faults that would take away too many members at once, because a cluster that makes no progress for most of
- * a run tests little. `spareable` is how many members may be unavailable.
+ * Drops faults that would make too many members unavailable at once, because a cluster that makes no progress for most
+ * of a run tests little. `spareable` is how many members may be unavailable.
  */
 export function limitConcurrentOutages(planned: readonly PlannedFault[], spareable: number): PlannedFault[] {
   let away: PlannedFault[] = [];
@@ -158,7 +158,7 @@ export function drawSchedule(random: Random, { faults, meanGapMs, startMs, endMs
     let left = random.next() * total;
     const fault = faults.find((name) => (left -= faultPlans[name].weight) < 0) ?? faults[0]!;
     const [least, most] = faultPlans[fault].forMs;
-    // most faults are short, and some long
+    // squaring the random number favours short durations
     const untilMs = Math.min(endMs, atMs + least + (most - least) * random.next() ** 2);
     planned.push({ id: planned.length, fault, atMs, untilMs, pick: random.next(), strength: random.next() });
   }

@@ -1,5 +1,5 @@
 /**
- * A leader must step down if its appends reach no majority, but not if it only waits for disks or for a minority.
+ * A leader must step down if its appends do not reach a majority, but not if they only wait for slow disks.
  */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
@@ -9,8 +9,8 @@ import type { SimMember, Simulator } from '../simulator/types.ts';
 const seeds = Array.from({ length: 10 }, (_, i) => i + 1);
 
 /**
- * Begins the fault, and writes 3 kB through a follower.
- * Returns how long that took, and how often the term changed within `forMs`.
+ * Injects the fault, and writes 3 kB through a follower. Returns how long the write took, and how often the term
+ * changed within `forMs`.
  */
 const writeDuring = (
   seed: number,
@@ -61,14 +61,14 @@ void t.test('a leader that loses large messages is not re-elected repeatedly if 
   }
 });
 
-void t.test('a leader stays if only one follower misses its large messages', async (t) => {
+void t.test('a leader is not replaced if only one follower misses its large messages', async (t) => {
   for (const seed of seeds) {
     const outcome = await writeDuring(seed, (sim, leader, others) => loseLarge(sim, leader, others.slice(0, 1)));
     t.hasStrict(outcome, { isReplaced: false, terms: 0 }, `seed ${seed}`);
   }
 });
 
-void t.test('a leader stays while the disks of all followers are slow', async (t) => {
+void t.test('a leader is not replaced while the disks of all followers are slow', async (t) => {
   for (const seed of seeds) {
     const outcome = await writeDuring(seed, (_sim, _leader, others) => {
       for (const { disk } of others) disk.slowSyncs(6000, Infinity);
@@ -77,7 +77,7 @@ void t.test('a leader stays while the disks of all followers are slow', async (t
   }
 });
 
-void t.test('a leader with a slow disk stays if no majority is faster', async (t) => {
+void t.test('a leader with a slow disk is not replaced if no majority has faster disks', async (t) => {
   for (const seed of seeds) {
     const outcome = await writeDuring(seed, (_sim, leader, others) => {
       for (const { disk } of [leader, ...others.slice(others.length / 2)]) disk.slowSyncs(2000, Infinity);

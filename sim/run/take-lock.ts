@@ -54,8 +54,8 @@ async function election({ parts, client, place, member, lease }: Asking, name: s
 const services = { lock, election } as const;
 
 /**
- * Takes a lock or wins an election through a member's service, holds it for a moment, and releases it. The history
- * records the writes that the service may make (a key under that name, and its deletion), with an unknown outcome.
+ * Takes a lock or wins an election through etcd's Lock or Election API, holds it for a moment, and releases it. The
+ * server may create and delete a key for this, so the history records both writes with an unknown outcome.
  */
 export async function takeLock(
   parts: WorkloadParts,

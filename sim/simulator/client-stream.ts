@@ -152,7 +152,7 @@ export class ClientStream<Req, Res> implements SimStream<Req>, ServedCall, Conne
     this.#leave();
   }
 
-  /** Called if the server's process is gone, or aborts the call. */
+  /** Called when the server's process dies, or when the server aborts the call. */
   lost(): void {
     this.#served?.abort();
     this.#down?.send(() => this.#end(connectionLost()));

@@ -115,8 +115,8 @@ export class OpenFile implements DiskFile {
 }
 
 /**
- * Ends a short write at a sector boundary, as real systems do. The write-ahead log relies on that: it refuses a
- * half-written sector as damaged.
+ * Ends a short write at a sector boundary, as real systems do. The write-ahead log relies on that: it treats a
+ * half-written sector as corruption.
  */
 function wholeSectors(position: number, written: number, asked: number): number {
   if (written === asked) return asked;

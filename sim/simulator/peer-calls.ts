@@ -9,7 +9,7 @@ import type { Place } from './types.ts';
 
 const unavailable = (what: string): GrpcError => new GrpcError(grpcCode.unavailable, what);
 
-/** Lets a member call its peers for purposes other than Raft. Each call has its own connection. */
+/** Simulates a member's non-Raft gRPC calls to its peers. Each call has its own connection. */
 export function peerCalls(network: SimNetwork, place: Place, life: ProcessLifetime): CallPeer {
   const { queue } = network;
   return (url, path, request, timeoutMs) =>

@@ -26,7 +26,7 @@ async function* sortedEntries(content: Content, range: EntryRange = {}): AsyncIt
 /**
  * The database of one simulated machine. It outlives the machine's processes. It gives LevelDB's guarantees, without
  * files.
- * A power failure loses a suffix of the unsynced writes, and never a part of a write.
+ * A power failure may lose the newest unsynced writes, but never a part of a write.
  */
 export class BackendStore {
   readonly #disk: SimDisk;

@@ -6,7 +6,7 @@ import type { SimClockControl } from './types.ts';
 /** 2026-01-01T00:00:00Z, the approximate start of all members' wall clocks. */
 const epochMs = 1_767_225_600_000;
 
-/** The clock of one machine. It may run fast or slow and jump, and continues while the process restarts or pauses. */
+/** The clock of one machine. It may drift or jump, and it keeps running while the process restarts or pauses. */
 export class MachineClock implements SimClockControl {
   readonly #queue: EventQueue;
   readonly #random: Random;

@@ -4,7 +4,7 @@ import { ClusterMember } from './sim-member.ts';
 import type { CrashOptions, Place, SimCluster, SimMember, StoreState } from './types.ts';
 import type { SeededSimulator } from './simulator.ts';
 
-/** The log is cut after only a few entries, so that snapshots happen often. */
+/** The log is compacted after only a few entries, so that snapshots happen often. */
 const defaults: Partial<EtcdMemberOptions> = { snapshotCount: 200, catchUpEntries: 50 };
 
 export const nameOf = (place: Place): string => `n${place}`;

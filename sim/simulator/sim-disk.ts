@@ -9,7 +9,7 @@ import { SimFile } from './sim-file.ts';
 import type { DiskOperation, SimDiskControl, UnsyncedFate } from './types.ts';
 import { systemError } from './system-error.ts';
 
-/** The shortest latency and the mean of the random part, in microseconds. */
+/** For each operation: the minimum latency, and the mean of the random delay added to it, in microseconds. */
 const latencyUs: Readonly<Record<DiskOperation, readonly [number, number]>> = {
   read: [20, 30],
   write: [10, 20],
@@ -18,7 +18,7 @@ const latencyUs: Readonly<Record<DiskOperation, readonly [number, number]>> = {
 };
 const fates: readonly UnsyncedFate[] = ['lost', 'kept', 'torn', 'scattered'];
 
-/** A name that was created or removed. `file` is undefined if it was removed. */
+/** A directory entry that was created or removed. `file` is undefined if it was removed. */
 interface NameChange {
   readonly dir: string;
   readonly path: string;
@@ -29,9 +29,9 @@ interface NameChange {
 
 /**
  * The disk of one simulated machine. It outlives the machine's processes. A power failure keeps all synced data. The
- * seed decides how much of the rest remains: see SimFile. A sync of a directory makes its names durable, in the order
- * of their changes. Directories themselves are durable at once.
- * The files and the store's backend share one latency model and one set of faults.
+ * seed decides how much of the rest remains: see SimFile. Syncing a directory makes the changes to its entries durable,
+ * in order. Directories themselves are durable at once. The files and the store's backend share one latency model and
+ * one set of faults.
  */
 export class SimDisk implements SimDiskControl {
   /** true if one call can write and sync a file, as on Linux */
@@ -201,7 +201,7 @@ export class SimDisk implements SimDiskControl {
    */
   pass(life: ProcessLifetime, operation: DiskOperation, effect?: () => void): Promise<void> {
     return new Promise((resolve) => {
-      // the operation of a paused process continues; that of an ended process no longer matters
+      // the disk completes an operation even if its process is paused, but drops it if the process has ended
       const done = (): void => {
         if (!life.alive) return;
         if (this.#stuck) {

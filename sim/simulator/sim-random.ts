@@ -1,7 +1,7 @@
 import { seededRandom } from '../../base/random.ts';
 import type { Random } from '../../base/random.ts';
 
-/** Mixes seed and name (FNV-1a and a final mix), so that similar ones give unrelated streams. */
+/** Hashes seed and name (FNV-1a and a final mix), so that similar inputs give unrelated random streams. */
 function mixed(seed: number, name: string): number {
   let hash = 0x811c9dc5;
   const text = `${seed}/${name}`;
@@ -11,10 +11,10 @@ function mixed(seed: number, name: string): number {
   return (hash ^ (hash >>> 16)) >>> 0;
 }
 
-/** Returns a separate stream for each part, so that an additional draw in one part does not change the others. */
+/** Returns a random stream for each `name`, so that an extra draw in one simulated component does not affect others. */
 export const randomStream = (seed: number, name: string): Random => seededRandom(mixed(seed, name));
 
-/** Returns an exponential random number: most are small, and a few far greater. */
+/** Returns an exponentially distributed random number: most results are small, and a few are far greater. */
 export const randomExponential = (random: Random, mean: number): number => -Math.log(1 - random.next()) * mean;
 
 export const chance = (random: Random, probability: number): boolean => probability > 0 && random.next() < probability;

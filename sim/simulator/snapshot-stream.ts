@@ -7,7 +7,7 @@ import { chance } from './sim-random.ts';
 import type { SimTransport } from './sim-transport.ts';
 
 const pieceBytes = 16 * 1024;
-/** The maximum number of pieces that wait for the receiver. */
+/** The flow control window: the maximum number of pieces that are sent but not yet read by the receiver. */
 const windowPieces = 8;
 const stallMs = 30_000;
 

@@ -4,7 +4,7 @@ interface Notes {
   note(who: string, what: () => string): void;
 }
 
-/** Writes the product's log to the trace. */
+/** Returns a Log that writes the lines of the code under test to the simulator's trace. */
 export function traceLog(sim: Notes, who: string, bindings: object = {}): Log {
   const write = (level: string) => (fields: object, message: string) =>
     sim.note(who, () => `${level} ${message} ${textOf({ ...bindings, ...fields })}`);

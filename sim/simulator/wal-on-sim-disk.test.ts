@@ -65,7 +65,7 @@ class WalHarness {
       metadata: { nodeId: 'a', clusterId: 'c' },
       initial: { mark: boot, hardState: { term: 1, vote: '', commit: 1 } },
       fsync: true,
-      segmentBytes: 10_000, // more than a page, and still many segments
+      segmentBytes: 10_000, // larger than a page, but small enough to create many segments
       disk: this.disk.of(life),
       clock: this.#clock.of(life),
       random: this.#random,

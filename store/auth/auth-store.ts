@@ -43,8 +43,8 @@ function isRange({ key, rangeEnd }: Pick<Permission, 'key' | 'rangeEnd'>): boole
  * calls. Each change of users or roles creates a new revision, so that requests authenticated before the change can be
  * detected.
  *
- * Methods that change something first make etcd's checks in etcd's order, and throw an AuthError if one fails, before
- * they change anything. https://etcd.io/docs/latest/learning/design-auth-v3/
+ * Mutating methods first run the same checks as etcd, in the same order. If a check fails, they throw an AuthError and
+ * change nothing. https://etcd.io/docs/latest/learning/design-auth-v3/
  */
 export class AuthStore {
   /** true if requests need authentication */
@@ -102,7 +102,7 @@ export class AuthStore {
     this.#commit();
   }
 
-  /** Calls `password` only if the user needs one; it may throw. */
+  /** The callback `password` may throw. It is called only if the user needs a password. */
   userAdd({ name, password, noPassword }: { name: string; password: () => Uint8Array; noPassword: boolean }): void {
     if (name === '') throw new AuthError('user-empty');
     if (this.#users.has(name)) throw new AuthError('user-exists');

@@ -5,7 +5,7 @@ export const permissionType = { read: 0, write: 1, readWrite: 2 } as const;
 export interface Permission {
   readonly permType: number;
   readonly key: Uint8Array;
-  /** If empty, only `key` is covered. A zero byte covers all keys from `key` on. Otherwise: [key, rangeEnd). */
+  /** The permission covers [key, rangeEnd). Empty means only `key`; a single zero byte means all keys from `key` on. */
   readonly rangeEnd: Uint8Array;
 }
 

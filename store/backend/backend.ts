@@ -8,7 +8,7 @@ export interface Backend {
   /** Resolves once everything written before the call is on the disk. */
   sync(): Promise<void>;
   get(key: Uint8Array): Promise<Uint8Array | undefined>;
-  /** entries in order and in batches, as they are at the time of the call */
+  /** yields the entries in key order and in batches, as they were at the time of the call */
   entries(range?: EntryRange): AsyncIterable<readonly BackendEntry[]>;
   /** Visits all entries in order, faster than `entries` does. Absent if the backend has no faster way. */
   scan?: ((visit: VisitEntry) => Promise<void>) | undefined;
@@ -41,7 +41,7 @@ export async function visitEntries(backend: Pick<Backend, 'entries'>, visit: Vis
   for await (const batch of backend.entries()) for (const { key, value } of batch) visit(key, value);
 }
 
-/** Deletes the key if `value` is undefined. */
+/** A put, or a deletion if `value` is undefined. */
 export interface WriteOp {
   readonly key: Uint8Array;
   readonly value: Uint8Array | undefined;

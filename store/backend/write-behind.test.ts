@@ -59,7 +59,7 @@ void t.test('a full buffer blocks the caller until half of it is written', async
   await writer.stop();
 });
 
-void t.test('writes of a caller that fills the buffer again are not lost', async (t) => {
+void t.test('no write is lost if a caller fills the buffer repeatedly', async (t) => {
   const { writer } = make(new Gated(), { bufferBytesMax: 1000 });
   for (let index = 5; index < 9; index++) {
     writer.stage({ key: b(`k${index}`), value: new Uint8Array(2000) });
@@ -83,7 +83,7 @@ void t.test('pause waits for a pending commit, even if its index equals the last
   const paused = { yet: false };
   const pausing = writer.pause().then(() => (paused.yet = true));
   await new Promise((resolve) => setTimeout(resolve, 5));
-  t.notOk(paused.yet, 'the clean-up is still in progress');
+  t.notOk(paused.yet, 'the second commit is still being written');
   open();
   await pausing;
   t.strictSame(backend.batches, ['a index', 'a index']);

@@ -5,9 +5,7 @@ import { latin1Of } from '../../base/text/latin1.ts';
 import type { Backend, WriteOp } from './backend.ts';
 
 export interface WriteBehindOptions {
-  /**
-   * returns the records that describe the state at `index`, the last commit; they are written together with the data
-   */
+  /** returns the records to write at the end of a batch; they describe the state at `index`, its last commit */
   readonly closing: (index: number) => readonly WriteOp[];
   /** called when everything up to `index` is on disk */
   readonly onDurable: (index: number) => void;
@@ -46,7 +44,7 @@ const emptyGroup = (): Group => ({ ops: [], latest: new Map(), bytes: 0, index: 
 
 /**
  * Writes changes to the backend after they happened in memory, in order and in batches that never split the changes of
- * one log index. A crash loses unwritten changes; they are replayed from the log, from the durable index on.
+ * one log index. A crash loses unwritten changes; they are replayed from the Raft log, from the durable index on.
  */
 export class WriteBehind {
   readonly writeDurations = new DurationHistogram();
@@ -98,14 +96,14 @@ export class WriteBehind {
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;
   }
 
-  /** Like `stage`, but replaces an earlier change of the same key if that is not being written yet. */
+  /** Like `stage`, but replaces an earlier change of the same key, unless that change is already being written. */
   stageLatest(op: WriteOp): void {
     this.#staged.latest.set(latin1Of(op.key), op);
     this.#staged.bytes += op.key.length + (op.value?.length ?? 0) + opOverheadBytes;
   }
 
   /**
-   * Assigns the staged writes to `index`. If the buffer is full, returns a promise; wait for it before you continue.
+   * Queues the staged changes as those of `index`. If the buffer is full, returns a promise that callers must await.
    */
   commit(index: number): void | Promise<void> {
     this.#committed = index;
@@ -161,7 +159,7 @@ export class WriteBehind {
     this.#releaseWaiters();
   }
 
-  /** Writes nothing more until `restart`; the backend is about to be replaced. */
+  /** Finishes all writes, so that the backend can be replaced. Nothing may be committed until `restart`. */
   async pause(): Promise<void> {
     // sync too, so that the sync timer has nothing to do while the files are replaced
     await this.sync();

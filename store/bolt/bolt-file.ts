@@ -22,8 +22,8 @@ const top: Place = { from: undefined, below: undefined, depth: 0 };
 
 /**
  * Reads a bbolt database and checks each page: it has the expected number, its elements lie
- * within it, keys are in order, and no page is used twice. Otherwise it throws BoltFileError with the offset.
- * It blocks while it reads, so use it in commands, not in a server.
+ * within it, keys are in order, and no page is used twice. A failed check throws BoltFileError with the offset. Reads
+ * are synchronous, so use it in commands, not in a server.
  */
 export class BoltFile {
   readonly #source: PageSource;
@@ -31,7 +31,7 @@ export class BoltFile {
   /** one bit per page: set if `check` has reached the page */
   #used: Uint8Array | undefined;
 
-  /** `bytesOf` returns the database's size for a given file size; default: the whole file */
+  /** Given the file's size, `bytesOf` returns how many of its bytes are the database; by default all. */
   static open(file: string, bytesOf?: (size: number) => number): BoltFile {
     const source = new PageSource(file, bytesOf);
     try {

@@ -28,7 +28,7 @@ const chunkBytes = 64 * 1024;
 
 const pagesOf = (bytes: number): number => Math.max(1, Math.ceil(bytes / pageBytes));
 
-/** Only counts pages. */
+/** Assigns page ids without encoding the pages, to plan the layout. */
 class PageCounter implements PageSink {
   next = firstTreePage;
 
@@ -63,7 +63,7 @@ class PageCollector implements PageSink {
   #reserve(bytes: number): Buffer {
     if (this.#used + bytes > this.#chunk.length) {
       this.#close();
-      // a page larger than a chunk mostly consists of one value
+      // a page with a very large value can exceed the chunk size, and gets a chunk of its own
       if (bytes > chunkBytes) this.#chunk = Buffer.alloc(bytes);
     }
     const room = this.#chunk.subarray(this.#used, this.#used + bytes);
@@ -108,7 +108,7 @@ export async function planBolt(unsorted: readonly BoltBucket[]): Promise<BoltPla
   const counter = new PageCounter();
   const trees = writeTrees(buckets, counter, () => [] as never[]);
   const { value: root } = await trees.next();
-  assert(root !== undefined, 'counting yields nothing but its result');
+  assert(root !== undefined, 'the counting pass returns the root page without yielding');
   return { buckets, root, pageCount: counter.next, bytes: counter.next * pageBytes };
 }
 

@@ -34,7 +34,7 @@ export class PageSource {
   /** Throws BoltFileError if the file is too short. */
   read(offset: number, length: number): Buffer {
     if (offset + length > this.bytes)
-      throw this.damaged(this.bytes, `it ends here, but should extend to ${offset + length}`);
+      throw this.damaged(this.bytes, `it ends here, but should extend to byte ${offset + length}`);
     const block = Math.floor(offset / blockBytes);
     const within = offset - block * blockBytes;
     if (within + length <= blockBytes) return this.#block(block).subarray(within, within + length);

@@ -4,7 +4,7 @@ import { noPosition } from './record-log.ts';
 import type { Position, RecordLog } from './record-log.ts';
 import type { Commit, StoreEvent } from './types.ts';
 
-/** One change within a revision. It builds its event on demand, so it is valid only until the store changes. */
+/** One change within a revision. It is valid only until the store changes, because it builds its event lazily. */
 export class Change {
   readonly #history: History;
   readonly #position: Position;
@@ -27,8 +27,8 @@ export class Change {
 }
 
 /**
- * The events since the last compaction, from which watchers catch up. It stores no events: it builds
- * events from the records of the log on request.
+ * Provides the events since the last compaction, from which watchers catch up. The events are not stored, but built on
+ * demand from the records of the RecordLog.
  */
 export class History {
   readonly #log: RecordLog;

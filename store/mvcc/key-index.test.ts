@@ -51,7 +51,7 @@ void t.test('the example drawn in key-index.ts has the generations that it descr
   t.end();
 });
 
-void t.test('an old revision is found by jumps between segments', (t) => {
+void t.test('looking up an old revision skips whole log segments', (t) => {
   const log = new RecordLog();
   const index = new KeyIndex(log);
   const key = keyBytes('hot');

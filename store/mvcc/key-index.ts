@@ -6,12 +6,12 @@ import type { KeyName } from './key-name.ts';
 import { noPosition } from './record-log.ts';
 import type { PositionTracker, Position, RecordLog } from './record-log.ts';
 
-/** the number of keys to move to a new chunk if keys arrive in ascending order */
+/** the number of keys that move to a new chunk when the last chunk is split */
 const splitRest = 32;
 
 /**
- * All keys in order, as a list of sorted chunks. A table finds single keys; ranges and counts use whole chunks.
- * The log links the records of each key. A tombstone (version 0) ends a generation:
+ * All keys in order, as a list of sorted chunks. A hash table finds single keys; range reads and counts use the chunks.
+ * In the record log, each record points to the key's previous record. A tombstone (version 0) ends a generation:
  *
  *     put x (rev 2), put x (3), delete x (5), put x (8):
  *     modRevision   2  3  5  8
@@ -149,7 +149,7 @@ export class KeyIndex implements PositionTracker {
     return next !== undefined && next.start <= end;
   }
 
-  /** the key's next newer record after the one at `position` */
+  /** the record of this key that directly follows the one at `position` */
   #after(id: KeyId, position: Position): Position {
     const log = this.#log;
     const oldestInSegment = log.leapBack(position);
@@ -159,7 +159,7 @@ export class KeyIndex implements PositionTracker {
       const before = log.previous(at);
       if (before === position) return at;
       const leap = log.leapBack(at);
-      // follow single links inside the wanted record's segment, and otherwise skip a whole segment at a time
+      // go back one record at a time inside the segment of `position`, and a whole segment at a time elsewhere
       if (leap === oldestInSegment) at = before;
       else if (log.previous(leap) === position) return leap;
       else at = log.previous(leap);
@@ -186,7 +186,7 @@ export class KeyIndex implements PositionTracker {
   #chunkOf(name: KeyName): number {
     let low = 0;
     let high = this.#chunks.length - 1;
-    if (high < 0 || this.#chunks[high]!.start <= name) return Math.max(0, high); // the case of ascending keys
+    if (high < 0 || this.#chunks[high]!.start <= name) return Math.max(0, high); // fast path for ascending keys
     while (low < high) {
       const middle = (low + high) >>> 1;
       if (this.#chunks[middle]!.start <= name) low = middle + 1;

@@ -8,7 +8,7 @@ export type KeyId = number;
 export const noKey: KeyId = -1;
 
 const sizeMin = 16;
-/** the table has two places for each id, so it is at most half full */
+/** each id gets two slots of two words each, so the table is at most half full */
 const wordsPerKey = 4;
 
 function hashOf(name: KeyName): number {
@@ -20,21 +20,21 @@ function hashOf(name: KeyName): number {
 }
 
 /**
- * Finds the newest record of a key by its name. The names themselves are in the records. It uses open addressing,
- * so a million keys are just two arrays outside the JavaScript heap:
+ * Finds the newest record of a key by its name. The names themselves are in the records. The table uses open
+ * addressing, so a million keys are just two arrays outside the JavaScript heap:
  *
  *     put b, put a, put c; the hash of b ends in 4, those of a and c in 1:
  *
- *     id        0   1   2        place    0  1  2  3  4  5  6  7
- *     newest   @b  @a  @c        id + 1   .  2  3  .  1  .  .  .     c takes the next free place
+ *     id        0   1   2        slot     0  1  2  3  4  5  6  7
+ *     newest   @b  @a  @c        id + 1   .  2  3  .  1  .  .  .     c takes the next free slot
  *                                hash     . …1 …1  . …4  .  .  .
  *
- *     after a is removed, c moves up; otherwise its search would end at the gap
+ *     after a is removed, c moves back; otherwise its search would end at the gap
  *                                id + 1   .  3  .  .  1  .  .  .
  */
 export class KeyTable {
   readonly #log: RecordLog;
-  /** two words for each place: id + 1 and the hash. They are adjacent, so a search usually reads one cache line */
+  /** two words for each slot: id + 1 and the hash. They are adjacent, so a search usually reads one cache line */
   #places = new Uint32Array(wordsPerKey * sizeMin);
   #newest = new Uint32Array(sizeMin);
   /** the number of ids so far, including free ones */
@@ -78,7 +78,7 @@ export class KeyTable {
     const mask = places.length - 1;
     let hole = this.#search(name);
     this.#free.push(places[hole]! - 1);
-    // move displaced keys up, so that their searches do not end at the gap
+    // move displaced keys back, so that their searches do not end at the gap
     for (let at = (hole + 2) & mask; places[at] !== 0; at = (at + 2) & mask) {
       const wanted = places[at + 1]! << 1;
       if (((at - wanted) & mask) < ((at - hole) & mask)) continue;
@@ -89,7 +89,7 @@ export class KeyTable {
     places[hole] = 0;
   }
 
-  /** Returns the offset of the key's place, or of the free place at which its search ends. */
+  /** Returns the offset of the key's slot, or of the free slot at which its search ends. */
   #search(name: KeyName): number {
     const hash = hashOf(name);
     const places = this.#places;

@@ -1,6 +1,6 @@
 /** FNV-1a over bytes, continued from `hash` */
 function overBytes(hash: number, bytes: Uint8Array): number {
-  const { length } = bytes; // V8's mid-tier compiler would call a getter for each byte
+  const { length } = bytes; // read once, or V8's mid-tier compiler calls the getter for each byte
   let h = Math.imul(hash ^ length, 0x01000193);
   for (let i = 0; i < length; i++) h = Math.imul(h ^ bytes[i]!, 0x01000193);
   return h;
@@ -31,7 +31,7 @@ export function recordHash(
   h = overNumber(h, createRevision);
   h = overNumber(h, version);
   if (lease !== 0n) h = overNumber(h, Number(BigInt.asUintN(48, lease)));
-  // sums need good low bits, and FNV's are weak
+  // mix the bits, because the hashes are summed, and the low bits of FNV are poorly distributed
   h ^= h >>> 16;
   h = Math.imul(h, 0x85ebca6b);
   h ^= h >>> 13;

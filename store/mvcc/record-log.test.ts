@@ -121,7 +121,7 @@ void t.test(
   },
 );
 
-void t.test('an old record moves, so that its neighbours’ memory becomes free', (t) => {
+void t.test('repacking moves a live record out of a mostly dead segment, which frees the segment', (t) => {
   const log = new RecordLog({ slotsMin: 8, slotsMax: 8, bytesMin: 64, bytesMax: 64 });
   const old = new Held(log, 'a');
   const hot = new Held(log, 'b');
@@ -155,8 +155,8 @@ void t.test('a record larger than a segment gets a segment of its own', (t) => {
 });
 
 /**
- * Keys that change at random and are compacted, in a log of small segments.
- * Plain lists of the same records serve as the model.
+ * Applies random writes and compactions to a log with small segments. Plain lists of the same records serve as the
+ * model.
  */
 class LogModel {
   readonly log = new RecordLog({ slotsMin: 2, slotsMax: 16, bytesMin: 32, bytesMax: 256 });
@@ -183,7 +183,7 @@ class LogModel {
     this.#keys.get(this.log.name(from))!.moved(from, to);
   }
 
-  /** the fault, if any */
+  /** describes how the log differs from the model; undefined if they match */
   fault(): string | undefined {
     const wanted = this.#all
       .filter(({ modRevision }) => modRevision >= this.#first)
@@ -198,7 +198,7 @@ class LogModel {
     return undefined;
   }
 
-  /** after repacking, settled segments are at least a quarter live, except the one that receives moved records */
+  /** Finishes repacking, and counts the records in settled segments. At least a quarter of them should be live. */
   settle(): { records: number; live: number } {
     while (this.log.repackPending) this.log.repack(7, this);
     const settled = this.log.segments.filter((segment) => segment.settled);

@@ -15,7 +15,7 @@ const valueAt = 4;
 const valueLengthAt = 5;
 const previousAt = 6;
 
-/** a sealed segment frees its unused bytes if they are more than this share */
+/** a sealed segment frees its unused memory if that is more than this fraction of its capacity */
 const slackMax = 1 / 4;
 
 /**
@@ -36,11 +36,11 @@ const slackMax = 1 / 4;
 export class RecordSegment {
   /** the index in the log's table of segments */
   readonly id: number;
-  /** the number of records that still belong to a key */
+  /** the number of records that are still in use, as a key's current value or history */
   live = 0;
   /** full, and older than the last compaction; it may still hold the current values of keys */
   settled = false;
-  /** all slots before this one have moved to another segment */
+  /** the records in all slots before this one have been moved to another segment */
   moved = 0;
   #count = 0;
   #used = 0;
@@ -82,8 +82,8 @@ export class RecordSegment {
   }
 
   /**
-   * Copies a record; call `fits` first. `beside` is the slot of a record here with the same key, or -1; `previous`
-   * is the log's link to the previous record. Returns the new slot.
+   * Copies a record; call `fits` first. `beside` is a slot of this segment with the same key, or -1. `previous` is the
+   * log position of the key's previous record. Returns the new slot.
    */
   append(record: StoredValue, beside: number, previous: number): number {
     const slot = this.#count++;
@@ -132,12 +132,12 @@ export class RecordSegment {
     return this.#leases === undefined ? 0n : this.#leases[slot]!;
   }
 
-  /** the first slot here with the same key */
+  /** the first slot of this segment with the same key */
   first(slot: number): number {
     return this.#words[slot * wordsPerSlot + firstAt]!;
   }
 
-  /** the link to the previous record, as passed to `append` or `setPrevious` */
+  /** the log position of the key's previous record, as passed to `append` or `setPrevious` */
   previous(slot: number): number {
     return this.#words[slot * wordsPerSlot + previousAt]! | 0;
   }
@@ -211,7 +211,7 @@ export class RecordSegment {
     return low;
   }
 
-  /** Closes the segment and frees its unused memory. */
+  /** Frees unused memory. Call it after the last `append`. */
   seal(): void {
     if (this.#count < this.#slots * (1 - slackMax)) {
       this.#slots = this.#count;

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Prints a hash of the sources as the package's cache key. It cannot use the commit: a downloaded action has no .git.
+# Prints a hash of the sources as the package's cache key. A downloaded GitHub Action has no .git, so no commit ID.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 find . -type f ! -path './node_modules/*' ! -path './dist/*' ! -path './.git/*' -print0 | LC_ALL=C sort -z |

@@ -172,7 +172,7 @@ export async function serveGrpcJs(options: GrpcServerOptions): Promise<GrpcServe
   const injector = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
   // prefer HTTP/1.1 for clients like curl that support both, because grpc-js answers only gRPC
   const mux = new PortMux(options, ['http/1.1', 'h2'], (socket, first) => {
-    socket.unshift(first); // Node.js' HTTP/2 reads the socket's buffer first
+    socket.unshift(first); // put the bytes back; Node.js' HTTP/2 reads buffered data first
     injector.injectConnection(socket);
   });
   const close = async (graceMs = 0): Promise<void> => {

@@ -9,10 +9,10 @@ import { commonNameOf } from './common-name.ts';
 import { answerOf } from './http-answer.ts';
 
 const headersTimeoutMs = 10_000;
-/** the time to receive a whole request; answers have no limit */
+/** the time limit for receiving a whole request; responses have no time limit */
 const requestTimeoutMs = 60_000;
 
-/** Serves HTTP/1.1 on the same port as HTTP/2. It gets sockets after their protocol is known. */
+/** Serves HTTP/1.1 on the same port as HTTP/2. The listener passes it each socket that turns out to use HTTP/1.1. */
 export class Http1 {
   readonly #server: Server;
 

@@ -82,7 +82,7 @@ void t.test('unary calls: answers, errors, deadlines', async (t) => {
   await t.rejects(calls.unary('/Wait', bytes(''), 1), { code: grpcCode.deadlineExceeded });
 });
 
-void t.test('a stream answers in order, and ends with its handler', async (t) => {
+void t.test('a stream answers in order, and ends when its handler ends', async (t) => {
   const { port } = await opened();
   const calls = port.connect(caller);
   const first = listener();

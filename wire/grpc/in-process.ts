@@ -9,7 +9,7 @@ const turnBytesMax = 256 * 1024;
 /** A message of this size takes milliseconds to decode, so it is delivered in an event loop turn of its own. */
 const largeMessageBytes = 64 * 1024;
 
-/** The caller's identity, which a connection and its certificate would otherwise provide. */
+/** The caller's identity. Over a network, it would come from the connection and its client certificate. */
 export interface Caller {
   readonly peer: string;
   readonly commonName: string | undefined;
@@ -38,7 +38,7 @@ const cut = (): GrpcError => new GrpcError(grpcCode.unavailable, 'the call was a
 const refused = (): GrpcError =>
   new GrpcError(grpcCode.unavailable, 'ECONNREFUSED: the server in this process is closed');
 
-/** A handler's view of its caller. It creates the signal on demand, because most calls do not need one. */
+/** A handler's view of its caller. It creates the AbortSignal on demand, because most calls do not need one. */
 class Context implements CallContext {
   readonly #caller: Caller;
   readonly #metadata: Readonly<Record<string, string>>;
@@ -76,7 +76,7 @@ class Context implements CallContext {
   }
 }
 
-/** Both halves of a streaming call. */
+/** A streaming call. One object serves as both the caller's and the handler's end. */
 class Stream extends Context implements ServerStream<unknown, unknown>, CallerStream {
   readonly requests = new MessageQueue<unknown>();
   readonly #method: Method;
@@ -179,7 +179,7 @@ class InProcessCalls {
     this.#onClosed = onClosed;
   }
 
-  /** Returns the response. Rejects with a GrpcError, which is DeadlineExceeded after `timeoutMs`. */
+  /** Returns the response. Rejects with a GrpcError if the call fails, or with DeadlineExceeded after `timeoutMs`. */
   unary(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       if (this.#closed) throw refused();
@@ -240,8 +240,8 @@ class InProcessCalls {
 }
 
 /**
- * Gives callers in the server's process access to its methods. Start the server through this object's `serve`, which
- * calls the function passed to the constructor and records the methods.
+ * Lets code in a gRPC server's process call the server's methods without a connection. Start the server through this
+ * object's `serve`, which calls the function passed to the constructor and records the methods.
  */
 export class InProcessPort {
   readonly #serve: (options: GrpcServerOptions) => Promise<GrpcServer>;

@@ -23,10 +23,10 @@ void t.test('encoded fields decode unchanged, even after the table is full', asy
     t.strictSame(decoder.decode(block), fields.flat());
     sizes.push(block.length);
   }
-  t.ok(sizes[1]! < sizes[0]! / 2, 'a second request repeats no shared field', { sizes });
+  t.ok(sizes[1]! < sizes[0]! / 2, 'the second request does not resend the fields of the first', { sizes });
 });
 
-void t.test('a peer without a table gets every field in full', async (t) => {
+void t.test('a peer without a dynamic HPACK table gets every field in full', async (t) => {
   const table = new FieldTable();
   const first = table.encode(request('/a'), false);
   t.strictSame(table.encode(request('/a'), false), first);

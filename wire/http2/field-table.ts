@@ -7,7 +7,7 @@ const entriesMax = 0x7e - staticTableLength;
 const shared: ReadonlySet<string> = new Set([':authority', 'accept', 'authorization', 'content-type', 'user-agent']);
 
 /**
- * Encodes the fields of requests.
+ * Encodes request header fields with HPACK.
  * Fields that most requests share are added to the peer's dynamic table, and then take one byte each.
  */
 export class FieldTable {

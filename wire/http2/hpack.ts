@@ -20,7 +20,7 @@ const staticTable: readonly (readonly [string, string])[] = [
 ]; // prettier-ignore
 
 export const staticTableLength = staticTable.length;
-/** an entry's size besides its bytes (RFC 7541, section 4.1) */
+/** a table entry's size is the length of its name and value plus this overhead (RFC 7541, section 4.1) */
 export const entryOverheadBytes = 32;
 export const headerTableBytes = 4096;
 
@@ -44,7 +44,7 @@ export class HpackDecoder {
   readonly #dynamic: TableEntry[] = [];
   #dynamicBytes = 0;
   #tableBytesMax = headerTableBytes;
-  /** counts changes of the table; until the next change, equal blocks have equal meanings */
+  /** counts changes of the dynamic table. Between two changes, identical blocks decode to identical fields */
   tableChanges = 0;
   #block: Uint8Array = new Uint8Array(0);
   #at = 0;
@@ -151,19 +151,18 @@ export class HpackDecoder {
   }
 }
 
-/** entries at their index; there is no index 0 */
+/** the static table by HPACK index, which starts at 1 */
 const staticEntries: readonly (TableEntry | undefined)[] = [
   undefined,
   ...staticTable.map(([name, value]) => ({ name, value, size: name.length + value.length + entryOverheadBytes })),
 ];
 
-/** name and value */
 export type HeaderField = readonly [name: string, value: string];
 
 // We build each block as a string with one character per byte, and convert it to bytes once.
 
 /**
- * Encodes a field as a literal that is not added to the table, without Huffman. For constant blocks and unique values.
+ * Encodes a field as a literal without indexing or Huffman coding. Use it for precomputed blocks and one-off values.
  */
 export const literalField = (name: string, value: string): Buffer => Buffer.from(literalText(name, value), 'latin1');
 
@@ -178,7 +177,7 @@ export function answerBlock(status: number, fields: Iterable<HeaderField>): Buff
   return Buffer.from(text, 'latin1');
 }
 
-/** Encodes the headers of a request. Fields in the static table take one byte, known names one or two. */
+/** Encodes the headers of a request. A field in the static table takes one byte; a name from it takes one or two. */
 export function requestBlock(fields: Iterable<HeaderField>): Buffer {
   let text = '';
   for (const [name, value] of fields) {
@@ -204,7 +203,7 @@ const statusTexts: ReadonlyMap<number, string> = new Map(
 
 const literalText = (name: string, value: string): string => `\0${stringText(name)}${stringText(value)}`;
 
-/** Encodes a string by RFC 7541, section 5.2, with its length by section 5.1. */
+/** Encodes a string literal (RFC 7541, section 5.2), including its length prefix (section 5.1). */
 function stringText(text: string): string {
   const { length } = text;
   if (length < 0x7f) return String.fromCharCode(length) + text;

@@ -4,7 +4,7 @@ import { criStats } from './cri-stats.ts';
 /**
  * The Container Runtime Interface, runtime.v1, limited to what the kubelet and the embedded runtime use. Fields that
  * neither uses, such as those for Windows, are left out: proto3 lets a peer send or omit them. 64-bit integers are read
- * as numbers. So times lose a few hundred nanoseconds, which no code here needs.
+ * as numbers. So timestamps are rounded by a few hundred nanoseconds, which does not matter here.
  */
 export const criProto = `
 syntax = "proto3";

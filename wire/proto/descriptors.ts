@@ -1,6 +1,6 @@
 /**
- * Our proto sources as the descriptors that gRPC's reflection hands out: one FileDescriptorProto per package, named
- * after it (`etcdserverpb.proto`).
+ * Converts our proto sources to the descriptors that gRPC reflection serves: one FileDescriptorProto per package, named
+ * after the package (`etcdserverpb.proto`).
  */
 import protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';
@@ -73,7 +73,7 @@ class Declarations {
       if (object instanceof protobuf.Type) {
         for (const field of object.fieldsArray) this.#member(object, field, [field.resolve().resolvedType]);
       } else if (object instanceof protobuf.Enum) {
-        // enum values are in the scope around their enum
+        // in protobuf, an enum's values belong to the scope that encloses the enum
         const scope = fullNameOf(namespace);
         for (const name of Object.keys(object.values)) this.packageBySymbol.set(`${scope}.${name}`, packageOf(object));
       } else if (object instanceof protobuf.Service) {

@@ -7,7 +7,7 @@ interface Headed {
 
 export interface LockRequest {
   name: Uint8Array;
-  /** 0 creates a lease of 60 seconds that is not renewed */
+  /** a lease id. If it is 0, the server creates a lease of 60 seconds that is not renewed */
   lease: bigint;
 }
 export interface LockResponse extends Headed {

@@ -367,6 +367,6 @@ const etcdserverpb = `syntax = "proto3";\npackage etcdserverpb;\n${kv}${watch}${
 export const etcdCoreProto: readonly string[] = [mvccpb, etcdserverpb];
 
 /**
- * proto3 sources of mvccpb, authpb, etcdserverpb and the packages of etcd-services.ts, each after those it refers to.
+ * proto3 sources of mvccpb, authpb, etcdserverpb and the packages of etcd-services.ts, in dependency order.
  */
 export const etcdProto: readonly string[] = [mvccpb, authpb, etcdserverpb, authService, ...servicesProto];

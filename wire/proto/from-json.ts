@@ -1,7 +1,7 @@
 /**
- * Reads a message from JSON as protobuf maps it (https://protobuf.dev/programming-guides/json/): fields by their proto
+ * Reads a message in protobuf's JSON mapping (https://protobuf.dev/programming-guides/json/): fields by their proto
  * name or in lowerCamel, bytes in base64, 64-bit integers as strings or numbers, enums by name or number.
- * Unknown fields are ignored. Errors have the messages of Go's protojson, which clients of etcd's gateway know.
+ * Unknown fields are ignored. Errors have the messages of Go's protojson, like those of etcd's gateway.
  */
 import protobuf from 'protobufjs';
 import { JsonCursor } from '../../base/text/json-cursor.ts';
@@ -50,7 +50,7 @@ type Named = protobuf.Field & { protoName?: string; jsonName?: string };
 export const protoNameOf = (field: protobuf.Field): string => (field as Named).protoName ?? field.name;
 const jsonNameOf = (field: protobuf.Field): string => (field as Named).jsonName ?? field.name;
 
-/** Returns the full name as in the proto: `request_union`, which is `requestUnion` here. */
+/** Returns a oneof's full name as the .proto file spells it: `request_union` instead of `requestUnion`. */
 function unionName({ fullName }: protobuf.OneOf): string {
   const at = fullName.lastIndexOf('.') + 1;
   return fullName.slice(1, at) + fullName.slice(at).replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
@@ -207,6 +207,6 @@ class Reader {
   }
 }
 
-/** Converts one complete JSON value into a message for load.ts. Throws FromJsonError. */
+/** Converts one complete JSON value into a message that the codecs of load.ts can encode. Throws FromJsonError. */
 export const messageFromJson = (type: protobuf.Type, text: string): Record<string, unknown> =>
   new Reader(text).message(type);

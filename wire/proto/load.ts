@@ -53,7 +53,7 @@ interface Generated {
   decode: Decode;
 }
 
-/** wire type, the reader's and writer's method, and the default value as source text */
+/** A scalar's wire type, its method name in WireReader and WireWriter, and its default value as JavaScript source. */
 interface Scalar {
   readonly wire: 0 | 1 | 2 | 5;
   readonly method: string;
@@ -167,7 +167,7 @@ function scalarSource(field: protobuf.Field, scalar: Scalar): { write: string; r
   };
 }
 
-/** Returns the accepted tags. A field with another wire type counts as unknown. */
+/** Returns the tags that the decoder accepts for a field. With another wire type, the field is skipped as unknown. */
 function tagsOf(field: protobuf.Field): number[] {
   const scalar = field instanceof protobuf.MapField ? undefined : scalarOf(field, field.type);
   const wires = new Set([scalar?.wire ?? 2, ...(field.repeated ? [2] : [])]);

@@ -1,6 +1,6 @@
 /**
- * Converts a message from load.ts to JSON, like etcd's gateway. Fields have their proto names and order, and
- * default values are omitted. Bytes are base64, 64-bit integers are strings, and enums are names.
+ * Converts a protobuf message, as load.ts decodes it, to JSON, like etcd's gateway. Fields have their proto names and
+ * order, and default values are omitted. Bytes are base64, 64-bit integers are strings, and enums are names.
  */
 import protobuf from 'protobufjs';
 import { protoNameOf } from './from-json.ts';
@@ -12,7 +12,7 @@ interface FieldWriter {
   /** `"mod_revision":` */
   readonly label: string;
   readonly repeated: boolean;
-  /** true if the field has no default, so it is either set or absent */
+  /** true if the field tracks presence, so it is written whenever it is set, even to a default value */
   readonly presence: boolean;
   readonly write: Write;
 }

@@ -10,7 +10,7 @@ import type { Issue } from '../syntax/source.ts';
 import { parseDuration, parseTimestamp } from '../time-text.ts';
 import { isOptional, type CelType } from '../types.ts';
 
-/** Functions whose literal arguments we can check before the first run. */
+/** Functions whose literal arguments we can check at compile time. */
 const literalValidators: Readonly<Record<string, (text: string) => boolean>> = {
   duration: (text) => parseDuration(text) !== undefined,
   timestamp: (text) => parseTimestamp(text) !== undefined,
@@ -64,7 +64,7 @@ class Validator {
     this.#issues = issues;
   }
 
-  /** `isMixed` allows mixed lists and maps, inside the arguments of `format`. */
+  /** `isMixed` is true inside the arguments of `format`, where lists and maps may mix element types. */
   visit(expr: Expr, isMixed: boolean): void {
     if (expr.kind === 'call') this.#call(expr);
     else if (expr.kind === 'list' && !isMixed) this.#list(expr);

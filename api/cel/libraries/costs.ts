@@ -1,7 +1,7 @@
 import { CelList, CelMap, sizeOf, type CelValue } from '../values.ts';
 import type { CallCost } from '../environment.ts';
 
-/** One unit of cost is about ten characters. */
+/** Reading ten characters costs one unit. */
 const traversalFactor = 0.1;
 const regexFactor = 0.25;
 

@@ -20,7 +20,7 @@ export const compareBytes = (a: Uint8Array, b: Uint8Array): number => {
   return a.length - b.length;
 };
 
-/** Compares by code points, like UTF-8 bytes. UTF-16 orders surrogate pairs differently. */
+/** Compares by code point, which equals UTF-8 byte order. JavaScript's `<` orders surrogate pairs differently. */
 export const compareStrings = (a: string, b: string): number => {
   if (a === b) return 0;
   const shared = Math.min(a.length, b.length);

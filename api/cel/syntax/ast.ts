@@ -1,6 +1,6 @@
-/** The values of literals. */
 import type { CelUint } from '../values.ts';
 
+/** The values of literals. */
 export type Literal = null | boolean | bigint | CelUint | number | string | Uint8Array;
 
 interface Node {

@@ -16,7 +16,7 @@ export const noOffset = -1;
 const snippetLengthMax = 16_384;
 const issuesMax = 100;
 
-/** The text of an expression by code points, so that errors have the same positions as in CEL. */
+/** An expression's text, split into code points, so that errors have the same positions as in CEL. */
 export class Source {
   readonly points: readonly string[];
   #lineStarts: number[] = [0];
@@ -38,7 +38,7 @@ export class Source {
     return { line: line + 1, column: offset - this.#lineStarts[line]! };
   }
 
-  /** `ERROR: <input>:1:5: message`, the line, and a caret under the column. */
+  /** Formats an issue: `ERROR: <input>:1:5: message`, then the source line, then a caret under the column. */
   display({ offset, message }: Issue): string {
     const { line, column } = this.locate(offset);
     const head = `ERROR: <input>:${line}:${column + 1}: ${message}`;

@@ -140,7 +140,7 @@ export class TokenStream {
     this.#isRecovering = false;
   }
 
-  /** Parses a part of the expression that only operators or `followers` may follow. */
+  /** Parses a subexpression with `read`. The token after it must be an operator or one of `followers`. */
   within<T>(followers: readonly string[], read: () => T): T {
     const outer = this.#followers;
     this.#followers = [...outer, followers];

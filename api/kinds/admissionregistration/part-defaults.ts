@@ -26,7 +26,7 @@ export function serviceReferenceDefaults(service: Pick<ServiceReference, 'port'>
   service.port ??= 443;
 }
 
-/** Types that webhooks and policies share. */
+/** The defaulting functions for the types that webhooks and policies share. */
 export const registrationDefaults = {
   MatchResources: matchDefaults,
   Rule: ruleDefaults,

@@ -19,7 +19,7 @@ const deletionPending = {
   message: 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon',
 } as const;
 
-/** Adds the storage version to `storedVersions`. Only a migration removes versions from there. */
+/** Adds the storage version to `storedVersions`. Only a storage migration removes versions from that list. */
 function recordStorageVersion(object: CustomResourceDefinition): void {
   const definition = definitionOf(object);
   const storage = definition.spec.versions?.find((version) => version.storage)?.name;

@@ -69,7 +69,7 @@ function validatePolicies(spec: StatefulSetSpec): FieldError[] {
   return errors;
 }
 
-/** The template with the volumes and names that the controller adds to its pods. */
+/** The template to validate: with the claims' volumes, and without the host names that the controller overwrites. */
 function templateOf(spec: StatefulSetSpec): PodTemplateSpec {
   const claims = (spec.volumeClaimTemplates ?? []).map((claim) => claim.metadata?.name ?? '');
   const template = spec.template ?? {};

@@ -72,7 +72,7 @@ function validateSpec(spec: HorizontalPodAutoscalerSpec, old: HorizontalPodAutos
     ...errors,
     ...validateRules(behavior?.scaleUp, 'spec.behavior.scaleUp'),
     ...validateRules(behavior?.scaleDown, 'spec.behavior.scaleDown'),
-    // a real server reports the following errors last
+    // kube-apiserver reports the following errors last
     ...(minReplicas !== undefined && minReplicas < 0
       ? [invalid('spec.minReplicas', minReplicas, 'must be greater than or equal to 0')]
       : []),

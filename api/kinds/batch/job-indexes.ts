@@ -1,4 +1,4 @@
-/** Sets of indexes in their short form: `1,3-5`, ascending. */
+/** Parses sets of Job completion indexes, written as ascending intervals: `1,3-5`. */
 
 type Interval = readonly [first: number, last: number];
 

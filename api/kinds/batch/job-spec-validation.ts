@@ -80,7 +80,7 @@ function validateRestartPolicy(spec: JobSpec, path: string): FieldError[] {
   return [invalid(at, policy, 'only "Never" is supported when podFailurePolicy is specified')];
 }
 
-/** Validates everything except the selector, which a template does not have yet. */
+/** Validates everything except the selector, which a CronJob's job template does not have yet. */
 export function validateSpecBody(spec: JobSpec, path: string): FieldError[] {
   return [
     ...validateCounts(spec, path),

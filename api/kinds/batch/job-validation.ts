@@ -33,7 +33,7 @@ function validateHasLabel(labels: Record<string, string>, key: string, expected:
   return labels[key] === expected ? [] : [invalid(`${at}[${key}]`, labels, `must be '${expected}'`)];
 }
 
-/** The server generates the selector, so the template must have this Job's name and UID labels. */
+/** Without `manualSelector`, the server generates the selector, so the template needs the Job's name and UID labels. */
 function validateGeneratedSelector(job: Job): FieldError[] {
   const spec = specOf(job);
   if (spec.manualSelector || !spec.selector) return [];
@@ -73,7 +73,7 @@ export const validateJob = (job: Job): FieldError[] => [
   ...validateNameForIndexes(job),
 ];
 
-/** Clients may change scheduling and resources of a suspended Job that has no active pods. */
+/** Clients may change the scheduling constraints and container resources of a suspended Job that has no active pods. */
 const isTemplateMutable = (old: Job): boolean =>
   old.spec?.suspend === true &&
   (old.status?.startTime === undefined || isConditionTrue(old, 'Suspended')) &&

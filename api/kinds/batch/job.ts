@@ -60,7 +60,7 @@ function jobDefaults(job: Job): void {
   if (spec === undefined) return;
   if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
   spec.parallelism ??= 1;
-  // a limit for each index replaces the limit for the whole Job
+  // with backoffLimitPerIndex, the Job's overall backoffLimit defaults to unlimited
   spec.backoffLimit ??= spec.backoffLimitPerIndex === undefined ? 6 : int32Max;
   const labels = spec.template?.metadata?.labels;
   if (labels !== undefined && Object.keys(job.metadata?.labels ?? {}).length === 0) {

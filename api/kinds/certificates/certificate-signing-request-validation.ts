@@ -13,7 +13,7 @@ import { validateSignerName } from '../../validation/signer-name.ts';
 
 const legacySigner = 'kubernetes.io/legacy-unknown';
 const expirationSecondsMin = 600;
-/** the supported key usages, in the sorted order of error messages */
+/** the supported key usages, sorted as error messages list them */
 const usages = [
   'any',
   'cert sign',
@@ -49,7 +49,7 @@ const ofType = (request: CertificateSigningRequest, type: string): Condition[] =
 
 const repeats = (values: readonly string[]): boolean => new Set(values).size < values.length;
 
-/** An update may keep invalid usages of the old request. */
+/** An update may have unsupported or duplicate usages if the stored request already has such usages. */
 function validateUsages(request: CertificateSigningRequest, old: CertificateSigningRequest | undefined): FieldError[] {
   const at = 'spec.usages';
   const listed = request.spec?.usages ?? [];

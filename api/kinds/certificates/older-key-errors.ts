@@ -19,7 +19,7 @@ const curves = ['prime256v1', 'secp384r1', 'secp521r1'];
 const weakCurve = 'secp224r1';
 const otherTypes = ['dsa', 'x25519'];
 
-/** Validates `spec.pkixPublicKey` and `spec.proofOfPossession`, which are both set. */
+/** Validates `spec.pkixPublicKey` and `spec.proofOfPossession`. Call it only if both are set. */
 export function olderKeyErrors({
   pkixPublicKey = '',
   proofOfPossession = '',

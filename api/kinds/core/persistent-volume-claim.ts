@@ -127,9 +127,9 @@ function validateClaimStatusUpdate(claim: PersistentVolumeClaim): FieldError[] {
 const specOf = (object: PersistentVolumeClaim): PersistentVolumeClaimSpec | undefined => object.spec;
 
 /**
- * If only one of `dataSource` and `dataSourceRef` is set, copies it to the other. First it drops a new `dataSourceRef`
- * that has a namespace (an alpha feature). It also drops a new `dataSource` that is neither a claim nor a snapshot,
- * unless `dataSourceRef` is set.
+ * If only one of `dataSource` and `dataSourceRef` is set, copies it to the other. Before that, it drops a newly set
+ * `dataSourceRef` that has a namespace (an alpha feature). Without a `dataSourceRef`, it also drops a newly set
+ * `dataSource` that is neither a claim nor a snapshot.
  */
 function normalizeDataSources(spec: PersistentVolumeClaimSpec | undefined, old?: PersistentVolumeClaimSpec): void {
   if (spec === undefined) return;

@@ -15,13 +15,13 @@ import type {
   Volume,
 } from '../../types/core-v1.ts';
 
-/** Defaults of a Pod that a pod template does not get. */
+/** Sets the defaults that apply only to Pods, not to pod templates. */
 export function podDefaults(pod: Pod): void {
   const spec = pod.spec;
   if (spec === undefined) return;
   for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) requestsFromLimits(container);
   spec.enableServiceLinks ??= true;
-  // old objects may have negative values
+  // objects stored by older versions may have a negative grace period
   if ((spec.terminationGracePeriodSeconds ?? 0) < 0) spec.terminationGracePeriodSeconds = 1;
   if (spec.hostNetwork) {
     for (const container of [...(spec.containers ?? []), ...(spec.initContainers ?? [])]) {

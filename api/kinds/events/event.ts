@@ -8,7 +8,7 @@ import { validateEvent, validateEventUpdate } from '../core/event-validation.ts'
 import { eventTtlSeconds, subjectLabels } from '../core/event.ts';
 import { kind } from '../kind.ts';
 
-/** events.k8s.io/v1 field → core/v1 field of the same value. */
+/** The fields that have different names in events.k8s.io/v1 and core/v1. */
 const fieldNames: readonly (readonly [newer: string, older: string])[] = [
   ['regarding', 'involvedObject'],
   ['note', 'message'],

@@ -70,7 +70,7 @@ const validateShareable = (path: string, summary: ShareableSummaryStatus): Field
 const validatePool = (pool: PoolStatus, at: string): FieldError[] => [
   ...driverName(`${at}.driver`, pool.driver),
   ...(pool.poolName ? poolName(`${at}.poolName`, pool.poolName) : [required(`${at}.poolName`)]),
-  // a real server also treats generation 0 as missing
+  // like kube-apiserver, treat generation 0 as missing
   ...(pool.generation ? atLeast(`${at}.generation`, pool.generation, 0) : [required(`${at}.generation`)]),
   ...atLeast(`${at}.resourceSliceCount`, pool.resourceSliceCount, 1),
   ...(['totalDevices', 'allocatedDevices', 'availableDevices', 'unavailableDevices'] as const).flatMap((name) =>

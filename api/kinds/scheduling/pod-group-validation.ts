@@ -78,7 +78,7 @@ export const validateGroup = (group: Group, old: Group | undefined, path: string
   ),
 ];
 
-/** Fields of features that are off in Kubernetes 1.37. */
+/** Fields whose feature gates are off in Kubernetes 1.37. */
 const offInGroups = [
   'parentCompositePodGroupName',
   'schedulingConstraints',
@@ -86,7 +86,7 @@ const offInGroups = [
   'preemptionPolicy',
 ] as const;
 
-/** Removes fields of features that are off, unless the stored group has them. */
+/** Removes the fields whose feature gates are off, unless the stored group already sets them. */
 export function dropDisabled<T extends PodGroupSpec | PodGroupTemplate>(group: T, old: T | undefined): void {
   for (const field of offInGroups as readonly (keyof T)[]) if (old?.[field] === undefined) delete group[field];
 }

@@ -1,6 +1,6 @@
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
-/** Adds finalizers to new objects, so that they stay while they are in use. Controllers remove them later. */
+/** Adds a finalizer to new objects, so that their deletion waits while they are in use. A controller removes it. */
 const protection = (name: string, finalizers: Readonly<Record<string, string>>): AdmissionPlugin => ({
   name,
   resources: Object.keys(finalizers),

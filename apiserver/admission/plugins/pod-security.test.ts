@@ -185,7 +185,7 @@ void t.test('PodSecurity warns about existing pods when a namespace gets a stric
   ]);
 });
 
-void t.test('PodSecurity admits any pod in an exempt namespace, and warns that its labels are ignored', async (t) => {
+void t.test('PodSecurity admits any pod in an exempt namespace, and warns that the level is ignored', async (t) => {
   const exemptions = { usernames: ['root'], namespaces: ['default'], runtimeClasses: [] };
   const configuration = { ...podSecurityDefault, exemptions };
   const store = await storeWith({ [label('enforce')]: 'baseline' });

@@ -7,7 +7,7 @@ import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';
 import { writeOptions } from '../request-options.ts';
 
-/** POST of a review, which is answered with its status and never stored. */
+/** Handles the POST of a review, such as a TokenReview. It returns the object with a status, and stores nothing. */
 export async function review(ctx: RequestContext, info: ResourceInfo, endpoint: ReviewEndpoint): Promise<void> {
   // a review is not stored, so it cannot be shown as a Table
   const form = { ...negotiateOrThrow(ctx, undefined, false), as: 'object' as const };

@@ -17,8 +17,8 @@ const compressedMin = 4 * 1024;
 export const canGzipChunks = typeof crc32 === 'function';
 
 /**
- * Turns each chunk into a separate gzip file, as kube-apiserver does: the client can read it at once, and nothing stays
- * in memory.
+ * Turns each chunk into a separate gzip file, as kube-apiserver does. So the client can decompress the chunk at once,
+ * and the server keeps no compressor state between chunks.
  */
 export function gzipChunk(chunk: Uint8Array): Buffer | Promise<Buffer> {
   const trailer = Buffer.alloc(trailerBytes);

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { jsonParts, partBytes } from './json-parts.ts';
 
-void t.test('the parts together are the JSON of all items', async (test) => {
+void t.test('the concatenated parts of jsonParts are the JSON of all items', async (test) => {
   const texts = ['', 'é', '日本', '\ud83d\ude00', 'x'.repeat(1000), 'é'.repeat(partBytes), 'end'];
   const items = Array.from({ length: 500 }, (_, i) => `${i} ${texts[i % texts.length]}`);
   for (const count of [0, 1, 2, 500]) {

@@ -2,7 +2,7 @@ import t from 'tap';
 import { startTestServer } from '../../../testing/api-server.ts';
 
 const path = '/api/v1/namespaces/default/configmaps';
-/** an annotation for each object, so long that the list does not fit into one part of a response */
+/** each object gets this annotation, so that the list is too large for one chunk of the response */
 const long = 'x'.repeat(100_000);
 const names = ['a', 'b', 'c', 'd', 'e'];
 const group = 'g=meta.k8s.io;v=v1';

@@ -55,7 +55,7 @@ interface EncodedItems {
 
 const encodedItems = new WeakMap<readonly CachedObject[], EncodedItems>();
 
-/** Encodes the items only once for concurrent requests. */
+/** Encodes the items as JSON. Concurrent requests for the same items share the result. */
 function itemsJson(entry: ResourceEntry, items: readonly CachedObject[], slim?: boolean): Promise<Buffer[]> {
   let known = encodedItems.get(items);
   if (known?.entry !== entry || known.slim !== slim) {

@@ -20,7 +20,7 @@ import type { BodyContext } from '../../request/body-context.ts';
 
 const utf8 = new TextDecoder();
 
-/** The patches for custom resources. A strategic merge patch needs merge keys, which only built-in types have. */
+/** The patch types for custom resources. A strategic merge patch needs merge keys, which only built-in types have. */
 const customPatchTypes: readonly string[] = ['application/json-patch+json', 'application/merge-patch+json'];
 
 /** Throws 415 if this kind does not support the patch type. */
@@ -28,15 +28,15 @@ function patchKindOf(ctx: Pick<BodyContext, 'headers'>, custom: object | undefin
   const mediaType = mediaTypeOf(ctx);
   const kind = patchMediaTypes[mediaType];
   if (kind !== undefined && (custom === undefined || customPatchTypes.includes(mediaType))) return kind;
-  // Built-in and custom kinds get different errors, as in kube-apiserver: its router refuses the patch type for
-  // built-in kinds, and its handler for custom kinds.
+  // Built-in and custom kinds get different errors, as in kube-apiserver: there, the router refuses the patch type for
+  // built-in kinds, but the handler refuses it for custom kinds.
   if (custom !== undefined) throw newUnsupportedMediaType([...customPatchTypes, applyMediaType]);
   throw new StatusError(415, 'UnsupportedMediaType', '415: Unsupported Media Type', {});
 }
 
 type Patcher = (current: KubeObject) => KubeObject;
 
-/** Reads the body once, and returns a function that makes the next version of any object of `gvk`. */
+/** Parses the patch in the body once, and returns a function that applies it to an object of `gvk`. */
 export function patcherOf(
   ctx: BodyContext,
   gvk: GroupVersionKind,

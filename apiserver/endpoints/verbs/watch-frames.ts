@@ -58,7 +58,7 @@ export class WatchFrames {
     return shown.encoded(form, () => this.#encode(type, shown));
   }
 
-  /** Encodes a large object on another thread, because protobuf takes too long for the event loop. */
+  /** Encodes a large object on another thread, because protobuf encoding would block the event loop. */
   async #encodeElsewhere(type: EventType, shown: CachedObject): Promise<Uint8Array> {
     return frame(watchEventOf(type, await encodeLarge(shown.json, this.#form)));
   }

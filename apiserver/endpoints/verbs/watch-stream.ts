@@ -12,7 +12,7 @@ const watchQueueBytesMax = 64 * 1024 * 1024;
 const chunkBytesMax = 256 * 1024;
 const pendingBytesMax = 1024 * 1024;
 
-/** A frame, or a promise if another thread encodes a large object. */
+/** An encoded watch event, or a promise of it while another thread encodes a large object. */
 export type Frame = Uint8Array | Promise<Uint8Array>;
 
 /**

@@ -100,7 +100,7 @@ async function prepare({ storage }: ResourceRequest, options: ListOptions): Prom
     await storage.reader.catchUpOrFail();
     return;
   }
-  // Without an initial state, a watch may begin at a future version.
+  // A watch that sends no initial events may begin at a future version, so it need not wait for that version.
   const atLeast = options.sendInitialEvents === true ? resourceVersion : 0;
   if (!(await cache.waitFor(atLeast, freshnessTimeoutMs))) {
     throw newTooLargeResourceVersion(String(resourceVersion), String(cache.revision));
@@ -128,7 +128,7 @@ function watchedKey({ ctx, entry, storage }: ResourceRequest): string | undefine
   return keyOf(entry, storage.prefix, namespace, name);
 }
 
-/** Converts a change for a watcher with a selector: an object may enter or leave the selection. */
+/** Applies the watch's selector to an event. An object that starts or stops matching appears as ADDED or DELETED. */
 function visibleChange(
   event: CacheEvent,
   prefix: string,

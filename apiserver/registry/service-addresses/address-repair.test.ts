@@ -41,8 +41,8 @@ void t.test('planRepairs reserves the unreserved addresses of Services, and rele
   );
   t.strictSame(repairs([], right[0]!), ['10.96.0.7 -'], 'no Service uses it');
   const young = { creationTimestamp: '2026-01-01T00:01:00Z' };
-  t.strictSame(repairs([], reserved('10.96.0.7', 'web', young)), [], 'its Service may still be created');
-  t.strictSame(repairs([], reserved('10.96.0.7', 'web', { labels: {} })), [], 'no API server created the IPAddress');
+  t.strictSame(repairs([], reserved('10.96.0.7', 'web', young)), [], 'its Service may be about to be created');
+  t.strictSame(repairs([], reserved('10.96.0.7', 'web', { labels: {} })), [], 'not managed by the API server');
   t.end();
 });
 
@@ -63,7 +63,7 @@ void t.test('a deleted IPAddress of a Service is recreated, and a ready ServiceC
   const cidrs = '/apis/networking.k8s.io/v1/servicecidrs';
   const more = { metadata: { name: 'more' }, spec: { cidrs: ['10.97.0.0/24'] } };
   await server.admin.request('POST', cidrs, { body: more });
-  // six addresses, of which the Service `kubernetes` has one
+  // fill the default range: of its six addresses, the Service `kubernetes` and s0 already have one each
   for (let i = 1; i < 5; i++) t.match(await create(`s${i}`), /^10\.96\.0\./);
   t.equal(await create('full'), undefined, 'the new range is not ready');
   const lastTransitionTime = creationTimestamp;

@@ -4,8 +4,8 @@ import { addToGroup } from '../../../base/grouped.ts';
 import { canonical, clusterIpsOf, isManaged, isReservedFor } from './address-object.ts';
 
 /**
- * A real kube-apiserver reserves an address before it writes the Service, and abandons the write after this time. So a
- * younger reservation without a Service may still get one.
+ * A real kube-apiserver reserves an address before it writes the Service, and abandons the write after this time. So
+ * the Service of a younger reservation may still appear.
  */
 const unfinishedMs = 60_000;
 
@@ -16,8 +16,7 @@ export interface AddressRepair {
 }
 
 /**
- * Finds Services whose address is not reserved, so that another Service could get it, and reservations without a
- * Service.
+ * Finds reservations without a Service, and Services without a reservation (another Service could get their address).
  * Both happen if users change IPAddresses, or if another API server stops between writing the IPAddress and the
  * Service.
  */

@@ -10,7 +10,7 @@ const same = (a: readonly string[] | undefined, b: readonly string[] | undefined
 const count = (list: readonly unknown[] | undefined): number => list?.length ?? 0;
 const familyOf = (ip: string): string => (ip.includes(':') ? 'IPv6' : 'IPv4');
 
-/** Checks that a client who removes one of two families also changes the policy. */
+/** Handles an update from two IP families to one, which requires the policy `SingleStack`. */
 function settleReduced(spec: ServiceSpec, before: ServiceSpec): FieldError[] {
   const reduced = (now: readonly string[] | undefined, old: readonly string[] | undefined): boolean =>
     count(now) === 1 && count(old) === 2 && now?.[0] === old?.[0];
@@ -56,7 +56,7 @@ function notServed(spec: ServiceSpec, served: readonly string[]): FieldError[] {
   return errors;
 }
 
-/** True if an update leaves a PreferDualStack Service's families alone, even if the cluster has gained or lost one. */
+/** True if an updated PreferDualStack Service must keep its IP families, even if the cluster's families changed. */
 const keepsFamilies = (spec: ServiceSpec, before: ServiceSpec | undefined): boolean =>
   before?.ipFamilyPolicy === 'PreferDualStack' &&
   spec.ipFamilyPolicy === 'PreferDualStack' &&
@@ -66,8 +66,8 @@ const keepsFamilies = (spec: ServiceSpec, before: ServiceSpec | undefined): bool
   same(spec.ipFamilies, before.ipFamilies);
 
 /**
- * Adds the policy and families. `served` are the families of the cluster's ranges, the default first.
- * Throws if the Service requests another family.
+ * Defaults `ipFamilyPolicy` and `ipFamilies`. `served` lists the families of the cluster's Service CIDRs, the default
+ * first. Throws if the Service requests a family that is not served.
  */
 export function settleIpFamilies(service: Service, old: Service | undefined, served: readonly string[]): void {
   const { spec } = service;

@@ -3,7 +3,7 @@ import type { Service, ServiceSpec } from '../../../api/types/core-v1.ts';
 import { startTestServer } from '../../../testing/api-server.ts';
 import { ServiceRanges } from './service-ranges.ts';
 
-void t.test('ServiceRanges accepts one range, or one for each family', (t) => {
+void t.test('ServiceRanges accepts one range, or one for each IP family', (t) => {
   t.strictSame(new ServiceRanges('10.96.0.0/16').families, ['IPv4']);
   t.strictSame(new ServiceRanges('fd00:10:96::/112,10.96.0.0/16').families, ['IPv6', 'IPv4']);
   const refusals = [

@@ -10,17 +10,17 @@ interface GroupResource {
 
 export interface EncryptingOptions {
   readonly inner: EtcdClient;
-  /** `/registry/` */
+  /** the prefix of all store keys, such as `/registry/` */
   readonly prefix: string;
-  /** returns the current transformers: a new map after a change */
+  /** returns the current transformers; the map is a new object after each configuration change */
   readonly transformers: () => Transformers;
-  /** returns the resource of a key without the prefix; undefined for other keys, which are not encrypted */
+  /** maps a store key, given without `prefix`, to its resource; undefined if it has none, and so is not encrypted */
   readonly resourceOf: (path: string) => GroupResource | undefined;
 }
 
 /**
  * An EtcdClient that encrypts and decrypts values according to an EncryptionConfiguration.
- * If it cannot decrypt a value, `unreadable` has the reason.
+ * If it cannot decrypt a value, it sets the KeyValue's `unreadable` field to the reason.
  */
 export class EncryptingEtcdClient implements EtcdClient {
   readonly #inner: EtcdClient;

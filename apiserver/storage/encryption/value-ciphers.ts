@@ -1,13 +1,13 @@
-/** Ciphers with exactly the format of kube-apiserver, so that both can read each other's values. */
+/** Ciphers that use exactly kube-apiserver's format, so that it and Kuorum can read each other's stored values. */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa';
 
 /**
- * `at` is the value's key in the store. Some ciphers authenticate it, so that a value cannot be moved to another key.
+ * `at` is the value's etcd key. Some ciphers authenticate it, so that a value cannot be moved to another etcd key.
  */
 export interface ValueCipher {
   seal(plain: Uint8Array, at: string): Uint8Array;
-  /** decrypts a value; throws if it was encrypted with another key, or changed */
+  /** decrypts a value; throws if it was tampered with, or encrypted with a different encryption key */
   open(sealed: Uint8Array, at: string): Uint8Array;
 }
 

@@ -13,10 +13,7 @@ export function realProgram(...names: readonly string[]): string {
 
 export const realEtcd = (): string => realProgram('etcd-3.7', 'etcd-3.6', 'etcd');
 
-/**
- * API servers and the members of their store, each in its own process. They are either all Kuorum's, or all
- * kube-apiserver and etcd.
- */
+/** API servers and store members, one process each: either all Kuorum's, or the real kube-apiserver and etcd. */
 export class ControlPlane {
   readonly store: StoreProcesses;
   readonly servers: KubeApiserver[] = [];

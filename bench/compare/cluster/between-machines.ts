@@ -1,7 +1,7 @@
 /**
- * Compares the network between pods on two machines with the bare network between the machines, and measures how long
- * writes stop when the leader's machine goes silent. The three machines are namespaces on this machine, and share its
- * cores.
+ * Compares pod-to-pod network speed across two machines with their host-to-host speed. Also measures how long writes
+ * stall when the leader's machine drops off the network. The three machines are namespaces on this machine, and share
+ * its cores.
  *
  *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5]
  */

@@ -34,7 +34,7 @@ export async function latenessOf(
   return all;
 }
 
-/** Returns the longest delay between two readings in milliseconds, rounded up to the bound of its bucket. */
+/** Returns the longest event loop delay that occurred between two readings, in ms, rounded up to its bucket's bound. */
 export function worstMs(before: Buckets, after: Buckets): number {
   let below = 0;
   let found = 0;

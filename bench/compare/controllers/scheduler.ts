@@ -1,6 +1,6 @@
 /**
- * Measures how many pods per second our scheduler binds, and then the real kube-scheduler, on the same Kuorum API
- * server.
+ * Measures how many pods per second our scheduler and the real kube-scheduler bind. They run one after the other, on
+ * the same Kuorum API server.
  *
  *   npm run bench -- scheduler [--nodes 1000] [--pods 900] [--kinds plain,spread,anti]
  *

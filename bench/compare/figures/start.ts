@@ -1,7 +1,7 @@
 /**
  * `npm run figures` runs the benchmarks of measurements.ts one at a time, and writes their figures into the README and
- * docs/reference/benchmarks.md. It skips benchmarks whose raw file was measured at the current commit, so it resumes
- * after an interruption. With `-- --pages` it measures nothing.
+ * docs/reference/benchmarks.md. It skips benchmarks that already have results for the current commit, so it can resume
+ * after an interruption. With `-- --pages` it only rewrites the two pages.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ const samplesMax = 10;
 const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8' }).trim();
 const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0);
 
-/** Waits until the machine is idle, and returns its CPU use then. */
+/** Waits until the machine is idle, and returns the last measured CPU use in percent. */
 async function untilIdle(): Promise<number> {
   for (let sample = 1; ; sample++) {
     const before = idleMs();

@@ -40,7 +40,7 @@ async function socketOf(pid: number): Promise<WebSocket> {
   throw new Error(`process ${pid} opened no inspector within ${openTimeoutMs} ms`);
 }
 
-/** Profiles a Node.js process on this machine during `work`. Profile only one at a time, because they share a port. */
+/** Profiles a local Node.js process during `work`. Profile one at a time, because all inspectors use the same port. */
 export async function profileOf(pid: number, work: () => Promise<unknown>): Promise<CpuProfile> {
   const socket = await socketOf(pid);
   let calls = 0;

@@ -28,7 +28,7 @@ const rooms: readonly (readonly [name: string, path: RegExp])[] = [
   ['metrics, log', /^(base\/|node_modules\/(pino|sonic-boom))/],
 ];
 
-/** Returns the path of the source for a position in the bundle. */
+/** Maps a position in the bundle to the path of its source file. */
 type PathOf = (line: number, column: number) => string;
 
 function attributionOf(

@@ -1,6 +1,6 @@
 /**
- * Checks that there are no needless elections in a store of three members under full write load, whose disks sometimes
- * take 500 ms for an fsync. Counts changes of the leader, and finds gaps between the heartbeats that followers get.
+ * Checks that a three-member store holds no needless elections under full write load, even if an fsync sometimes takes
+ * 500 ms. Counts leader changes, and measures the gaps between the heartbeats that followers receive.
  * Run: npm run bench -- steadiness [--minutes 10] [--fault '0.2%sleep("500ms")'] [--connections 8] [--streams 16]
  *
  * The fault point walBeforeSync of each member (GOFAIL_HTTP) simulates the slow disk.

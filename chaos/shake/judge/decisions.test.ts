@@ -1,4 +1,4 @@
-/** Tables for the decisions of a search: when a step is over, which verdict a run gets, and which plans run next. */
+/** Tests how `kuorum shake` decides when a step is over, which verdict a run gets, and which plans run next. */
 import t from 'tap';
 import type { KubeObject } from '../../../client/types.ts';
 import type { Fault, Run, StepOutcome, Write } from '../run.ts';
@@ -21,7 +21,7 @@ function endMs(isOver: (quietMs: number) => boolean): number {
   return Infinity;
 }
 
-void t.test('isStepOver decides when a step that is compared with the reference ends', async (t) => {
+void t.test('isStepOver decides when to end a step that is compared with the reference run', async (t) => {
   const usual: StepFacts = {
     purpose: 'search',
     quietMs: 0,
@@ -99,7 +99,7 @@ const old = (step: number): Fault => ({ type: 'old-state', step, moment: { step:
 const down = (step: number, lastStep = step): Fault => ({ type: 'down', step, lastStep });
 const mismatch = { step: 1, differences: [] };
 
-void t.test('firstVerdicts judges each fault of a shared run', async (t) => {
+void t.test('firstVerdicts gives a verdict for each of several faults in one run', async (t) => {
   const cases: Record<string, [typeof crash, injected: number[], Run['mismatch'], string]> = {
     'all pass': [crash, [0, 1, 2], undefined, 'passed, passed, passed'],
     'no write that triggers a fault occurs': [crash, [], undefined, 'not reached, not reached, not reached'],
@@ -112,7 +112,7 @@ void t.test('firstVerdicts judges each fault of a shared run', async (t) => {
     t.equal(firstVerdicts([1, 2, 3].map(faultOf), { injected, mismatch: found }).join(', '), wanted, name);
 });
 
-void t.test('verdict judges the repetition of a suspect plan', async (t) => {
+void t.test('verdict judges the rerun of a suspect plan', async (t) => {
   const cases: [injected: number[], Run['mismatch'], pauseMs: number, string][] = [
     [[0], mismatch, 5000, 'failed'],
     [[0], undefined, 3999, 'passed'],
@@ -141,7 +141,7 @@ void t.test(
   },
 );
 
-void t.test('nextTurn rotates through the types, and runs each plan once', async (t) => {
+void t.test('nextTurn rotates through the fault types, and runs each plan once', async (t) => {
   const plans = [old, crash, down].flatMap((faultOf) => Array.from({ length: 30 }, () => faultOf(1))).map(planOf);
   const turns: Turn[] = [];
   for (let waiting = plans; waiting.length > 0;) {
@@ -173,7 +173,7 @@ void t.test('nextTurn changes the order of plans after a run has shown a symptom
 const manifest = { apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } };
 const step: Step = { name: '01-apply.yaml', action: 'apply', objects: [manifest] };
 
-void t.test('missedGoals names the custom resources of the steps that are never ready', async (t) => {
+void t.test('missedGoals names the applied custom resources that never become ready', async (t) => {
   const shop = (status: object): KubeObject[] => [{ ...manifest, status } as KubeObject];
   const ready = (status: string) => shop({ conditions: [{ type: 'Ready', status, message: 'why' }] });
   const cases: Record<string, [KubeObject[][], string[], ignored?: string]> = {

@@ -2,7 +2,7 @@ import { lookupTable } from '../../../base/lookup-table.ts';
 import { isObject } from '../../../api/meta/clone.ts';
 import type { KubeObject } from '../../../client/types.ts';
 
-/** An object as JSON strings by path, such as `spec.ports[http].port` → `80`. */
+/** A flattened object: maps each field's path to its value as JSON, such as `spec.ports[http].port` → `80`. */
 export type Fields = ReadonlyMap<string, string>;
 
 /** Fields that depend on how a state was reached, or that the cluster chooses freely. */
@@ -34,7 +34,7 @@ const isSize = (text: string): boolean =>
   /^(\d{4}0+|2147483647)$/.test(text) || (text.length <= 13 && Number(text) % 2 ** 20 === 0);
 const word = /[a-z0-9]+(?:[.-]+[a-z0-9]+)*/g;
 
-/** Returns the key that tells a list's elements apart, as a name does for containers and a type for conditions. */
+/** Returns the field that identifies a list's elements, such as `name` for containers or `type` for conditions. */
 const keyOf = (list: readonly unknown[]): string | undefined =>
   ['name', 'type', 'mountPath'].find((key) => {
     const names = list.map((item) => (isObject(item) ? item[key] : undefined));

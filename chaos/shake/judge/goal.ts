@@ -7,7 +7,7 @@ import { idOf, namedOf } from './state.ts';
 
 const unfinished = /^"(fail|error|pending|creating|initiali[sz]ing|provisioning|not ?ready)/i;
 
-/** The values that show that the operator has not finished reconciling a custom resource, by field path. */
+/** For each field path, the values that mean that the operator has not finished reconciling a custom resource. */
 const unreadyValues: Readonly<Record<string, RegExp>> = {
   'status.conditions[Ready].status': /^"(False|Unknown)"$/,
   'status.conditions[Available].status': /^"(False|Unknown)"$/,
@@ -29,9 +29,9 @@ function reasonOf(object: KubeObject, id: string, ignored: readonly Ignored[]): 
 }
 
 /**
- * Checks the goal that each custom resource of the steps is ready at the end of some step. (A single step may leave a
- * resource unready on purpose.) `states` has the objects at the end of each step so far. Returns a line for each
- * resource that has never been ready.
+ * Checks that each custom resource in the steps is ready after at least one step. (Other steps may leave it unready on
+ * purpose.) `states` has the objects at the end of each step so far. Returns a line for each resource that has never
+ * been ready.
  */
 export function missedGoals(
   steps: readonly Step[],

@@ -12,7 +12,7 @@ export interface Reference {
   readonly naming: Naming;
   /** the kinds that the operator writes */
   readonly written: ReadonlySet<string>;
-  /** for each step, the states in which clean runs have ended it */
+  /** for each step, the state of each clean run at the end of that step */
   readonly states: readonly (readonly State[])[];
   /**
    * the fields that differ between clean runs, keyed by `ID PATH`. 'value': every run has the field; 'presence': some
@@ -22,14 +22,14 @@ export interface Reference {
   /** the creations, deletions and Secret changes of each clean run */
   readonly acts: readonly (readonly OperatorAction[])[];
   readonly ignored: readonly Ignored[];
-  /** the time within which the operator reacts to a step */
+  /** the longest time that the operator took to react to a step */
   readonly reactionMs: number;
 }
 
 const textMax = 100;
 const uncomparedMax = 5;
 
-/** Returns the values of a field in all objects of one id. */
+/** Returns a field's values in a group of objects that share an id, as objects with generated names do. */
 const valuesOf = (group: readonly Fields[], path: string): string[] =>
   group.flatMap((fields) => fields.get(path) ?? []).sort();
 const pathsOf = (...groups: (readonly Fields[])[]): Set<string> =>
@@ -80,7 +80,7 @@ export function describeUncomparedFields({ chance }: Reference): string[] {
   const lines = [...fields.slice(0, uncomparedMax), ...(more > 0 ? [`… and ${more} more`] : [])];
   return lines.length === 0
     ? []
-    : ['not compared, since they differ without faults:', ...lines.map((one) => `  ${one}`)];
+    : ['these fields are not compared, since they differ even without faults:', ...lines.map((one) => `  ${one}`)];
 }
 
 function shown(id: string, path: string, values: readonly string[]): string {

@@ -4,7 +4,7 @@ import type { Named } from '../run.ts';
 import { fieldsOf } from './fields.ts';
 import type { Fields } from './fields.ts';
 
-/** The objects of a cluster by id. Objects with generated names share an id. */
+/** The objects of a cluster by id. Objects whose generated names have the same prefix share an id. */
 export type State = ReadonlyMap<string, readonly Fields[]>;
 
 /** How the operator names its objects, as learned from clean runs. */
@@ -18,8 +18,8 @@ export interface Naming {
 export const noNaming: Naming = { stable: new Set(), prefixes: [] };
 
 /**
- * Kinds that the cluster derives from other objects, or has from its start. They are compared only if the operator
- * writes them.
+ * Kinds that the cluster derives from other objects, or that a new cluster already has. They are compared only if the
+ * operator writes them.
  */
 const derived =
   /^(Endpoints|EndpointSlice|ReplicaSet|ControllerRevision|PersistentVolume|Node|CSINode|VolumeAttachment|ServiceCIDR|APIService|FlowSchema|PriorityLevelConfiguration|StorageVersion|ClusterTrustBundle|ClusterRole|ClusterRoleBinding|CustomResourceDefinition)$/;
@@ -44,7 +44,7 @@ export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
   // check the name's form too, because the pods of a StatefulSet have a generateName but a fixed name
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
-  // mask timestamps in names, because parallel clean runs may get the same one, so that the name would look stable
+  // mask timestamps in names. Otherwise a name would look stable if parallel clean runs got the same timestamp
   return {
     kind,
     namespace,

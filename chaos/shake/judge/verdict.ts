@@ -1,4 +1,4 @@
-/** Derives the verdicts of plans from their runs. */
+/** Decides the verdict of each fault plan from the results of its runs. */
 import type { Fault, Run } from '../run.ts';
 
 /**
@@ -14,11 +14,11 @@ export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected
   const latest = injected.at(-1) ?? 0;
   return faults.map(({ type }, index) => {
     const withoutMismatch = injected.includes(index) ? 'passed' : 'not reached';
-    // a fault that was not reached stays undecided if an earlier fault may have prevented its write
+    // an unreached fault stays undecided if an earlier fault may have prevented the write that triggers it
     if (mismatch === undefined) return injected.includes(index) || index < earliest ? withoutMismatch : 'undecided';
     if (index === latest) return 'suspect';
     // An earlier fault may have done damage that shows only now, so it stays undecided. 'old-state' is the exception:
-    // the next such fault restarted the operator, which cleared its memory.
+    // the next 'old-state' fault restarted the operator, and so cleared the operator's memory.
     return type === 'old-state' && index < latest ? withoutMismatch : 'undecided';
   });
 }
@@ -26,7 +26,7 @@ export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected
 /** `slow`: the plan has passed, but the operator needed more time than the first run had allowed. */
 export type Verdict = 'failed' | 'passed' | 'slow' | 'not reached';
 
-/** Judges the repetition of a suspect plan, which has run alone and with `timeoutMs` in place of `settleMs`. */
+/** Judges the rerun of a suspect plan. The rerun had no other faults, and waited `timeoutMs` instead of `settleMs`. */
 export function verdict(
   { injected, mismatch, steps }: Pick<Run, 'injected' | 'mismatch' | 'steps'>,
   settleMs: number,

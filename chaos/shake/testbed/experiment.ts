@@ -23,18 +23,18 @@ import type { Testbed } from './testbed.ts';
 import { Traffic } from './traffic.ts';
 
 export interface ExperimentOptions {
-  /** the expected results; absent in the first clean runs, which are only checked for a healthy state */
+  /** the expected results; absent in the first clean (fault-free) runs, which are only checked for a healthy state */
   readonly reference?: Reference;
   /** in the order of their steps */
   readonly faults?: readonly Fault[];
   readonly timing: Timing;
   /** the ignored fields for the first clean runs. Later runs take them from the reference */
   readonly ignored?: readonly Ignored[];
-  /** true if a wrong state counts as a mismatch only after `timeoutMs` or `retryTimeoutMs`, instead of `settleMs` */
+  /** true if this run confirms a mismatch: a wrong state must last `timeoutMs` or `retryTimeoutMs`, not `settleMs` */
   readonly isRepetition?: boolean;
-  /** the run ends with this step. With a reference and without a fault, it waits there for late changes */
+  /** the last step to run. A run that has a reference but no fault then keeps waiting for late changes */
   readonly lastStep?: number;
-  /** the file for the recording of a mismatch */
+  /** the file to which a recording is written if the run finds a mismatch */
   readonly recording?: string;
 }
 
@@ -44,8 +44,8 @@ const restartDelayMs = 300;
 const failuresMax = 3;
 
 /**
- * One run: the operator starts in a cluster with the setup, and the steps follow, each after the previous one has
- * settled.
+ * One run of a scenario. It starts the operator in a cluster that has the setup objects, and then performs each step
+ * once the previous one has settled.
  */
 export class Experiment {
   readonly #testbed: Testbed;
@@ -54,16 +54,16 @@ export class Experiment {
   readonly #injector: Injector;
   readonly #revisions: number[] = [];
   #quiet: QuietTimer;
-  /** counts starts and kills, so that a late restart can see that it is no longer wanted */
+  /** counts starts and kills. A delayed restart is skipped if this number has changed meanwhile */
   #life = 0;
   #hasStarted = false;
   /** the objects at the end of each step of a clean run */
   readonly #states: KubeObject[][] = [];
   readonly #compared: StepRange[] = [];
-  /** the resources that the operator watched at the end of the last step */
+  /** the resources that the operator watched at the end of the previous step */
   #watched: readonly string[] = [];
   #reactionMs: number | undefined;
-  /** the objects that the last step has deleted */
+  /** the objects that the previous step deleted */
   #deleted: Step['objects'] = [];
 
   constructor(testbed: Testbed, options: ExperimentOptions) {
@@ -188,7 +188,7 @@ export class Experiment {
     }
   }
 
-  /** Restarts the operator, as a kubelet does. An operator that exits after each pass is treated as polling. */
+  /** Restarts the operator, as a kubelet does. If it exits after each pass, it is treated like one that polls. */
   async #restartLater(): Promise<void> {
     const hadStarted = this.#hasStarted;
     const killed = this.#kill();
@@ -198,7 +198,7 @@ export class Experiment {
     if (life === this.#life) this.#testbed.operator.start();
   }
 
-  /** Resolves with the differences at the step's end, or undefined if the fault continues. */
+  /** Resolves with the differences at the step's end, or undefined if the fault lasts into the next step. */
   async #step(number: number): Promise<Difference[] | undefined> {
     const step = this.#testbed.scenario.steps[number - 1];
     const injector = this.#injector;
@@ -234,7 +234,7 @@ export class Experiment {
       ['', metadata.namespace ?? 'default'].some((namespace) =>
         history.named(metadata.name, namespace).some(([, object]) => object.kind === kind),
       );
-    // end a lasting fault first if the last step's deletion is unfinished, or this step's target does not exist yet
+    // end an active fault first if the previous step's deletion is unfinished, or this step's target is still missing
     const isHeldUp = this.#deleted.some(exists) || (step.action !== 'apply' && !step.objects.every(exists));
     if (isHeldUp && this.#injector.isLasting) await this.#endFault();
     this.#deleted = step.action === 'delete' ? step.objects : [];
@@ -259,7 +259,7 @@ export class Experiment {
     return this.#hasStarted && (hasAll || this.#quiet.quietMs >= startUpMs);
   }
 
-  /** Resolves with false if the step has taken too long. */
+  /** Waits until `isDone` returns true. Resolves with false if the step takes too long. */
   async #until(isDone: () => boolean): Promise<boolean> {
     const { operator, history } = this.#testbed;
     const { reference, timing } = this.#options;
@@ -281,7 +281,7 @@ export class Experiment {
     return false;
   }
 
-  /** Waits for the end of the step's fault, and then of the step. Resolves with the differences from the reference. */
+  /** Waits until the step's fault is over and the cluster has settled. Returns the differences from the reference. */
   async #settle(): Promise<Difference[]> {
     const { reference, faults, timing, isRepetition, lastStep } = this.#options;
     if (reference === undefined) return this.#settleClean();
@@ -358,7 +358,7 @@ export class Experiment {
     if (found.length > 0) throw this.#refusal(`the state after ${where} cannot serve as a reference`, found);
     if (isLast && missed().length > 0) {
       const advice =
-        'if the operator calls its pods, add answers to answers.yaml; if this is intended, pass the field to --ignore';
+        'if the operator calls its pods, add their responses to answers.yaml; if the unready state is intended, pass the field to --ignore';
       throw this.#refusal('the steps never reach their goal', [...missed().slice(0, 5), advice]);
     }
     this.#states.push(history.objects);

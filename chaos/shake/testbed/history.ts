@@ -19,9 +19,7 @@ export interface Change {
   readonly after: KubeObject | undefined;
   /** the fields that differ; none if the object is new or gone */
   readonly paths: readonly string[];
-  /**
-   * true for a significant change: the object was created or removed, or its spec, finalizers or deletion mark changed
-   */
+  /** true if the object was created or removed, or its spec, data, finalizers or deletionTimestamp changed */
   readonly isTurn: boolean;
 }
 
@@ -40,7 +38,7 @@ async function withRetries<T>(call: () => Promise<T>, tries = 10): Promise<T> {
   return tries === 1 ? call() : call().catch(() => sleep(100).then(() => withRetries(call, tries - 1)));
 }
 
-/** Watches the store directly, and so sees the changes of all kinds in a single order. */
+/** Watches the store directly, and so sees the changes to objects of every kind in one global order. */
 export class History {
   /** the changes of this run, except those that touch only timestamps and bookkeeping fields */
   changes: Change[] = [];
@@ -78,7 +76,7 @@ export class History {
     return [...this.#objects.values()].filter(isSignificant);
   }
 
-  /** Returns the objects of this name, by their keys. */
+  /** Returns the objects of any kind that have this name, each with its key in the store. */
   named(name: string, namespace: string): [string, KubeObject][] {
     return [...this.#objects].filter(
       ([, { metadata }]) => metadata?.name === name && (metadata.namespace ?? '') === namespace,
@@ -101,7 +99,7 @@ export class History {
     await withRetries(() => this.#store.write({ guards: [], operations: [{ delete: { key } }] }));
   }
 
-  /** Drops the store's history, so that a recording shows only what follows. */
+  /** Compacts the store at the current revision, so that a recording of the run shows only later changes. */
   compact(): Promise<void> {
     return withRetries(() => this.#store.compact(this.revision));
   }

@@ -9,10 +9,10 @@ const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quie
 /** The quiet time that each repeated request adds. */
 const requestMs = 25;
 /**
- * The fraction of busy time that counts as quiet time, so that a program that never stops computing cannot block a run.
+ * Busy time counts as quiet time at this rate, so that a program that never stops computing cannot block a run.
  */
 const busyShare = 1 / 20;
-/** After this quiet time the cluster has finished reacting, and only collects garbage and sends heartbeats. */
+/** After this quiet time the cluster has finished reacting, and only runs its GC and sends heartbeats. */
 const clusterRestsMs = 400;
 /** A field that changes this often in a step is a counter or a heartbeat. */
 const restlessFrom = 5;
@@ -21,9 +21,9 @@ const restlessFrom = 5;
  * Measures for how long the operator and the cluster have been quiet.
  * A plain timer would mistake a busy machine for a quiet operator, so:
  *
- *     a change, or a request that is new since the last change     back to 0
+ *     a change, or a request that is new since the last change     resets the quiet time to 0
  *     a request is under way, or a thread is runnable              time counts at 1/20
- *     a repeated request                                           counts a little: the operator polls or retries
+ *     a repeated request                                           adds `requestMs`: the operator only polls or retries
  */
 export class QuietTimer {
   quietMs = 0;
@@ -35,7 +35,7 @@ export class QuietTimer {
   readonly #traffic: Traffic;
   readonly #isBusy: (withCluster: boolean) => boolean;
   readonly #fieldChanges = new Map<string, number>();
-  /** counters and heartbeats: fields that have changed too often to reset the quiet time */
+  /** fields that change so often (counters and heartbeats) that they no longer reset the quiet time */
   readonly #restless = new Map<string, readonly [id: string, path: string]>();
   #seen: { changes: number; new: number; repeated: number };
   #quietSinceMs = systemClock.monotonicMs();

@@ -18,7 +18,7 @@ function open(method, path, body) {
   );
 }
 
-/** Resolves with undefined if the answer has the code `tolerated`. */
+/** Sends a request. Resolves with undefined if the response's HTTP status equals `tolerated`. */
 export async function api(method, path, body, tolerated) {
   const answer = await open(method, path, body);
   const text = Buffer.concat(await answer.toArray()).toString();
@@ -29,7 +29,7 @@ export async function api(method, path, body, tolerated) {
 
 export const get = (path) => api('GET', path, undefined, 404);
 
-/** Returns a map of the resource's objects by name, after the first list. Calls `changed` after each list and event. */
+/** An informer. Resolves after the first list with a live map by name. Calls `changed` after each list and event. */
 export function inform(resource, changed) {
   const cache = new Map();
   const follow = async (query, filled) => {

@@ -10,7 +10,7 @@ function hostRank({ host = '' }: Pick<IngressRule, 'host'>, wanted: string): num
   const name = host.toLowerCase();
   if (name === '') return 0;
   if (name === wanted) return 2;
-  // the star matches one label
+  // the wildcard matches exactly one DNS label
   return name.startsWith('*.') && wanted.slice(wanted.indexOf('.')) === name.slice(1) ? 1 : undefined;
 }
 
@@ -37,7 +37,7 @@ const byRank = (a: Candidate, b: Candidate): number => {
 export const namesHost = ({ spec }: Ingress, host: string): boolean =>
   spec?.rules?.some((rule) => (hostRank(rule, host) ?? 0) > 0) === true;
 
-/** True if the Ingress wants TLS for this host. An entry without hosts is for all of them. */
+/** True if the Ingress wants TLS for this host. A `tls` entry without hosts applies to every host. */
 export const hasTls = ({ spec }: Ingress, wanted: string): boolean =>
   spec?.tls?.some(({ hosts }) =>
     (hosts?.length ? hosts : ['']).some((host) => hostRank({ host }, wanted) !== undefined),

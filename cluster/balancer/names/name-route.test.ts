@@ -120,7 +120,7 @@ void t.test('localName refuses host names that could belong to another website',
   t.end();
 });
 
-void t.test('isLocalOrigin recognizes pages of this machine', (t) => {
+void t.test('isLocalOrigin accepts only web pages that this machine serves', (t) => {
   const isAllowed = (origin: string | undefined): boolean => isLocalOrigin(origin, objects.ingresses, 6444);
   for (const origin of [
     undefined,

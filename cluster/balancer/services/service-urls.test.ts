@@ -50,7 +50,7 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
     ['http://127.9.9.9:8080'],
   ],
   [
-    'an address that only nodes reach',
+    'a load balancer address that only nodes can reach',
     service('LoadBalancer', [{ port: 80, nodePort: 30080 }], [{ ip: '192.0.2.7' }]),
     ['http://127.0.0.1:30080'],
   ],

@@ -2,7 +2,7 @@ import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 
 const isTcp = ({ protocol = 'TCP' }: ServicePort): boolean => protocol === 'TCP';
 
-/** True for HTTPS, by Kubernetes' recommended names or by the usual port. */
+/** True if the port serves HTTPS, judging by its `appProtocol`, its name, or the number 443. */
 export const isHttps = ({ appProtocol = '', name = '', port }: ServicePort): boolean =>
   /^(https|tls)\b/i.test(appProtocol) || (appProtocol === '' && (/^https\b/i.test(name) || port === 443));
 

@@ -15,8 +15,8 @@ export interface NodeRoute {
 const timeoutMs = 1000;
 
 /**
- * Connects through the first route that works, and remembers it. So while a node is cut off, only one connection has to
- * wait. If all routes fail, it rejects with the first route's error.
+ * Connects through the first route that works, and remembers it. Later calls try that route first, so a node that is
+ * cut off delays only one connection. If all routes fail, it rejects with the first route's error.
  */
 export class FirstConnection {
   #lastNode = '';

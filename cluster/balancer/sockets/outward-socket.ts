@@ -13,7 +13,7 @@ import type { ClusterRanges } from './cluster-routes.ts';
  */
 export const forbiddenRangesV4 = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/4', '240.0.0.0/4'];
 
-/** IPv6 addresses that route to an IPv4 address: mapped and compatible ones, and those of NAT64, 6to4 and Teredo. */
+/** IPv6 ranges that route to an IPv4 address: IPv4-mapped, IPv4-compatible, NAT64, 6to4 and Teredo. */
 const translated = [
   '::/96',
   '::ffff:0:0/96',
@@ -27,13 +27,13 @@ const translated = [
 const forbiddenRangesV6 = ['::/127', 'fe80::/10', 'fec0::/10', 'ff00::/8', 'fd00:ec2::254/128', 'fd20:ce::254/128'];
 export const blockedRangesV6 = [...forbiddenRangesV6, ...translated];
 
-/** Returns a function that tells why this machine must not connect to `host` for a pod. Undefined if it may. */
+/** Returns a check for a pod's outgoing connections: it gives the reason to refuse `host`, or undefined to allow it. */
 export function outwardRefusal(ranges: ClusterRanges): (host: string) => string | undefined {
   const isOfCluster = addressesIn(ranges.podCidr, ranges.serviceCidr, ranges.nodeCidr);
   const isForbidden = addressesIn(...forbiddenRangesV4, ...forbiddenRangesV6);
   const isTranslated = addressesIn(...translated);
   return (host) => {
-    // names could resolve to any address, and zone IDs could select this machine's interfaces
+    // accept only plain IPs: a host name could resolve to any address, and a zone ID could select a local interface
     if (isIP(host) === 0 || host.includes('%')) return `${host} is not an address`;
     if (isOfCluster(host)) return `${host} is a cluster address, so it is not routed to outside networks`;
     if (isForbidden(host)) return `pods must not connect to ${host}`;
@@ -47,7 +47,7 @@ const localhost = [
   { address: '::1', family: 6 },
 ];
 
-/** Connects pods to addresses outside the cluster, and to the shared ports of this machine. */
+/** Connects pods to addresses outside the cluster, and to this machine's ports that `network.sharedPorts` lists. */
 export function serveOutward({ runDir, config, apiAddresses }: Layout): Promise<ConnectServer> {
   const refusalOf = outwardRefusal(config.network);
   return serveConnect({

@@ -23,7 +23,7 @@ t.teardown(() => rmSync(runDir, { recursive: true, force: true }));
 const listening = (server: Server, port = 0): Promise<number> =>
   new Promise((resolve) => server.listen(port, '127.0.0.1', () => resolve((server.address() as AddressInfo).port)));
 
-/** The answer at a port of this machine; undefined if no server answers. */
+/** Connects to a local port, and returns what the server sends; undefined if the connection fails. */
 const responseAt = (port: number, host = '127.0.0.1'): Promise<string | undefined> =>
   new Promise((resolve) => {
     const socket = connect({ port, host });
@@ -60,7 +60,7 @@ void t.test(
     const refused = await client.ask([first, taken, reserved].map((port) => ({ port, to })));
     t.strictSame(refused, { [taken]: 'EADDRINUSE', [reserved]: 'EADDRINUSE' });
     t.equal(await responseAt(first), 'hello');
-    if (hasIpv6Loopback) t.equal(await responseAt(first, '::1'), 'hello', 'also by IPv6');
+    if (hasIpv6Loopback) t.equal(await responseAt(first, '::1'), 'hello', 'also over IPv6');
     t.strictSame(await client.ask([{ port: second, to }]), {});
     t.equal(await responseAt(second), 'hello');
     t.equal(await responseAt(first), undefined, 'a port that is no longer wanted closes');
@@ -94,7 +94,7 @@ const echoed = (client: UdpSocket, port: number, text: string): Promise<string> 
     client.send(text, port, '127.0.0.1');
   });
 
-void t.test('the balancer forwards datagrams to a node, and replies back to their client', async (t) => {
+void t.test('the balancer forwards datagrams to a node, and routes each reply to its client', async (t) => {
   const service = createSocket('udp4');
   service.on('message', (text, from) => service.send(`${String(text)} from ${from.port}`, from.port, from.address));
   await new Promise<void>((resolve) => service.bind(0, '127.0.0.1', resolve));

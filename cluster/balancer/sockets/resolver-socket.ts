@@ -9,9 +9,7 @@ const connectionsMax = 1000;
 /** The maximum number of concurrent queries across all clients. */
 const queriesMax = 1000;
 
-/**
- * Answers the DNS queries of nodes and pods like this machine's resolver. The socket uses the framing of DNS over TCP.
- */
+/** Forwards DNS queries of nodes and pods to this machine's nameservers. The socket uses DNS-over-TCP framing. */
 export async function serveResolver(
   { runDir }: Pick<Layout, 'runDir'>,
   resolvConf = '/etc/resolv.conf',

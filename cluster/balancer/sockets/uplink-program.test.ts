@@ -44,7 +44,7 @@ for (const { name, installed, isRoot, hasIpv6 = false, programs } of cases) {
   });
 }
 
-void t.test('routesOutward blocks the cluster’s ranges and those forbidden for pods', (t) => {
+void t.test('routesOutward blocks the cluster’s ranges and the ranges that pods may not reach', (t) => {
   const text = routesOutward({ podCidr: '10.244.0.0/16', serviceCidr: '10.96.0.0/16', nodeCidr: '10.95.0.0/24' });
   for (const range of ['10.244.0.0/16', '10.96.0.0/16', '10.95.0.0/24', '169.254.0.0/16']) {
     t.ok(text.includes(`route replace unreachable ${range} `), range);

@@ -16,7 +16,7 @@ const gatewayOfPasta = 'fe80::1';
 
 export interface UplinkPlan {
   readonly words: readonly string[];
-  /** a feature that pods lack with this program */
+  /** a message that says what pods cannot do with this program */
   readonly lack?: string;
 }
 
@@ -29,9 +29,9 @@ export interface UplinkSituation {
 }
 
 /**
- * Returns the programs, with arguments, that can connect a network to the outside, the best one first. They never give
- * access to this machine's loopback. pasta works only while this machine is connected to a network, and slirp4netns
- * cannot ping IPv6 addresses.
+ * Returns the command lines that can connect a network namespace to outside networks, the best one first. They never
+ * give access to this machine's loopback. pasta works only while this machine is connected to a network, and
+ * slirp4netns cannot ping IPv6 addresses.
  */
 export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isInstalled): UplinkPlan[] {
   const slirp = ['--configure', '--mtu=65520', '--disable-host-loopback', '--disable-dns', `--cidr=${linkRange}`];
@@ -52,7 +52,7 @@ export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isIn
   return hasIpv6 ? plans.toReversed() : plans;
 }
 
-/** Returns the advice on how to enable UDP and ping for pods if no uplink program is installed. */
+/** Returns the advice to show if no uplink program is installed: how to enable UDP and ping for pods. */
 export const uplinkMissing = (): string =>
   `pods reach outside networks by TCP only. For UDP and ping run \`${installCommand('slirp4netns')}\`, then \`kuorum stop balancer\` and \`kuorum start balancer\``;
 

@@ -22,8 +22,8 @@ import { witnessOf } from './replica-witness.ts';
 import type { ControlLoopTask } from './task.ts';
 
 /**
- * The duration written into the Lease. It is long, because each renewal is a write on all replicas. Replicas detect a
- * dead holder sooner (see `ReplicaWitness`); only external candidates wait this long.
+ * The duration written into the Lease. It is long, because each renewal is a write on all replicas. Our replicas detect
+ * a dead holder sooner (see `ReplicaWitness`); only candidates outside Kuorum wait this long.
  */
 const writtenLeaseMs = 60_000;
 /**
@@ -94,8 +94,8 @@ const candidates: readonly Candidate[] = [
 ];
 
 /**
- * Campaigns for the Lease in the main thread, which is always responsive, and runs the control loop in a worker thread
- * while it holds the Lease. `servers` lists the API servers, the nearest first.
+ * Runs the leader election in the main thread, which stays responsive. While this replica holds the Lease, the control
+ * loop runs in a worker thread. `servers` lists the API servers, the nearest first.
  */
 async function campaign(
   { loop, user, lease }: Candidate,

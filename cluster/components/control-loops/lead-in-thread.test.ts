@@ -30,7 +30,7 @@ void t.test('leadInThread resolves when the thread has stopped at the end of its
 });
 
 void t.test(
-  'leadInThread terminates a thread that is still busy after its term, and this process keeps running',
+  'leadInThread terminates a thread that is still busy after its term, without blocking this process',
   async (t) => {
     const term = new AbortController();
     const led = lead('computes', term.signal, 300);

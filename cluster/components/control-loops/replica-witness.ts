@@ -48,7 +48,7 @@ export class ReplicaWitness implements LeaseWitness {
     return silentMs >= silentMsMax || (!isUp && hasEnded(name));
   }
 
-  /** True if the store had no leader at two consecutive checks. An election takes less time than that. */
+  /** True if the store had no leader at two consecutive checks. An election is shorter than the check interval. */
   isCutOff(): boolean {
     const hasLeader = this.#options.member.leader() !== '';
     const isCutOff = !hasLeader && !this.#hadLeader;

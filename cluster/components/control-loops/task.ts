@@ -26,12 +26,12 @@ export interface ControlLoopTask {
 export interface CloudTask {
   readonly clusterName: string;
   readonly clusterCidr: string;
-  /** a provider's file; absent for the built-in local provider */
+  /** the path of the file that implements the provider; absent for the built-in local provider */
   readonly provider?: string;
   readonly apiPort: number;
   /**
-   * the socket through which the provider asks the balancer to open ports on this machine; absent if all pods are
-   * simulated
+   * the socket through which the provider asks the balancer to open ports on this machine; absent if the cluster
+   * simulates all pods
    */
   readonly portsSocket?: string;
 }

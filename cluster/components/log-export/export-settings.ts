@@ -94,7 +94,7 @@ export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Envir
   };
 }
 
-/** Names the parts of the environment that `exportSettingsOf` skips. It quotes no header: they hold secrets. */
+/** Returns warnings about invalid settings that `exportSettingsOf` ignores. They quote no header: those are secret. */
 export function ignoredSettingsOf(environment: Environment): string[] {
   const setting = settingIn(environment);
   const compression = setting('COMPRESSION') ?? 'gzip';
@@ -123,7 +123,7 @@ function tlsOf(setting: (name: string) => string | undefined): ExportSettings['t
   return Object.fromEntries(files);
 }
 
-/** Returns which logs are exported; none if the settings are wrong, which the balancer reports. */
+/** Returns the kinds of logs to export; none if the settings are invalid. The balancer's process logs that error. */
 export function exportedKinds(otlp: ClusterConfig['otlp'], environment: Environment): readonly LogKind[] {
   try {
     return exportSettingsOf(otlp, environment)?.kinds ?? [];

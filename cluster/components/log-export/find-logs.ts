@@ -59,7 +59,7 @@ function* runsIn(of: PodRun, names: FolderNames, nowMs: number): Generator<Found
   }
 }
 
-/** Finds the logs that are exported. */
+/** Finds the log files to export. */
 export class LogFinder {
   readonly #layout: Layout;
   readonly #latest: () => Layout;

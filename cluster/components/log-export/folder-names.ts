@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { namesIn } from '../../state/folders/folder-content.ts';
 
 /**
- * A listing is cached only if the mtime is older than this, because a second change soon after may get the same mtime.
+ * A listing is cached only once the folder's mtime is this old, because two quick changes may get the same mtime.
  */
 const settledMs = 1000;
 

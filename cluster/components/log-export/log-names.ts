@@ -1,5 +1,5 @@
 const prefix = 'audit-';
 
-/** Returns the name of a replica's audit log among the logs of the components. */
+/** Returns the name under which a replica's audit log is listed next to the components' logs. */
 export const auditLogOf = (replica: string): string => `${prefix}${replica}`;
 export const isAuditLog = (name: string): boolean => name.startsWith(prefix);

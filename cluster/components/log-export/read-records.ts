@@ -9,7 +9,7 @@ export interface Read {
   readonly bytes: number;
 }
 
-/** Reads a log's text up to the last complete record; with `isLast`, all of it. */
+/** Parses a log's text up to the end of its last complete record. With `isLast`, also parses an incomplete rest. */
 export type RecordReader = (text: Buffer, isLast: boolean) => Read;
 
 const newline = 10;
@@ -65,7 +65,7 @@ export const containerRecords: RecordReader = (text, isLast) => {
   return { records, bytes: text.length };
 };
 
-/** Objects and lists become JSON. */
+/** Converts log fields to attributes. Objects and lists become JSON strings. */
 function attributesOf(fields: Readonly<Record<string, unknown>>): Attributes {
   const isPlain = (value: unknown): value is string | number | boolean =>
     /^(string|number|boolean)$/.test(typeof value);
@@ -82,7 +82,7 @@ function recordsOf(text: Buffer, isLast: boolean, read: (line: string) => LogRec
   return { records, bytes: lines.at(-1)?.end ?? 0 };
 }
 
-/** Reads the log of one of our own processes. Node.js itself writes lines that are not JSON. */
+/** Reads the log of one of our own processes. Lines that are not JSON, such as those of Node.js, stay plain text. */
 export const componentRecords: RecordReader = (text, isLast) =>
   recordsOf(text, isLast, (line) => {
     const entry = structuredLine(line);

@@ -47,8 +47,8 @@ export async function routesOf(
 }
 
 /**
- * Serves the metrics of a replica's parts on unix sockets. relay-metrics.ts makes these sockets reachable from the
- * nodes' network.
+ * Serves the metrics of a replica's API server, controller manager and scheduler on unix sockets. relay-metrics.ts
+ * makes these sockets reachable from the nodes' network.
  */
 export async function serveMetrics(
   layout: Layout,

@@ -6,7 +6,7 @@ import { setReplicaRole } from '../replica-roles.ts';
 import { setAside } from '../set-aside.ts';
 import type { ReportProgress } from '../set-aside.ts';
 
-/** Returns the folder for a replica's restored store, until it replaces the old one. */
+/** Returns the temporary folder that holds a replica's restored store until the stores are swapped. */
 export const restoredDirOf = ({ dataDir }: Layout, name: string): string => `${dataDir}/${name}.restored`;
 
 /** Replaces the old stores by the restored ones. */

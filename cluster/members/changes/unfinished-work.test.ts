@@ -47,7 +47,7 @@ async function restored(name: string): Promise<string> {
   return dataDir;
 }
 
-void t.test('a damaged unfinished.json or membership.json is named, with the cure', async (t) => {
+void t.test('the error for a damaged unfinished.json or membership.json names the file and the fix', async (t) => {
   const dataDir = await restored('damaged');
   const damaged = (name: string) => {
     writeFileSync(join(dataDir, name), '{');

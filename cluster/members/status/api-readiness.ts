@@ -11,7 +11,7 @@ export const askTimeoutMs = 3000;
 
 /**
  * HTTP agents shared by repeated readiness checks. Without them, each check would cost a TLS handshake and read the CA
- * certificate, which slows down the start that we wait for.
+ * certificate, which takes CPU time from the components that are starting.
  */
 const agents = new Map<string, Agent>();
 

@@ -9,7 +9,7 @@ import { type KeyHashes, keyHashesIn, sharedSettingsOf } from './shared-settings
 
 const { machines } = tableOf('A B C');
 
-/** `-` is the provider `identity`, and each other letter a key. */
+/** Each character of `letters` is an encryption provider: `-` is `identity`, and a letter is an aescbc key. */
 const keysOf = (letters: string, resource = 'secrets'): KeyHashes =>
   keyHashesIn({
     resources: [
@@ -38,7 +38,7 @@ function reportsOf(...all: (Partial<MachineFacts & MachineReport> | 'older' | 's
   );
 }
 
-void t.test('status names each difference of versions, clocks, settings and keys', (t) => {
+void t.test('status warns if machines differ in version, clock, settings or encryption keys', (t) => {
   const warnings = (...all: Parameters<typeof reportsOf>): string =>
     disagreements(machines, reportsOf(...all)).join('\n');
   const flag = (path: string) => ({ settings: settingsOf(`flags: {kube-apiserver: {audit-policy-file: ${path}}}`) });
@@ -89,7 +89,7 @@ void t.test('a machine changes its keys only if every machine can still read the
   t.strictSame(
     ['*.', '*.*', '*.apps'].map((each) => beside(each) === undefined),
     [true, true, false],
-    'wildcards count',
+    'wildcard resources are matched',
   );
   t.end();
 });

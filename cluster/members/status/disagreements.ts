@@ -32,9 +32,9 @@ export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): st
 }
 
 /**
- * Returns why this machine must not change its keys from `before` to `wanted` now; undefined if it may. A reload sets
- * `canWait`: then no key may be dropped while another machine is unreachable. A start cannot wait for the other
- * machines, because all of them may be down.
+ * Returns why this machine must not change its keys from `before` to `wanted` now; undefined if it may. `canWait` is
+ * true for a live reload, which must not drop a key while another machine is unreachable. It is false at startup,
+ * because all other machines may be down.
  */
 export function keyChangeObstacle(
   before: KeyHashes,
@@ -85,7 +85,7 @@ export function disagreements(machines: readonly Machine[], reports: Reports): s
       all.flatMap(({ name, facts }) => (facts?.settings[key] ? [[name, facts.settings[key]]] : [])),
     );
     return values
-      ? `The setting ${key} differs: ${values}. Edit cluster.yaml, then run \`kuorum down\` and \`kuorum up\` there`
+      ? `The setting ${key} differs: ${values}. On each machine to change, edit cluster.yaml, then run \`kuorum down\` and \`kuorum up\``
       : [];
   });
   const keys = all.flatMap((reader) => {

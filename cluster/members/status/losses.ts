@@ -1,10 +1,10 @@
-/** Derives the conclusions that `kuorum status` prints from the answers of the machines. Pure. */
+/** From the machines' reports, works out for `kuorum status` which failures the cluster can survive. Pure. */
 import { isRecoveredFrom, isVoting } from '../../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../../state/config/machine-table.ts';
 import { answerOf } from '../../link/asked.ts';
 import type { Reports } from './machine-report.ts';
 
-/** Returns the newest table among the answers, because a stopped machine's table may be stale. */
+/** Returns the newest machine table among `own` and the reported ones, because a stopped machine's may be stale. */
 export function newestTable(own: MachineTable, reports: Reports): MachineTable {
   const heard = own.machines.flatMap(({ key, replicas }) =>
     replicas.length > 0 ? (answerOf(reports.get(key))?.facts?.table ?? []) : [],
@@ -17,8 +17,8 @@ const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 
 /**
- * Describes which machine failures the store can survive now. `reports` includes this machine's. A machine that does
- * not answer may still be working.
+ * Describes which machine failures the store can survive now. `reports` includes this machine's report. A machine that
+ * does not answer may still be working.
  */
 export function lossesText({ machines }: MachineTable, reports: Reports): string {
   const voting = machines.filter(isVoting);

@@ -1,10 +1,10 @@
-/** Tables of machines and their answers, for tests of pure decisions. */
+/** Builds machine tables and status reports from a short notation, for tests of pure decision functions. */
 import type { MachineTable } from '../../state/config/machine-table.ts';
 import type { RemoteResult } from '../../link/asked.ts';
 import type { ReplicaStatus } from '../status/cluster-status.ts';
 import type { MachineReport, Reports } from '../status/machine-report.ts';
 
-/** `AAA b -w`: a has three voters, b a learner, and w no replica. Each has one node. */
+/** In `AAA b -w`, machine a has three voters, b has a learner, and w has no replica. Each machine has one node. */
 export function tableOf(text: string): MachineTable {
   let number = 0;
   const machines = text.split(' ').map((word, i) => ({
@@ -26,7 +26,7 @@ const replicaStates: Readonly<Record<string, Partial<ReplicaStatus>>> = {
   damaged: { damage: { cause: 'its data was lost', repair: null } },
 };
 
-/** `a:serves b:stopped c:refused`. Machines that are not listed give no answer. */
+/** `text` lists the machines' states, as in `a:serves b:stopped c:refused`. Unlisted machines give no answer. */
 export function reportsOf({ machines }: MachineTable, text: string): Reports {
   const states = new Map(text.split(' ').map((word) => word.split(':') as [string, string]));
   const askedOf = (name: string, numbers: readonly number[]): RemoteResult<MachineReport> => {

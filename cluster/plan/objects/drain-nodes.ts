@@ -10,7 +10,7 @@ import { ApiError, controllerOf, keyOf } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { ReportProgress } from '../../members/set-aside.ts';
 
-/** Marks a node that a drain has cordoned. Nodes that the user has cordoned have no mark, so they stay cordoned. */
+/** Marks a node that a drain has cordoned. Only these are uncordoned later, not those that the user cordoned. */
 const drainAnnotation = 'kuorum.dev/draining';
 
 export const isDraining = ({ metadata }: Node): boolean => metadata?.annotations?.[drainAnnotation] !== undefined;
@@ -23,7 +23,7 @@ export const cordonPatch = (isCordoned: boolean): object => ({
 
 export interface DrainOptions {
   readonly say?: ReportProgress;
-  /** how long evictions may be refused without any progress; default 2 minutes */
+  /** the drain fails if evictions are refused for this long without progress; default 2 minutes */
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly clock?: Clock;

@@ -3,8 +3,8 @@ import { serviceAccounts } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 
 /**
- * Creates the first service account, without which the namespace `default` refuses all pods.
- * The controller would create it a moment later.
+ * Creates the ServiceAccount `default/default` without waiting for its controller, because pods in the namespace
+ * `default` are refused until it exists.
  */
 export async function ensureFirstServiceAccount(client: KubeClient): Promise<void> {
   try {

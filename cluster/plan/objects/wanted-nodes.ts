@@ -83,7 +83,7 @@ export async function ensureWantedNodes(client: KubeClient, config: ClusterConfi
   for (let round = 1; round <= roundsMax; round++) {
     const { items } = await client.resource(nodes).list();
     const own = config.machines && ownMachine(config.machines);
-    // each machine labels and taints its own nodes, and the links remove the nodes of former machines
+    // each machine labels and taints its own nodes, and the link processes delete the nodes of removed machines
     const isOwn = ({ metadata }: Node): boolean => own?.nodes.some((n) => metadata?.name === `node-${n}`) === true;
     const steps = own
       ? planNodes({ ...config.nodes, count: Infinity }, items.filter(isOwn))

@@ -57,7 +57,7 @@ function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, st
 
 /**
  * True if the object must be deleted and created again: it has another uid, is being deleted, or is a pod with other
- * containers. After a plain update, controllers and kubelets would not undo their work for the current object.
+ * containers. A plain update would not make controllers and kubelets clean up after the current object.
  */
 function mustRecreate(key: string, now: StoredValue, before: StoredValue): boolean {
   const current = objectOf(now);

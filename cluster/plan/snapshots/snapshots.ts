@@ -54,8 +54,8 @@ export class Snapshots {
   }
 
   /**
-   * Waits until the cluster has started and its controllers are idle, and returns its objects. `controllers` is as in
-   * `--controllers`.
+   * Waits until the cluster has started and its controllers are idle, and returns its objects. `controllers` has the
+   * format of the `--controllers` flag.
    */
   async take(controllers: readonly string[]): Promise<StoredState> {
     const running = chosenControllers(controllers, controllerNames);
@@ -65,7 +65,7 @@ export class Snapshots {
     return readState(this.#store);
   }
 
-  /** Resolves when the API shows the snapshot's objects again, and accepts changes. */
+  /** Restores a snapshot. Resolves when the API servers serve its objects and accept writes again. */
   async restore(snapshot: StoredState): Promise<void> {
     const clients = this.#apiUrls().map((url) => this.#clientOf(url));
     let version = 0;

@@ -23,8 +23,8 @@ export interface RestarterOptions {
 }
 
 /**
- * Resolves when a command may have turned restarts on, by saving the settings or starting a link. Resolves at once if
- * the folders cannot be watched.
+ * Resolves when a command may have turned restarts on, by saving the settings or starting the link process. Resolves at
+ * once if the folders cannot be watched.
  */
 async function untilRestartsMayBeOn(
   { dataDir, runDir }: Layout,
@@ -52,7 +52,7 @@ export function componentRestarter(first: Layout, { covers, isService = false, s
   const restart = async (layout: Layout, component: string): Promise<void> => {
     // a command or another process may have restarted or stopped the component meanwhile
     if (ending.signal.aborted || !hasCrashed(layout, component)) return;
-    say(`starting ${component} again, which ${stopReasonOf(layout, component)}`);
+    say(`restarting ${component}, which ${stopReasonOf(layout, component)}`);
     const { beginStart } = await import('./start-one.ts');
     await beginStart(layout, component);
   };

@@ -5,7 +5,7 @@ const stableMs = 600_000;
 
 interface Crashes {
   readonly delayMs: number;
-  /** the time of the next start; undefined after the start */
+  /** when to restart the component; undefined once it has been restarted */
   dueMs: number | undefined;
   lastSeenMs: number;
 }

@@ -12,7 +12,7 @@ export type WithLock = <T>(work: () => Promise<T>) => Promise<T>;
 export interface RunOptions {
   readonly progress?: Progress;
   readonly say?: ReportProgress;
-  /** gets a line for each change of a member */
+  /** called with a message for each membership change */
   readonly detail?: ReportProgress;
   /** ends the run before its next step */
   readonly signal?: AbortSignal;
@@ -20,11 +20,11 @@ export interface RunOptions {
   readonly drainTimeoutMs?: number | undefined;
   /** the name of this change, shown by commands on other machines while they wait for it */
   readonly what?: string;
-  /** how long to wait for a change on another machine */
+  /** how long to wait for another machine's change to finish and release the change lease */
   readonly turnTimeoutMs?: number | undefined;
   /** takes the cluster's lock; set by a caller that does not already hold it */
   readonly withLock?: WithLock;
-  /** applies a change to the table in the store. Only a link can do that */
+  /** changes the machine table in the store. Set only in the link process, which connects the machines */
   readonly changeTable?: (change?: (table: MachineTable) => MachineTable) => Promise<Machines>;
 }
 
@@ -37,11 +37,11 @@ export interface Run {
   readonly options: RunOptions;
   readonly outcome: StartOutcome;
   readonly starts: Map<string, Start>;
-  /** the folders with the former data of replicas */
+  /** by replica name, the folder to which its old data was moved */
   readonly oldData: Map<string, string>;
   readonly lease: ChangeLease;
   readonly withLock: WithLock;
-  /** connects at its first use, when the certificates exist */
+  /** returns the admin client. It is created on first use, because the certificates may not exist earlier */
   readonly client: () => KubeClient;
   /** plans and performs the healing of damaged replicas */
   readonly heal: () => Promise<void>;
@@ -50,15 +50,15 @@ export interface Run {
 /** Tells the user that a step is done. */
 export type Report = (name: string, what: string) => void;
 
-/** The result of an action that ends the run without an error. */
+/** `perform` returns this to end the run early, without an error. */
 export const skipTheRest = Symbol('skip the rest');
 
-/** A kind of step with these fields. Each action is idempotent, so a new plan can continue an interrupted one. */
+/** Implements one kind of step. `perform` is idempotent, so a new plan can continue an interrupted one. */
 export interface StepKind<Fields = object> {
   /** returns the step as `--dry-run` prints it */
   text(step: Fields): string;
   perform(step: Fields, run: Run, report: Report): unknown;
-  /** true if the step needs the lease. If such a step fails during a start, the cluster keeps running as it is */
+  /** true if it needs the change lease. If such a step fails during a start, the cluster keeps running as it is */
   readonly changesMembers?: true;
 }
 

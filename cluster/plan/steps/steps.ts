@@ -39,7 +39,7 @@ const kinds = {
 
 type Kinds = typeof kinds;
 
-/** One thing to do for a cluster. Steps are data, so that plans are pure. */
+/** One action in a plan for a cluster. Steps are plain data, so that making a plan has no side effects. */
 export type Step = { [K in keyof Kinds]: { readonly do: K } & Parameters<Kinds[K]['text']>[0] }[keyof Kinds];
 
 export const kindOf = (step: Step): StepKind<Step> => kinds[step.do] as StepKind<Step>;

@@ -1,4 +1,4 @@
-/** The observations of a command on a host of the model, in the types that the planner gets from real machines. */
+/** Converts the state of a host in the model into the observations that the planner would get from a real machine. */
 import type { Survivor } from '../../../store/etcd/member/member.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
@@ -101,7 +101,7 @@ function reportOf(world: World, host: Host, stores: readonly Store[]): MachineRe
   return { replicas: host.replicas.map(statusOf) as ReplicaStatus[], nodes: [], facts };
 }
 
-/** Returns the answers of all machines in the host's table, including its own. */
+/** Returns the reports of all machines in the host's machine table, including the host itself. */
 export function askMachines(world: World, host: Host): Reports {
   const stores = world.stores();
   const ask = (key: string): RemoteResult<MachineReport> => {
@@ -113,7 +113,7 @@ export function askMachines(world: World, host: Host): Reports {
   return new Map(host.table?.machines.map(({ key }) => [key, ask(key)]));
 }
 
-/** Reads a stopped replica's data. All entries of the model are committed, and each recovery begins a higher term. */
+/** Reads a stopped replica's data. In the model, all entries are committed, and each recovery starts a new term. */
 export function findingOf({ name, id, log, damage }: Replica): Finding {
   if (log === undefined || damage !== undefined) return { name, found: damage ?? 'no data' };
   const { index, history, members } = log;

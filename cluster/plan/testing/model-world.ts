@@ -15,7 +15,7 @@ export interface Member extends StoreMember {
 
 /** The store after a commit. */
 export interface Log {
-  /** each recovery begins another history */
+  /** identifies a sequence of commits. Each `kuorum recover` begins a new one */
   readonly history: number;
   readonly index: number;
   readonly members: readonly Member[];
@@ -26,7 +26,7 @@ export interface Log {
 
 export interface Replica {
   readonly name: string;
-  /** undefined without data */
+  /** the member id; undefined if the replica has no data */
   id: number | undefined;
   log: Log | undefined;
   role: ReplicaRole | undefined;
@@ -44,7 +44,7 @@ export interface Host {
   replicas: Replica[];
   isLinked: boolean;
   isHalted: boolean;
-  /** only hosts on the same side reach each other */
+  /** the host's side of a network partition. Only hosts on the same side reach each other */
   side: number;
   servedAt: number;
 }
@@ -57,7 +57,7 @@ export interface Store {
   readonly host: Host;
 }
 
-/** Bugs of earlier versions, which the test plants and must find. */
+/** Bugs of earlier versions. The test injects them to check that the model detects them. */
 export type PlantedBug = 'recover asks nobody' | 'a majority obeys a recovery' | 'no lease';
 
 export class Violation extends Error {
@@ -97,7 +97,7 @@ export class World {
   faults = 0;
   /** the last commit of each history. All commits are acknowledged */
   readonly acknowledged: Log[] = [];
-  /** the histories that a serving majority has overruled */
+  /** the histories of recoveries that were rejected, because the original majority was still serving */
   readonly overruled = new Set<number>();
   readonly planted: readonly PlantedBug[];
   #ids = 0;
@@ -110,7 +110,7 @@ export class World {
     return ++this.#ids;
   }
 
-  /** True if `from` can reach `to`. The connection also needs `to` to know the key of `from`. */
+  /** True if `from` can reach `to` over the network. It does not check that `to` knows the key of `from`. */
   canDial(from: Host, to: Host): boolean {
     return to.isLinked && from.side === to.side;
   }
@@ -163,7 +163,7 @@ export class World {
     for (const replica of store.reached) replica.log = log;
   }
 
-  /** Lets the links exchange their tables, and the members catch up. */
+  /** Advances time by one step: linked hosts exchange their machine tables, and the store's members catch up. */
   settle(): void {
     this.now++;
     for (const host of this.hosts) {

@@ -29,7 +29,7 @@ async function sendFromHere(path: string, text: string): Promise<void> {
   }
 }
 
-/** Sends with systemd-notify, for abstract sockets and for platforms without a build of node-unix-socket. */
+/** The fallback: runs systemd-notify. Needed for abstract sockets, and where node-unix-socket has no binary. */
 const sendByTool = (path: string, text: string): Promise<void> =>
   new Promise((resolve, reject) => {
     const options = { env: { ...process.env, NOTIFY_SOCKET: path }, timeout: 10_000 };

@@ -43,7 +43,7 @@ void t.test('auto: a runtime that does not respond is skipped after a time limit
   t.match(await chooseRuntime('auto', { socket: path }), { ...embedded, note: /did not respond within/ });
 });
 
-void t.test('auto runs real containers if possible, and otherwise reports the fix', async (t) => {
+void t.test('auto runs real containers if possible, and otherwise says what to fix', async (t) => {
   const choose = (runtime: string, problem?: MissingFeature) =>
     chooseRuntime(runtime, { auto: 'oci', probe: probeWith(problem) });
   t.strictSame(await choose('auto'), real);
@@ -75,7 +75,7 @@ void t.test('an unusable runtime named in cluster.yaml is refused with the reaso
   });
 });
 
-/** A containerd of the test's own; resolves with its socket. */
+/** Starts a private containerd for the test, and resolves with its socket. */
 async function containerd(t: Test, name: string, cri: string): Promise<string> {
   const folder = join(dir, name);
   const socket = `${folder}.sock`;

@@ -33,7 +33,7 @@ interface Surroundings {
   readonly probe?: () => Promise<OciProbe>;
 }
 
-/** Resolves `nodes.runtime` for this machine. Throws if a named runtime cannot run pods. */
+/** Resolves `nodes.runtime` for this machine. Throws if an explicitly chosen runtime cannot run pods. */
 export async function chooseRuntime(
   runtime: string,
   { auto = 'containerd', socket = containerdSocket, probe = probeOci }: Surroundings = {},
@@ -87,7 +87,7 @@ export function runtimeOf(node: NodePlace): RuntimeChoice | undefined {
   return maybeReadJson(noteFileOf(node)) as RuntimeChoice | undefined;
 }
 
-/** The note for nodes that use the network of a machine that has only loopback. */
+/** The note for a node with an external runtime, if this machine has only a loopback address. */
 const hostNetworkNote =
   'pods with hostNetwork have the address 127.0.0.1, because this machine has no other one. ' +
   'So they cannot be endpoints of Services. Once the machine has a network, run `kuorum down` and `kuorum up`';

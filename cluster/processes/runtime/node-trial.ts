@@ -23,7 +23,7 @@ export interface RefusedRules {
 export interface TrialReport {
   /** why an image cannot be mounted */
   readonly layersError?: string | undefined;
-  /** why no container runs */
+  /** why a container cannot be started */
   readonly containerError?: string | undefined;
   /** the runtime that ran a container, such as `crun 1.21` */
   readonly runtime?: string;
@@ -77,7 +77,7 @@ async function loadRules(families: readonly IpFamily[]): Promise<RefusedRules[]>
  */
 export async function runNodeTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   if (process.env[trialVariable] === undefined)
-    throw new UserError('this command changes the firewall, so only `kuorum doctor` runs it, in a node');
+    throw new UserError('this command changes the firewall, so only `kuorum doctor` may run it, inside a trial node');
   const { uids } = await ownIds();
   const [layersError, refusedRules, container] = await Promise.all([
     errorOf(mountLayers(!isInitialUserNamespace(uids))),

@@ -15,7 +15,7 @@ interface Machine {
   settings?: Record<string, string>;
   isRoot?: boolean;
   platform?: string;
-  /** a string gives the reason why no node starts */
+  /** the trial node's report, or as a string the error with which that node fails to start */
   trial?: object | string;
 }
 

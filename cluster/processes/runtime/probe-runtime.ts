@@ -3,7 +3,7 @@ import { startTimeout } from '../../../base/time/timeout.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { messageOf } from '../../../base/user-error.ts';
 
-/** Why a container runtime cannot run pods, and how to change that. */
+/** Why a container runtime cannot run pods (`what`), and how to fix it (`next`). */
 export interface RuntimeProblem {
   readonly what: string;
   readonly next: string;
@@ -59,7 +59,7 @@ function callProblem(error: unknown): RuntimeProblem {
   );
 }
 
-/** Asks the runtime at `unix:///…` whether it can run pods now. Undefined if it can. */
+/** Returns why the runtime at `unix:///…` cannot run pods now, or undefined if it can. */
 export async function runtimeProblem(endpoint: string): Promise<RuntimeProblem | undefined> {
   const code = await connectError(endpoint.replace(/^unix:\/\//, ''));
   if (code === 'ETIMEDOUT') return silent;

@@ -12,6 +12,6 @@ export function checkIpv6({ podCidr }: Pick<NetworkRanges, 'podCidr'>, settings 
   if (!hasProc || existsSync(settings) || !familiesOf(podCidr).includes('IPv6')) return;
   throw new UserError(
     `network.podCidr (${podCidr}) has an IPv6 range, but this machine's kernel runs without IPv6. ` +
-      'Remove ipv6.disable=1 from its command line, or choose IPv4 ranges only',
+      'Remove ipv6.disable=1 from the kernel command line, or choose IPv4 ranges only',
   );
 }

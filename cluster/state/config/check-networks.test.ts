@@ -23,7 +23,7 @@ void t.test('checkNetworks refuses and names ranges that overlap, are too small 
   t.throws(check(service, pod, 6, '10.95.0.0/29'), /nodeCidr .* too small for 6 nodes/);
   t.doesNotThrow(check(service, pod, 5, '10.95.0.0/29'));
   t.throws(check('fd00::/112', 'fd00::/56'), both, 'IPv6');
-  t.throws(check('fd00::/126', 'fd01::/56'), /serviceCidr \(fd00::\/126\) is too small\. .* at least \/125/);
+  t.throws(check('fd00::/126', 'fd01::/56'), /serviceCidr \(fd00::\/126\) is too small\. .* \/125 or a larger/);
   t.throws(check('fd00::/112', 'fd01::/62', 4), /podCidr \(fd01::\/62\) is too small for 4 nodes: each needs a \/64/);
   t.throws(check('fe80::/112', 'fd01::/56'), /serviceCidr .* overlaps fe80/);
   t.throws(check('::/112', 'fd01::/56'), /serviceCidr .* overlaps ::\/127/);
@@ -54,7 +54,7 @@ void t.test('nodes get a free range if cluster.yaml names none', (t) => {
   t.end();
 });
 
-void t.test('default ranges get the IP families of the range that cluster.yaml sets', (t) => {
+void t.test('if cluster.yaml sets one range, the others default to the same IP families', (t) => {
   const network = (source: string) => parseClusterConfig(`network: {${source}}`, 'c').network;
   const v4 = { podCidr: '10.244.0.0/16', serviceCidr: '10.96.0.0/16' };
   const v6 = { podCidr: 'fd00:10:244::/56', serviceCidr: 'fd00:10:96::/112' };

@@ -13,7 +13,7 @@ const notForClusters = {
   groups: { range: 'ff00::/8', name: 'the multicast addresses' },
 } as const;
 
-/** Enough for the API server's own address and some others. */
+/** A Service CIDR needs room for the `kubernetes` Service and a few others. */
 const serviceHostBitsMin = 3;
 
 function checkFamilies({ podCidr, serviceCidr, nodeCidr }: NetworkRanges): void {
@@ -32,7 +32,7 @@ function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: nu
   for (const block of blocksOf(serviceCidr)) {
     const bitsMax = block.addressBits - serviceHostBitsMin;
     if (block.bits <= bitsMax) continue;
-    throw new UserError(`network.serviceCidr (${String(block)}) is too small. Choose a range of at least /${bitsMax}`);
+    throw new UserError(`network.serviceCidr (${String(block)}) is too small. Choose a /${bitsMax} or a larger range`);
   }
   for (const block of blocksOf(podCidr)) {
     const bits = nodeBits[block.family];
@@ -53,7 +53,7 @@ interface Networks {
   readonly nodes: { readonly count: number };
 }
 
-/** Refuses ranges that would give the same addresses to nodes, Services and pods, or to pods of two nodes. */
+/** Throws if the node, Service and pod CIDRs overlap, are too small, use reserved ranges, or differ in IP families. */
 export function checkNetworks({ network, nodes }: Networks): void {
   const { serviceCidr, podCidr, nodeCidr } = network;
   if (overlap(serviceCidr, podCidr)) {
@@ -88,6 +88,6 @@ export function missingDnsService({ network, nodes }: Networks): { what: string;
   if (small === undefined || nodes.count === 0) return undefined;
   return {
     what: `network.serviceCidr (${String(small)}) is too small for the Service kube-dns, which needs the range's tenth address`,
-    next: `Choose a range of at least /${small.bits - 1}. A cluster that has data needs \`kuorum reset\` first, which deletes the data`,
+    next: `Choose a /${small.bits - 1} or a larger range. A cluster that has data needs \`kuorum reset\` first, which deletes the data`,
   };
 }

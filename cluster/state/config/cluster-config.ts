@@ -30,7 +30,7 @@ interface Reading {
   readonly targets: Map<unknown, Node | undefined>;
   /** the full names of the keys that have a value */
   readonly given: string[];
-  /** the number of values so far */
+  /** the number of values read so far; see `valuesMax` */
   values: number;
 }
 
@@ -63,7 +63,7 @@ function readValue(rule: AnyRule, written: Written): Outcome<unknown> {
   return isStringOrStrings(written) ? rule.read(written) : { problem: 'must be a single value or a list, not a map' };
 }
 
-/** Returns the schema's spelling of a key, which the file may write in any letter case. */
+/** Returns the schema's spelling of a key. Keys in the file are case-insensitive. */
 const nameOf = (key: unknown, known: readonly string[]): string | undefined => {
   const written = isScalar(key) ? String(key.value).toLowerCase() : '';
   return known.find((name) => name.toLowerCase() === written);
@@ -103,7 +103,7 @@ function documentOf(source: string, { path, lines }: Reading): Document.Parsed {
   throw new UserError(`${path}:${line}: ${reason.includes('call stack') ? 'nested too deeply' : shortened(reason)}`);
 }
 
-/** Finds the targets of aliases, and refuses repeated keys. The package `yaml` needs quadratic time for both. */
+/** Resolves aliases and refuses duplicate keys. We do both ourselves, because `yaml` would take quadratic time. */
 function resolve(document: Document, reading: Reading): void {
   const anchors = new Map<string, Node>();
   visit(document, {
@@ -123,7 +123,7 @@ function resolve(document: Document, reading: Reading): void {
 }
 
 /**
- * Reads a cluster.yaml. Errors have the form `file:line: reason`. `given` receives the names of the keys that it sets.
+ * Parses a cluster.yaml. Errors read `file:line: reason`. Appends the keys that the file sets to `given`.
  */
 export function parseClusterConfig(source: string, path: string, given: string[] = []): ClusterConfig {
   const lines = new LineCounter();
@@ -153,7 +153,7 @@ export function parseClusterConfig(source: string, path: string, given: string[]
   return config;
 }
 
-/** Resolves paths in the file, which are relative to its folder. */
+/** Makes the paths in the configuration absolute. Relative paths start at `folder`. */
 function withPaths(config: ClusterConfig, folder: string): ClusterConfig {
   const { nodes, cloud, dataDir, flags, otlp, schedulerConfig, store } = config;
   const file = (path: string): string => path && homePath(path, folder);
@@ -179,13 +179,13 @@ function withPaths(config: ClusterConfig, folder: string): ClusterConfig {
 
 /** The settings of a cluster.yaml. */
 export interface Description {
-  /** with defaults for all other keys, and absolute paths */
+  /** all settings, with defaults for the keys that the file omits, and with absolute paths */
   readonly config: ClusterConfig;
   /** the keys that the file sets */
   readonly given: KeyValues;
 }
 
-/** Reads `file`. Without one, returns the defaults for this folder. */
+/** Reads `file`. If it is undefined, returns the defaults, with paths resolved against `folder`. */
 export function loadDescription(file: string | undefined, folder = '.'): Description {
   if (file === undefined) return { config: withPaths(parseClusterConfig('', ''), folder), given: {} };
   const path = homePath(file);
@@ -199,16 +199,16 @@ export function loadDescription(file: string | undefined, folder = '.'): Descrip
 /** True if an entry (a top-level key and all text up to the next key) clearly has nothing to do with `dataDir`. */
 function isOtherEntry(entry: string, hasDataDir: boolean): boolean {
   const [, key = '', colon] = /^["']?(\w*)[\w"'-]*(:)?/.exec(entry) ?? [];
-  // a key that resembles no known key may be meant as dataDir, unless the file also has dataDir
+  // a key that resembles no known key may be a wrong name for dataDir, unless the file also has dataDir
   const isOtherKey = closest(key, Object.keys(configSchema)) !== undefined || (hasDataDir && colon !== undefined);
-  // the start of another document or of a merge conflict makes all keys uncertain
+  // a second YAML document or a merge conflict could affect any key, including dataDir
   const isUncertain = /data.?dir|^---|^<<</im.test(entry);
   return isOtherKey && !isUncertain && entry.split(/[^\w-]/).every((word) => closest(word, ['dataDir']) === undefined);
 }
 
 /**
- * Returns the `dataDir` of an invalid file, which need not be YAML. It drops the entries of other keys, and parses the
- * rest. Undefined if the rest is still invalid, because then the mistake may affect `dataDir`.
+ * Extracts `dataDir` from an invalid cluster.yaml, even one with syntax errors: drops the entries of other keys, and
+ * parses the rest. Undefined if the rest is still invalid, because then the mistake may affect `dataDir`.
  */
 export function certainDataDir(file: string): string | undefined {
   const path = homePath(file);

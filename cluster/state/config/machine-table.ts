@@ -1,5 +1,5 @@
 /**
- * An entry in the table of machines. A cluster has this table from its first `kuorum invite`.
+ * An entry in the table of machines. The first `kuorum invite` creates this table.
  * docs/internals/machines.md has the design.
  */
 import { existsSync, readFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ export interface Machine {
   /** the numbers of its replicas. A machine without any is a worker, and has no CA key */
   readonly replicas: readonly number[];
   readonly nodes: readonly number[];
-  /** true while its replica does not vote */
+  /** true while its replica is a Raft learner, which does not vote yet */
   readonly isLearner: boolean;
   /** true for the machine on which the cluster began */
   readonly isFirst: boolean;
@@ -27,7 +27,7 @@ export interface MachineTable {
   /** grows with each change */
   readonly version: number;
   readonly machines: readonly Machine[];
-  /** the keys of the most recently removed machines */
+  /** the `key` of each of the most recently removed machines */
   readonly removed: readonly string[];
   /** the last `kuorum recover` */
   readonly recovery?: Recovery | undefined;
@@ -54,7 +54,7 @@ export const linkPortOffset = 2;
 export const linkFileOf = (dataDir: string, name: string): string => join(dataDir, linkName, name);
 export const tableFileOf = (dataDir: string): string => linkFileOf(dataDir, 'machines.json');
 
-/** A file that describes the cluster cannot be read. `kuorum reset` still works. */
+/** Thrown if one of the cluster's state files cannot be read. `kuorum reset` works despite this error. */
 export class DamagedStateError extends UserError {}
 
 /** Returns undefined if the file does not exist. */
@@ -97,8 +97,8 @@ export function refuseOnMachines(
 }
 
 /**
- * The MTU of pods and nodes. Large packets are cheaper for the link. It carries them over TCP, so the MTU of the
- * network between the machines does not limit them.
+ * The MTU of pods and nodes. Large packets are cheaper for the `link` component. It tunnels them over TCP, so the MTU
+ * of the network between the machines does not limit them.
  */
 export const linkedMtu = 60_000;
 /** The MTU with `network.vxlan`: Ethernet's MTU minus the VXLAN headers. */
@@ -143,8 +143,8 @@ export const removedKeysMax = 200;
 const recoveryLead = 1_000_000;
 
 /**
- * True if the version has jumped so far that only a recovery explains it. It does not rely on `recovery`, which older
- * versions do not set.
+ * True if the table's version has jumped so far that only a recovery explains it. It does not rely on `recovery`, which
+ * older Kuorum releases do not set.
  */
 export const isRecoveredFrom = (before: MachineTable, after: MachineTable): boolean =>
   after.version - before.version > recoveryLead / 2;
@@ -167,5 +167,5 @@ export function withOnlyOwnReplicas(table: Machines, atMs: number): Machines {
   };
 }
 
-/** The label of a Node with the name of its machine. */
+/** The Node label whose value is the name of the node's machine. */
 export const machineLabel = 'kuorum.dev/machine';

@@ -26,7 +26,7 @@ const effects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
 /** The labels that nodes set themselves. */
 const ownLabel = /^((beta\.)?kubernetes\.io\/(hostname|os|arch)|kuorum\.dev\/.*)$/;
 
-/** Returns the items of a list, or of a string with commas. A map's items are `key=value`. */
+/** Returns the items of a list or of a comma-separated string. A map becomes `key=value` items. */
 function itemsOf(name: string, value: Written = []): string[] {
   if (isStringOrStrings(value)) return [value].flat().flatMap((text) => text.split(',').map((item) => item.trim()));
   const pairs = Object.entries(value);
@@ -78,7 +78,7 @@ function groupOf(written: Written): NodeGroup {
   return { nodes, labels, taints: items('taints').map(taintOf) };
 }
 
-/** The rule of `nodes.groups`. */
+/** Parses and validates `nodes.groups` of cluster.yaml. */
 export const nodeGroups: TreeRule<readonly NodeGroup[]> = {
   fallback: [],
   readTree(written) {

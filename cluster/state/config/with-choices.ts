@@ -5,7 +5,7 @@ import type { ClusterConfig } from './config-schema.ts';
 import { widenPodCidrFor, withRanges } from './network-ranges.ts';
 import type { Rule } from './rule.ts';
 
-/** The user's choices that are not in cluster.yaml. */
+/** Settings from flags or library options, which override those in cluster.yaml. */
 export interface Choices {
   readonly name?: string | undefined;
   readonly replicas?: number | undefined;
@@ -23,8 +23,8 @@ export interface Choices {
 }
 
 /**
- * Returns the configuration with these choices. Throws a UserError that names an invalid choice or its flag. `isNew` is
- * true if no cluster uses the configuration yet, so that its ranges may change.
+ * Applies the choices to `base`. If one is invalid, throws a UserError with its name or flag, depending on `as`. For a
+ * cluster that does not exist yet (`isNew`), the default pod CIDR is widened if the nodes need more subnets.
  */
 export function withChoices(
   base: ClusterConfig,

@@ -71,7 +71,7 @@ void t.test('mergeEntry refuses files that are not a kubeconfig', (t) => {
   t.end();
 });
 
-void t.test('takenBy finds only another cluster with the same name', (t) => {
+void t.test('takenBy reports a name conflict only if the name belongs to another cluster', (t) => {
   t.equal(takenBy(theirs, entry), undefined);
   t.equal(takenBy(mergeEntry(theirs, entry), { ...entry }), undefined);
   t.equal(takenBy(theirs, { ...entry, name: 'prod' }), 'the cluster at https://prod.example.com');
@@ -87,7 +87,7 @@ void t.test('renewEntry and removeEntry keep an entry that now points to another
   const other = { ...entry, authority: 'T1RIRVI=', certificate: 'TkVX' };
   t.equal(renewEntry(merged, other), merged);
   t.equal(removeEntry(merged, other), merged);
-  t.equal(renewEntry(theirs, entry), theirs, 'an entry that its owner removed is not restored');
+  t.equal(renewEntry(theirs, entry), theirs, 'an entry that the user removed is not restored');
   t.equal(renewEntry(merged, { ...entry, certificate: 'TkVX' }), merged.replace('QkJC', 'TkVX'));
   t.end();
 });

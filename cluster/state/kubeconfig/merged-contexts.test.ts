@@ -56,7 +56,7 @@ void t.test('a merged entry gets renewed certificates, and is removed when its c
   t.notMatch(readFileSync(file, 'utf8'), 'https://127');
 });
 
-void t.test('kubeconfigPaths equal kubectl’s, and the first existing file is written', (t) => {
+void t.test('kubeconfigPaths matches kubectl, and placeToWrite picks the first existing file', (t) => {
   const first = join(dir, 'first');
   const second = join(dir, 'second');
   t.strictSame(kubeconfigPaths({ HOME: '/home/me' }), ['/home/me/.kube/config']);

@@ -13,7 +13,7 @@ import type { ClusterConfig } from '../config/config-schema.ts';
 import { fieldsOfFlags } from './kubelet-flags.ts';
 import type { Layout, NodePlace } from './layout.ts';
 
-/** The cluster sets these fields itself, so a file must not contain them. */
+/** The cluster sets these fields itself, so the user's KubeletConfiguration must not contain them. */
 const clusterOwnedFields = [
   'address',
   'port',
@@ -25,7 +25,7 @@ const clusterOwnedFields = [
   'containerRuntimeEndpoint',
   'podCIDR',
 ];
-/** With containerd and other runtimes behind a socket, the cluster provides no nameserver, so a file may name one. */
+/** The user may set these only with an external runtime such as containerd, where the cluster provides no DNS. */
 const clusterDnsFields = ['clusterDomain', 'clusterDNS'];
 
 type Document = Readonly<Record<string, unknown>>;

@@ -6,7 +6,7 @@ import { addressesAt, componentsOf, isOfCluster, layoutOf, podCidrOf } from './l
 
 void t.test('addressesAt counts from the first address of each range', (t) => {
   t.strictSame(addressesAt('10.95.0.0/24', 2), ['10.95.0.2']);
-  t.strictSame(addressesAt('10.95.7.9/16', 300), ['10.95.1.44'], 'written with host bits');
+  t.strictSame(addressesAt('10.95.7.9/16', 300), ['10.95.1.44'], 'the host bits of a CIDR are ignored');
   t.strictSame(addressesAt('10.95.0.0/24,fd00:10:95::/112', 17), ['10.95.0.17', 'fd00:10:95::11']);
   t.end();
 });
@@ -58,7 +58,7 @@ void t.test('isOfCluster is true only for the cluster’s own files', (t) => {
   t.end();
 });
 
-void t.test('the version of the command is that of package.json', (t) => {
+void t.test('the version that kuorum reports is that of package.json', (t) => {
   t.equal((JSON.parse(readFileSync('package.json', 'utf8')) as { version: string }).version, version);
   t.end();
 });

@@ -1,7 +1,7 @@
 import type { Layout, ReplicaPlace } from './layout.ts';
 import { socketIn } from '../../../base/net/unix-socket.ts';
 
-/** The ports of a replica's address in the nodes' network. They match those of a kubeadm control plane. */
+/** The ports at which pods can scrape a replica's metrics. They match those of a kubeadm control plane. */
 export const monitoredPorts = {
   'kube-apiserver': 6443,
   'kube-etcd': 2381,
@@ -13,7 +13,7 @@ export type MonitoredPart = keyof typeof monitoredPorts;
 
 export const monitoredParts = Object.keys(monitoredPorts) as readonly MonitoredPart[];
 
-/** The unix socket behind one of `monitoredPorts`, on which a replica serves that part's metrics. */
+/** The unix socket on which a replica serves the metrics of `part`. The port in `monitoredPorts` forwards to it. */
 export const monitoringSocket = (
   { runDir }: Pick<Layout, 'runDir'>,
   { name }: ReplicaPlace,

@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { stampOf } from '../../../base/files/file-stamp.ts';
 
-/** The folder of this installation. A bundle is in `dist` and has no `import.meta.url`. */
+/** The folder of this installation. When bundled, this code runs from `dist` and has no `import.meta.url`. */
 const root =
   import.meta.url === undefined
     ? dirname(__dirname)
@@ -17,8 +17,8 @@ export interface OwnProgram {
 }
 
 /**
- * Returns the `kuorum` command, which starts a cluster's processes. If this process is `kuorum` itself, even run from
- * source, the result is its own file. If another program, such as a test, starts the cluster, the result is the
+ * Returns the `kuorum` program with which to start a cluster's processes. If this process is `kuorum` (installed or run
+ * from source), the result is its own file. If another program, such as a test, starts the cluster, the result is the
  * installed command.
  */
 export function ownProgram(): OwnProgram {

@@ -13,7 +13,7 @@ export interface SchedulerFile {
   readonly folder: string;
 }
 
-/** The cluster sets these fields itself, so a file must not contain them. */
+/** The cluster sets these fields itself, so the user's KubeSchedulerConfiguration must not contain them. */
 const clusterOwnedFields = ['clientConnection', 'leaderElection'];
 
 /** Reads and checks a file. `setting` is the key or flag that names the file, for error messages. */

@@ -26,7 +26,7 @@ const formatVersion = 1;
  */
 const formatOfMachines = 2;
 
-/** Clusters of older versions lack some keys. */
+/** Clusters that older Kuorum versions created lack some keys. */
 type StoredConfig = Omit<ClusterConfig, 'network' | 'nodes' | 'schedulerConfig' | 'apiServer'> & {
   readonly schedulerConfig?: string;
   readonly apiServer?: ClusterConfig['apiServer'];
@@ -52,7 +52,7 @@ interface StateFile {
   readonly restoredRevision?: number | undefined;
   /** the runtime that `nodes.runtime: auto` prefers; absent means containerd, as in older versions */
   readonly auto?: AutoRuntime;
-  /** the number of replicas that formed the store, which determines its id; absent means `config.replicas` */
+  /** the initial number of replicas, from which the store's cluster id is derived; absent means `config.replicas` */
   readonly founders?: number | undefined;
   /** the number of replicas, including those that are leaving; absent means `config.replicas` */
   readonly places?: number | undefined;
@@ -82,13 +82,13 @@ export function restoredRevisionOf(dataDir: string): number {
   return state?.restoredRevision ?? (state?.restored === true ? defaultRevisionBump : 0);
 }
 
-/** Returns the meaning of `nodes.runtime: auto`, which never changes for a cluster. */
+/** Returns the runtime that `nodes.runtime: auto` prefers. It is fixed when the cluster is created. */
 export function autoRuntimeOf(dataDir: string): AutoRuntime {
   const state = readState(dataDir);
   return state === undefined ? autoOfNewClusters : (state.auto ?? 'containerd');
 }
 
-/** Returns the number of replicas that formed the store. Undefined if there is no cluster yet. */
+/** Returns the number of replicas that the store began with. Undefined if there is no cluster yet. */
 export function initialReplicaCountOf(dataDir: string): number | undefined {
   const state = readState(dataDir);
   return state?.founders ?? state?.config.replicas;
@@ -123,7 +123,7 @@ export function saveState(
   return layoutOf(config, places);
 }
 
-/** Changes records of an existing cluster, and keeps its configuration. */
+/** Updates fields of cluster.json other than `config`. Does nothing if there is no cluster. */
 export function updateState(dataDir: string, change: Omit<Partial<StateFile>, 'config'>): void {
   const state = readState(dataDir);
   if (state !== undefined) writeState(dataDir, { ...state, ...change });
@@ -152,7 +152,7 @@ export function findState(folder: string): Layout | undefined {
   const dataDir = resolveDataDir(folder);
   const state = readState(dataDir);
   if (state === undefined) return undefined;
-  // older clusters use the defaults of newer keys
+  // fill in defaults for keys that did not exist when the cluster was created
   const defaults = parseClusterConfig('', dataDir);
   const network = {
     ...defaults.network,
@@ -198,7 +198,7 @@ export function latestLayout(first: Layout): () => Layout {
   };
 }
 
-/** Loads the state for a deletion, which must work even if the file is damaged. */
+/** Loads the state, or the defaults if the file is damaged, so that a damaged cluster can still be deleted. */
 export function loadStateOrDefaults(dataDir: string): Layout {
   try {
     return loadState(dataDir);

@@ -18,7 +18,7 @@ export interface KeyPair {
   readonly key: string;
 }
 
-/** The subject of a certificate. `organizations` are Kubernetes groups, `names` host names and addresses. */
+/** The subject of a certificate. `organizations` are Kubernetes groups. `names` are host names and IP addresses. */
 export interface Subject {
   readonly commonName: string;
   readonly organizations?: readonly string[];

@@ -28,7 +28,7 @@ void t.test('ensurePki replaces empty certificates, and names a damaged CA', asy
   await t.rejects(ensurePki(layout), { message: /\/ca\.crt or its key is damaged or missing/ });
 });
 
-// this file moves the clock of its process
+// the next test shifts this process's wall clock
 t.teardown(() => shiftWallClock(0));
 
 void t.test(

@@ -12,8 +12,8 @@ import type { KeyPair, Subject, Validity } from './certificate.ts';
 const caDays = 3650;
 
 /**
- * The store and the front proxy each have their own CA. So clients of the API server can neither access the store, nor
- * pass a user's identity on to an extension API server.
+ * The store and the front proxy each have their own CA. So a client certificate for the API server can neither access
+ * the store, nor impersonate a user at an extension API server.
  */
 const caNames = ['ca', 'etcd-ca', 'front-proxy-ca'] as const;
 export type CaName = (typeof caNames)[number];
@@ -70,7 +70,7 @@ export function leafCertificatesOf({
         { ca: 'etcd-ca', subject: { commonName: name, names: loopback, usages: ['client', 'server'] } },
       ]),
     ),
-    // with system:masters, as in older kubeadm versions, kubelets need not ask an API server to authorize requests
+    // in system:masters, as in older kubeadm versions, so that kubelets authorize it without asking an API server
     'apiserver-kubelet-client': client('kube-apiserver-kubelet-client', 'system:masters'),
   };
   return {
@@ -100,7 +100,7 @@ export async function writePair(dir: string, name: string, pair: KeyPair, isDura
   await writeWhole(join(dir, `${name}.crt`), pair.cert, { mode: 0o644, isDurable });
 }
 
-/** Returns undefined if certificate and key do not match, for example because a process died between the two files. */
+/** Returns undefined if certificate and key do not match, for example if a process died after writing only one. */
 function certificateOf({ cert, key }: KeyPair): X509Certificate | undefined {
   try {
     const certificate = new X509Certificate(cert);
@@ -120,14 +120,14 @@ const certificateIn = (dir: string, name: string): X509Certificate | undefined =
     ? certificateOf(readPair(dir, name))
     : undefined;
 
-/** Returns a warning if this machine's clock is before the creation of the cluster. */
+/** Returns a warning if this machine's clock shows a time before the cluster was created. */
 export function clockWarning({ pkiDir }: Layout): string | undefined {
   const file = join(pkiDir, 'ca.crt');
   let validFrom: string;
   try {
     validFrom = new X509Certificate(readFileSync(file)).validFrom;
   } catch {
-    return undefined; // the cluster is new, or the start reports the damage
+    return undefined; // the cluster is new, or ca.crt is damaged, which a later startup step reports
   }
   const now = new Date(machineTimeMs(systemClock));
   if (now >= new Date(validFrom)) return undefined;
@@ -196,7 +196,7 @@ export function dueLeafCertificates(layout: Layout): string[] {
 
 /**
  * Returns the names of the certificates that this machine must create, and `sa` if the service account signing keys are
- * missing. Returns none on a worker, whose link renews its certificates. Writes nothing.
+ * missing. Returns none on a worker machine, where the link process renews the certificates. Writes nothing.
  * If the `tls` settings differ from those of `before`, all certificates but the CAs are due.
  */
 export function dueCertificates(layout: Layout, before = layout): string[] {

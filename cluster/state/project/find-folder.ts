@@ -27,7 +27,7 @@ export interface FoundFolder extends ClusterFolder {
   readonly description?: Description | undefined;
 }
 
-/** Returns the project's cluster.yaml, with a path as short as the user would write it. */
+/** Returns the path of the project's cluster.yaml relative to the current folder, if the file exists. */
 export function fileIn(project: string): string | undefined {
   const path = join(project, 'cluster.yaml');
   return existsSync(path) ? relative('.', path) : undefined;
@@ -60,9 +60,8 @@ function folderDespiteMistakes(file: string | undefined, project: string): Found
 }
 
 /**
- * Returns the cluster of a parent folder.
- * The search ends at the top of a Git repository, before the home folder, and at folders that are world-writable or
- * belong to another user.
+ * Searches the parent folders for a cluster, up to the top of the Git repository. It stops before it reaches the home
+ * folder, a world-writable folder, or a folder of another user.
  */
 function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
   for (let below = resolve('.'); !existsSync(join(below, '.git')); below = dirname(below)) {
@@ -121,6 +120,6 @@ export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): str
   const original = originalOf(folder);
   if (original === undefined) return resolveDataDir(folder);
   throw new UserError(
-    `this project is a copy of ${dirname(original)}, and has no cluster of its own yet. \`kuorum up\` makes a copy of that cluster`,
+    `this project is a copy of ${dirname(original)}, and has no cluster of its own yet. \`kuorum up\` copies the original project's cluster`,
   );
 }

@@ -45,7 +45,7 @@ export default function myProvider({ services, log }: ProviderContext): CloudPro
         log.info({ service: keyOf(service), ip }, 'load balancer');
         return statusOf(ip);
       },
-      async update() {}, // the network sends to all nodes
+      async update() {}, // nothing to do: the network routes to all nodes
       async delete(service) {
         given.delete(keyOf(service));
       },

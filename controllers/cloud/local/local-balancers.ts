@@ -21,7 +21,7 @@ export interface PortOpener {
 export interface LocalBalancersOptions extends ProviderContext {
   /** the port of the cluster's API; each cluster on this machine has a different one */
   readonly apiPort: number;
-  /** undefined if the cluster has no real pods. `onLost` is called when the balancer exits, which closes all ports */
+  /** undefined if the cluster has no real pods. `onLost` is called when the balancer exits and its ports close */
   readonly openPorts?: (onLost: () => void) => PortOpener;
 }
 

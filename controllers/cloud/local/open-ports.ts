@@ -3,7 +3,7 @@ import { movedPortOf, movedPortReason } from '../../../api/extensions/moved-port
 import { portId } from '../../../node/ports/plan-host-ports.ts';
 import type { HostPort, RefusedPorts } from '../../../node/ports/plan-host-ports.ts';
 
-/** Where a port of a load balancer opens. */
+/** A port of a LoadBalancer Service, and the host port on which the balancer listens for it. */
 export interface OpenPort {
   readonly of: ServicePort;
   readonly listen: HostPort;

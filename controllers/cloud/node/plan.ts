@@ -1,5 +1,5 @@
 /**
- * Plans the changes that make a Node match the provider's metadata. Example (input → result):
+ * Plans the changes that make a Node match the cloud provider's metadata. Example (input → result):
  *
  *     taint uninitialized, metadata {example://vm-7, zone a}  →  providerID, label topology.kubernetes.io/zone=a, no taint
  */

@@ -63,13 +63,13 @@ function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment
   return wanted;
 }
 
-/** How long a node that is not ready has to unmount a volume that no pod needs. */
+/** How long we wait for a NotReady node to unmount an unneeded volume before we detach it anyway. */
 const unmountMsMax = 6 * 60_000;
 
 const isOutOfService = ({ spec }: Node): boolean =>
   (spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/out-of-service');
 
-/** A force-deleted pod disappears before its node has unmounted its volumes, and detaching those could lose writes. */
+/** Waits for the unmount: a force-deleted pod is gone before that, and detaching a mounted volume can lose writes. */
 function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): boolean {
   if (!node?.status?.volumesInUse?.includes(uniqueName)) return true;
   return isOutOfService(node) || (leftMs <= 0 && !isReady(node));
@@ -77,7 +77,7 @@ function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): 
 
 const volumeOf = ({ spec }: VolumeAttachment): string => spec.source.persistentVolumeName ?? '';
 
-/** Selects the attachments that may be created beside the existing ones. A ReadWriteOnce volume has one at a time. */
+/** Returns the missing attachments that may be created now. A ReadWriteOnce volume may have only one attachment. */
 function attachable(
   missing: readonly VolumeAttachment[],
   existing: readonly VolumeAttachment[],
@@ -91,7 +91,7 @@ function attachable(
   });
 }
 
-/** Kubernetes' kubelet mounts a volume only after the node's status lists it. */
+/** Updates the node's `volumesAttached`. Kubernetes' kubelet mounts a volume only after it is listed there. */
 async function reportAttached(client: KubeClient, node: Node, uniqueNames: readonly string[]): Promise<void> {
   const names = uniqueNames.filter((name) => name !== '').sort();
   const listed = (node.status?.volumesAttached ?? []).map(({ name }) => name);
@@ -171,7 +171,7 @@ export function attachDetachController(context: ControllerContext): Controller {
         await reportAttached(client, node, (attached.get(keyOf(node)) ?? []).map(uniqueNameOf)).catch(note);
       for (const each of due) await ifFound(resource.delete(keyOf(each))).catch(note);
       const missing = [...wanted.values()].filter((each) => !attachments.get(keyOf(each)));
-      // the cache may lack an attachment that the last run has created
+      // list from the API server, because the cache may lack an attachment that the last reconcile created
       const existing = missing.length > 0 ? (await resource.list()).items : [];
       for (const each of attachable(missing, existing, volumeNamed)) await resource.create(each).catch(note);
       if (errors.length > 0) throw errors[0];

@@ -4,7 +4,7 @@ import type { ClusterRole, PolicyRule } from '../../../api/types/rbac-v1.ts';
 
 const nameOf = ({ metadata }: ClusterRole): string => metadata?.name ?? '';
 
-/** Returns the rules of the selected roles without duplicates; undefined if the role already has them. */
+/** Returns the deduplicated rules of the ClusterRoles that `role` selects; undefined if `role` is up to date. */
 export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): PolicyRule[] | undefined {
   if (role.aggregationRule === undefined) return undefined;
   const rules: PolicyRule[] = [];

@@ -100,7 +100,7 @@ class Schedules {
     };
   }
 
-  /** Returns undefined if another owner's Job has the name. */
+  /** Creates the Job, or returns it if it exists. Returns undefined if a Job with another owner has that name. */
   async #createJob(cronJob: CronJob, wanted: Job): Promise<Job | undefined> {
     try {
       const job = await this.#jobClient.create(wanted);
@@ -114,7 +114,7 @@ class Schedules {
         this.#recordEvents(cronJob, [{ type: 'Warning', reason: 'FailedCreate', message }]);
         throw error;
       }
-      // We may have created this Job before a restart, or for an earlier time in the same minute.
+      // We may have created this Job before a restart, or for an earlier scheduled time in the same minute.
       const existing = await this.#find(wanted.metadata?.name ?? '', wanted.metadata?.namespace);
       return existing && controllerOf(existing)?.uid === cronJob.metadata?.uid ? existing : undefined;
     }

@@ -117,7 +117,7 @@ void t.test('surplusHistory returns the oldest successful and failed Jobs beyond
   test.end();
 });
 
-void t.test('scheduledJob has a fixed name for each time, and respects the time zone', (test) => {
+void t.test('scheduledJob names the Job after its scheduled time, and respects the time zone', (test) => {
   const made = scheduledJob(cronJob({ timeZone: 'Asia/Kolkata' }), Date.parse('2026-01-02T10:30:00Z'), 'UTC');
   test.hasStrict(made.metadata, {
     name: 'c-29455830',

@@ -26,7 +26,7 @@ const endingOf = (job: Job): Ending | undefined =>
   job.status?.conditions?.find((c) => (c.type === 'Complete' || c.type === 'Failed') && c.status === 'True')
     ?.type as Ending;
 
-/** Finished Jobs beyond the history's limits, oldest first. */
+/** Returns the finished Jobs that exceed the history limits, oldest first. */
 export function surplusHistory({ spec }: CronJob, jobs: readonly Job[]): Job[] {
   const startedMs = (job: Job): number => Date.parse(job.status?.startTime ?? '') || Infinity;
   const nameOf = (job: Job): string => job.metadata?.name ?? '';
@@ -39,7 +39,7 @@ export function surplusHistory({ spec }: CronJob, jobs: readonly Job[]): Job[] {
 }
 
 /**
- * Computes the status from the Jobs. `isGone` returns true if an active Job that is missing from `jobs` was deleted.
+ * Computes the status from the Jobs. For an active Job that is missing from `jobs`, `isGone` says if it was deleted.
  */
 export function observedStatus(
   cronJob: CronJob,
@@ -118,8 +118,8 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
     return { notes: [warning('InvalidSchedule', message)] };
   }
   const { dueMs: foundMs, count } = lastDue(schedule, fromMs, nowMs, zone);
-  // `lastDue` may skip over the last time of an irregular schedule. In that case, search again from the deadline on, as
-  // Kubernetes does
+  // `lastDue` may miss the last due time of an irregular schedule. In that case, search again within the last
+  // `startingDeadlineSeconds`, as Kubernetes does
   const deadlineMs = Math.max(fromMs, nowMs - startingDeadlineSeconds * 1000);
   const dueMs = foundMs ?? (count > 0 ? lastDue(schedule, deadlineMs, nowMs, zone).dueMs : undefined);
   const nextMs = nextTimeMs(schedule, dueMs ?? (count > 0 ? nowMs : fromMs), zone);
@@ -140,7 +140,7 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
 }
 
 /**
- * The name contains the minute, so a second attempt (after a restart, or by another replica) finds the existing Job.
+ * The name encodes the due minute, so a retry (after a restart, or by another replica) finds the existing Job.
  */
 const jobName = (cronJob: CronJob, dueMs: number): string =>
   `${cronJob.metadata?.name ?? ''}-${Math.floor(dueMs / 60_000)}`;

@@ -11,7 +11,7 @@ function expiryMs({ status }: CertificateSigningRequest): number | undefined {
   try {
     return Date.parse(new X509Certificate(Buffer.from(status.certificate, 'base64')).validTo);
   } catch {
-    // Another signer may have written an unknown format; then only the age decides.
+    // Another signer may have written an unknown format; then only the request's age decides when it is deleted.
     return undefined;
   }
 }

@@ -17,7 +17,7 @@ export interface DaemonView {
   readonly correct?: CorrectTime;
 }
 
-/** A node with the set's pods. */
+/** A node, and the DaemonSet's pods on it. */
 interface Place {
   readonly node: string;
   readonly mayRun: boolean;

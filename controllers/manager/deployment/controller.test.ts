@@ -47,7 +47,7 @@ void t.test('a paused Deployment scales but does not roll out until it is resume
   create(deployments, web(2));
   await eventually('available', available(2));
   patch(deployments, 'web', { spec: { paused: true } });
-  await eventually('noted', () => condition('Progressing')?.reason === 'DeploymentPaused');
+  await eventually('paused', () => condition('Progressing')?.reason === 'DeploymentPaused');
   patch(deployments, 'web', { spec: { replicas: 3, template: template('web:2') } });
   await eventually('scaled', () => list(pods).length === 3);
   test.strictSame([...images()], ['web:1']);
@@ -112,7 +112,7 @@ void t.test('scaling down a stuck rollout keeps the working pods', async (test) 
   create(deployments, withSpec({ strategy: { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } } }, 10));
   await eventually('available', available(10));
   patch(deployments, 'web', { spec: { template: template('web:broken') } });
-  await eventually('a new pod is there, and never ready', () => images().has('web:broken'));
+  await eventually('a new pod exists that never gets ready', () => images().has('web:broken'));
   let fewest = 10;
   const serving = (): number => list(pods).filter((pod) => isPodActive(pod) && isPodReady(pod)).length;
   patch(deployments, 'web', { spec: { replicas: 3 } });

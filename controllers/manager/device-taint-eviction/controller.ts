@@ -34,8 +34,8 @@ const usersOf = ({ metadata, status }: ResourceClaim): string[] =>
   (status?.reservedFor ?? []).map(({ name }) => `pod:${metadata?.namespace}/${name}`);
 
 /**
- * Deletes pods that use a device with a NoExecute taint, which its driver or a DeviceTaintRule has set. Keys are
- * `pod:namespace/name` and `rule:name`.
+ * Deletes pods that use a device with a NoExecute taint, set by the device's driver or a DeviceTaintRule. The work
+ * queue's keys are `pod:namespace/name` and `rule:name`.
  */
 export function deviceTaintEvictionController(context: ControllerContext): Controller {
   const evictor = new DeviceTaintEvictor(context, (rule) => controller.enqueue(`rule:${rule}`, statusMs));
@@ -146,8 +146,8 @@ export class DeviceTaintEvictor {
   }
 
   /**
-   * Records the pod's eviction, and schedules a status update for its old and new rules. The update is delayed, because
-   * more pods may follow.
+   * Records the pod's eviction, and schedules a status update for the rules that caused its previous or new eviction.
+   * The update is delayed, so that one write covers many pods.
    */
   #setPending(podUid: string, eviction: Eviction | undefined): void {
     const before = this.#pending.get(podUid);
@@ -166,7 +166,7 @@ export class DeviceTaintEvictor {
     const nowMs = this.#clock.nowMs();
     const written = rule.status?.conditions?.find(({ observedGeneration: of }) => of === rule.metadata?.generation);
     const waitMs = Date.parse(written?.lastTransitionTime ?? '') + statusMs - nowMs;
-    // ignore a wait above `statusMs`, which means that the clock was set back
+    // a wait longer than `statusMs` means that the clock was set back, so skip it
     if (waitMs > 0 && waitMs <= statusMs) return { requeueAfterMs: waitMs };
     const view = {
       ...this.#view,

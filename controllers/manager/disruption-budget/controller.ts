@@ -24,7 +24,7 @@ import { staleConditionController } from './stale-conditions.ts';
 export const disruptionController = (context: ControllerContext): Controller =>
   combinedController(budgetController(context), staleConditionController(context));
 
-/** Parses the selector once for all pods. */
+/** Returns a predicate for the budget's pods, so that the selector is parsed only once. */
 const selectionOf = ({ spec }: PodDisruptionBudget): ((pod: Pod) => boolean) => {
   const matcher = matcherOfSelector(spec?.selector);
   return (pod) => matcher.matches(pod.metadata?.labels);

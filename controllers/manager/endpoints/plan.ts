@@ -11,7 +11,7 @@ import type {
 import { isPodFinished, isPodReady } from '../pod-state.ts';
 import { podIpOf, resolvePorts } from '../service-ports.ts';
 
-/** The limit of addresses in an Endpoints object. EndpointSlices have all of them. */
+/** The maximum number of addresses in an Endpoints object. A Service's EndpointSlices are not truncated. */
 const addressesMax = 1000;
 const overCapacityAnnotation = 'endpoints.kubernetes.io/over-capacity';
 const headlessLabel = 'service.kubernetes.io/headless';

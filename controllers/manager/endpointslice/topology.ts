@@ -11,7 +11,7 @@ import type { Node, Service } from '../../../api/types/core-v1.ts';
 import type { Endpoint } from '../../../api/types/discovery-v1.ts';
 
 /**
- * Each zone's share of all CPUs, from 0 to 1. Undefined if a node reports no zone or CPU, or with fewer than two zones.
+ * Each zone's share of all CPUs (0 to 1). Undefined if a node has no zone or CPU, or there are fewer than two zones.
  */
 export type ZoneShares = ReadonlyMap<string, number> | undefined;
 

@@ -51,7 +51,7 @@ void t.test('the graph: an owner that was never seen is a virtual node to be che
 });
 
 void t.test(
-  'the graph: foreground deletion examines the dependents, and the owner when a blocking one is gone or released',
+  'the graph: foreground deletion examines the dependents, and the owner whenever a dependent stops blocking it',
   (test) => {
     const { g, put } = graph();
     put(meta('r'));
@@ -127,7 +127,7 @@ void t.test('planItem keeps or deletes an object according to the state of its o
   test.end();
 });
 
-void t.test('the graph: dependents with a wrong reference are examined, in either order of events', (test) => {
+void t.test('the graph: dependents with a wrong reference are examined, even if the owner comes last', (test) => {
   const named = (uid: string, change: object, namespace = 'n'): ObjectMeta =>
     meta(uid, [{ ...owner('boss'), ...change }], { namespace });
   const dependents = [

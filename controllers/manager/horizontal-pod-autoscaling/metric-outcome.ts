@@ -30,7 +30,7 @@ export interface MetricProposal {
   readonly status: MetricStatus;
 }
 
-/** A metric that gives no proposal. */
+/** Why no replica count could be computed from a metric. */
 export interface MetricFailure {
   /** the reason of the event and of the ScalingActive condition */
   readonly reason: string;

@@ -25,7 +25,7 @@ import type { AutoscalerSettings } from './settings.ts';
 const ofRules = (rules: HPAScalingRules | undefined, fallback: number): number =>
   rules?.tolerance === undefined ? fallback : Number(parseQuantity(rules.tolerance).nano) / 1e9;
 
-/** An autoscaler can have tolerances of its own, for each direction. */
+/** An autoscaler can override the default tolerance, separately for scaling up and down. */
 function tolerancesOf({ spec }: HorizontalPodAutoscaler, fallback: number): Tolerances {
   const { scaleUp, scaleDown } = spec?.behavior ?? {};
   return { up: ofRules(scaleUp, fallback), down: ofRules(scaleDown, fallback) };
@@ -44,7 +44,7 @@ export interface AutoscalerView {
   readonly settings: AutoscalerSettings;
   readonly nowMs: number;
   readonly correct?: CorrectTime;
-  /** the same moment on the monotonic clock, for the history */
+  /** `nowMs` on the monotonic clock, for the history */
   readonly elapsedMs: number;
 }
 
@@ -75,7 +75,7 @@ const warning = (reason: string, message: string): PlannedEvent => ({ type: 'War
 const minReplicasOf = ({ spec }: HorizontalPodAutoscaler): number => spec?.minReplicas ?? 1;
 const currentOf = ({ spec }: Scale): number => spec?.replicas ?? 0;
 
-/** True if this autoscaler has scaled its target to zero, and so may start it again. */
+/** True if this autoscaler has scaled its target to zero, and so may scale it up again. */
 const hasScaledToZero = ({ status }: HorizontalPodAutoscaler): boolean =>
   status?.conditions?.some(({ type, status: state }) => type === 'ScaledToZero' && state === 'True') === true;
 const canMeasureWithoutPods = ({ spec }: HorizontalPodAutoscaler): boolean =>
@@ -225,7 +225,7 @@ function planByMetrics(view: AutoscalerView, draft: Draft): Plan {
   return draft.plan(replicas, statuses, replicas === current ? undefined : why);
 }
 
-/** Applies windows, policies and limits, and reports their effect in the conditions. */
+/** Applies stabilization windows, scaling policies and replica limits, and reports their effect in the conditions. */
 function withinLimits(
   { autoscaler, scale, settings, elapsedMs }: AutoscalerView,
   draft: Draft,

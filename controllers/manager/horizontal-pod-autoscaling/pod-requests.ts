@@ -3,7 +3,7 @@ import { aggregateResources } from '../../../api/pods/pod-quantities.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 
-/** Returns the request of a pod with pod-level requests; undefined for other pods. */
+/** Returns the whole pod's request for the resource, if the pod sets `spec.resources.requests`; otherwise undefined. */
 function ofWholePod({ spec, metadata }: Pod, resource: string): bigint | undefined {
   const requests = spec?.resources?.requests;
   if (spec === undefined || requests === undefined || Object.keys(requests).length === 0) return undefined;
@@ -14,8 +14,8 @@ function ofWholePod({ spec, metadata }: Pod, resource: string): bigint | undefin
 }
 
 /**
- * Returns a pod's request in thousandths of the unit: that of the container `only`, or the sum of all containers and
- * sidecars. Throws if a container has no request, because the utilization cannot be computed then.
+ * Returns a pod's resource request in milli-units, summed over its containers and sidecars. If `only` is set, only that
+ * container counts. Throws if a container has no request, because the utilization cannot be computed then.
  */
 export function requestOf(pod: Pod, resource: string, only: string | undefined): bigint {
   const whole = only === undefined ? ofWholePod(pod, resource) : undefined;

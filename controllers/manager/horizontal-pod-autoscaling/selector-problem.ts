@@ -10,7 +10,7 @@ const invalid = (event: string, why: string, message = why): SelectorProblem => 
   condition: { reason: 'InvalidSelector', message },
 });
 
-/** Reads the selector of a scale, or says why that is impossible. */
+/** Parses the selector of a scale subresource. Returns a problem if the selector is missing or invalid. */
 export function readSelector(text: string | undefined): LabelMatcher | SelectorProblem {
   if (!text) {
     return invalid('SelectorRequired', 'selector is required', "the HPA target's scale is missing a selector");

@@ -24,7 +24,7 @@ export function backoffRemainingMs({ failures, lastFailureMs }: Backoff, nowMs: 
   return Math.max(0, failedMs + Math.min(maxMs, baseMs * 2 ** Math.min(failures - 1, 30)) - nowMs);
 }
 
-/** Adds newly ended pods. Only failures after the last success count. */
+/** Updates the backoff with pods that have just finished. Only failures after the last success count. */
 export function nextBackoff(before: Backoff, succeeded: readonly Pod[], failed: readonly Pod[]): Backoff {
   const lastSuccessMs = Math.max(...succeeded.map(finishedMs));
   const since = failed.map(finishedMs).filter((ms) => ms > lastSuccessMs);

@@ -36,7 +36,7 @@ const completed: Verdict = {
   message: 'Reached expected number of succeeded pods',
 };
 
-/** The result of a sync of the pods. */
+/** The result of creating and deleting a Job's pods in one sync. */
 interface Managed {
   readonly counts: PodCounts;
   readonly verdict?: Verdict;
@@ -45,7 +45,7 @@ interface Managed {
   readonly error?: unknown;
 }
 
-/** Runs the pods of Jobs until enough have succeeded, and counts each exactly once. */
+/** Runs the pods of Jobs until enough have succeeded, and counts each finished pod exactly once. */
 export function jobController(context: ControllerContext): Controller {
   const runs = new JobRuns(context);
   const runner = reconciler(context, {
@@ -137,7 +137,7 @@ class JobRuns {
     return { ...managed, status: suspension.status };
   }
 
-  /** Deletes the pods of an ending Job. They stay visible until they are counted. */
+  /** Deletes the active pods of a Job whose outcome is decided. Their finalizer keeps them until they are counted. */
   async #stopPods(view: JobView, verdict: Verdict, isCurrent: boolean): Promise<Managed> {
     const { deleted, error } = await this.owned.delete(view.job, view.active);
     const isSure = isCurrent && deleted.length === view.active.length;

@@ -16,9 +16,7 @@ export class IndexSet {
     return new IndexSet(joined([...indexes].map((index) => [index, index])));
   }
 
-  /**
-   * Ignores invalid parts. Also ignores indexes of `completions` and above, because a Job may have been scaled down.
-   */
+  /** Parses "0-2,4". Ignores invalid parts, and indexes >= `completions`, which remain after a Job is scaled down. */
   static parse(text: string | undefined, completions: number): IndexSet {
     const intervals = (text ?? '').split(',').flatMap((part): Interval[] => {
       const match = /^(\d+)(?:-(\d+))?$/.exec(part);

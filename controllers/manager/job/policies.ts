@@ -9,7 +9,7 @@ import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { IndexSet } from './index-set.ts';
 
 /**
- * The verdict of a Job's podFailurePolicy on a failed pod. Without an action, no rule matches, and the failure counts.
+ * The verdict of a Job's podFailurePolicy on a failed pod. No action means that no rule matched: the failure counts.
  */
 export interface FailureVerdict {
   readonly action?: PodFailurePolicyAction;

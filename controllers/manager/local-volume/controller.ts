@@ -14,7 +14,7 @@ import { watch } from '../watch.ts';
 import { growLocalVolume, wantedGrowth } from './expansion.ts';
 import { isOurs, planProvision, planRemoval, removerOf } from './plan.ts';
 
-/** The delay before a refused claim is retried. It may succeed later, for example when a node has joined. */
+/** The delay before a refused claim is retried. Provisioning may succeed later, for example after a node joins. */
 const refusedRetryMs = 60_000;
 
 /** With 'remove', asks the node to delete the volume's folder. With null, removes that request. */
@@ -47,7 +47,7 @@ const hasWork = (claim: PersistentVolumeClaim): boolean => isOurs(claim) || want
 function volumeRemover({ client, informers }: ControllerContext): (name: string) => Promise<void> {
   const volumes = informers.informer(persistentVolumes).lister;
   const machines = informers.informer(nodes).lister;
-  // If a volume was deleted before its claim, it disappears as soon as it is released. So keep its last state.
+  // A volume that was deleted before its claim vanishes once released. Keep its last state to delete its folder.
   const deleted = new Map<string, PersistentVolume>();
   informers.informer(persistentVolumes).addHandlers({
     added: (volume) => void deleted.delete(keyOf(volume)),

@@ -67,7 +67,7 @@ void t.test('planProvision makes a block volume if the node supports loop device
   t.end();
 });
 
-void t.test('nodes that share a folder can all use a volume, and remove it', (t) => {
+void t.test('any node that shares the volumes folder can use or remove a volume in it', (t) => {
   const shares = (name: string): Node => {
     const labels = { [sharedVolumesLabel]: 'true' };
     return { metadata: { name, labels, annotations: { [volumesFolderAnnotation]: '/shared' } } };

@@ -16,7 +16,7 @@ import { unreadyPodsController } from './unready-pods.ts';
 import { planEvictions } from './zones.ts';
 import type { ZoneBudget } from './zones.ts';
 
-/** Monitors nodes: silent ones become Unknown, unhealthy ones get taints, and their pods become not ready. */
+/** Sets nodes without heartbeats to Unknown, taints unhealthy nodes, and marks their pods as not ready. */
 export function nodeLifecycleController(context: ControllerContext): Controller {
   const monitor = new NodeMonitor(context);
   const marks = reconciler(context, {
@@ -119,7 +119,7 @@ class NodeMonitor {
     } catch (error) {
       this.#context.log.warn(
         { node: name, error: messageOf(error) },
-        'could not mark an unreachable node; trying again in the next round',
+        'could not set the conditions of an unreachable node to Unknown; trying again in the next round',
       );
       return;
     }
@@ -132,7 +132,7 @@ class NodeMonitor {
 
   async mark(node: Node, name: string): Promise<void> {
     const now = rfc3339(this.#context.clock.nowMs());
-    // Keep the taints of an earlier leader until the first check, because removing and adding them again would restart
+    // Until our first check, keep the taints that the previous leader set. Removing and adding them again would restart
     // the pods' `tolerationSeconds`.
     const taints = planTaints(node, this.#mayEvict?.has(name) ?? isEvicting(node), now);
     if (taints) {

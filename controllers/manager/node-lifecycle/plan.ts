@@ -3,7 +3,7 @@ import type { Node, NodeCondition, Taint } from '../../../api/types/core-v1.ts';
 
 /** The conditions that become Unknown if the kubelet does not report. */
 const monitored = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
-/** The time after its creation within which a node must report. */
+/** How long a newly created node may take to report its first status. */
 const startupGraceMs = 60_000;
 
 /**
@@ -17,7 +17,7 @@ export interface Heartbeat {
 
 export interface Health {
   readonly sign: Heartbeat;
-  /** the time of the last change, on our monotonic clock */
+  /** when we last saw `sign` change, on our monotonic clock */
   readonly heardAtMs: number;
 }
 
@@ -34,7 +34,7 @@ export function heartbeatOf(node: Node, leaseRenewTime: string | undefined): Hea
 export const healthAfterHeartbeat = (before: Health | undefined, sign: Heartbeat, nowMs: number): Health =>
   before && semanticEqual(before.sign, sign) ? before : { sign, heardAtMs: nowMs };
 
-/** The conditions of a node after its grace period without a heartbeat; undefined if they have not changed. */
+/** Returns the conditions set to Unknown once a node's heartbeat is overdue; undefined if nothing needs to change. */
 export function silentConditions(
   node: Node,
   silentMs: number,
@@ -82,7 +82,7 @@ const unschedulableKey = 'node.kubernetes.io/unschedulable';
 const readyKeys = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
 const ownKeys = new Set([...conditionTaints.map(([, , key]) => key), unschedulableKey]);
 
-/** The taints that this controller wants on the node. `mayEvict` allows the one that evicts pods. */
+/** The taints that this controller wants on the node. The NoExecute taint is included only if `mayEvict`. */
 function wantedTaints(node: Node, mayEvict: boolean): Taint[] {
   const keys = conditionTaints
     .filter(([type, status]) => conditionOf(node, type)?.status === status)

@@ -43,12 +43,12 @@ export interface StorageView {
 const warning = (reason: string, message: string): VolumeEvent => ({ type: 'Warning', reason, message });
 const normal = (reason: string, message: string): VolumeEvent => ({ type: 'Normal', reason, message });
 
-/** Returns the claim in an unbound phase, in which its status has neither capacity nor access modes. */
+/** Returns the claim with the phase Pending or Lost, and without capacity and access modes in its status. */
 const inPhase = (claim: PersistentVolumeClaim, phase: 'Pending' | 'Lost'): PersistentVolumeClaim => ({
   ...claim,
   status: { ...claim.status, phase, accessModes: undefined, capacity: undefined },
 });
-/** Keeps all other status fields if the phase has not changed. */
+/** Returns the volume with this phase and message. A volume that already has the phase is returned unchanged. */
 const volumeInPhase = (volume: PersistentVolume, phase: PersistentVolumePhase, message?: string): PersistentVolume =>
   volume.status?.phase === phase
     ? volume
@@ -62,7 +62,7 @@ const withAnnotations = <T extends PersistentVolume | PersistentVolumeClaim>(
   metadata: { ...object.metadata, annotations: { ...object.metadata?.annotations, ...annotations } },
 });
 
-/** Returns both objects as bound to each other. */
+/** Returns the volume and the claim, bound to each other. */
 function bind(volume: PersistentVolume, claim: PersistentVolumeClaim): Binding {
   const { name = '', namespace = '', uid } = claim.metadata ?? {};
   const isReserved = isVolumeFor(volume, claim);
@@ -196,7 +196,7 @@ function release(volume: PersistentVolume): Binding {
  */
 export function planVolume(volume: PersistentVolume, view: StorageView): Binding {
   const ref = volume.spec?.claimRef;
-  // the volume is free, or is reserved only by the name of a claim that is not bound to it yet
+  // the volume is free, or pre-bound: its claimRef names a claim but has no uid yet
   if (!ref?.uid) return { volume: volumeInPhase(volume, 'Available') };
   const claim = view.claim(ref.name ?? '', ref.namespace ?? '');
   if (claim === undefined || claim.metadata?.uid !== ref.uid) return release(volume);

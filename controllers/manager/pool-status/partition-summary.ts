@@ -39,7 +39,7 @@ const costOf = (device: Device): string =>
     .sort()
     .join(',');
 
-/** Groups the devices that use counters. Returns an error message if they cannot be counted. */
+/** Groups counter-consuming devices by partition type. Returns an error message for a missing type or unequal costs. */
 function partitionsOf(
   { driver, name, slices }: DevicePool,
   attributeOf: (declared: string | undefined) => string | undefined,

@@ -40,7 +40,7 @@ void t.test('poolsStatus adds up partitions and shared capacity', (t) => {
     { attribute, type: 'Half', total: 2, allocatable: 2 },
     { attribute, type: 'Whole', total: 1, allocatable: 1 },
   ]);
-  t.equal(pool('divided')?.partitionSummary, undefined, 'its driver names no attribute');
+  t.equal(pool('divided')?.partitionSummary, undefined, 'the driver sets no partition type attribute');
   const named = poolsStatus(
     { driver: 'd.io', poolName: 'divided', defaultPartitionTypeAttribute: attribute },
     devices,
@@ -61,7 +61,7 @@ void t.test('poolsStatus adds up partitions and shared capacity', (t) => {
   t.end();
 });
 
-void t.test('endMsOf: a request expires an hour after its status, or else a day after its creation', (t) => {
+void t.test('endMsOf: a request expires an hour after it was answered, or else a day after its creation', (t) => {
   const created = { metadata: { creationTimestamp: '2026-01-01T00:00:00Z' }, spec: { driver: 'd.io' } };
   t.equal(endMsOf(created), Date.parse('2026-01-02T00:00:00Z'));
   const status = poolsStatus(created.spec, devices, '2026-01-01T05:00:00Z');

@@ -86,7 +86,7 @@ void t.test('planReplicas creates or deletes pods to reach the wanted number, at
   test.strictSame(
     planReplicas(set(2000), two, () => two, nowMs),
     { action: 'create', count: 500 },
-    'bounded',
+    'at most 500 at once',
   );
   test.match(
     planReplicas(set(1), two, () => two, nowMs),
@@ -95,7 +95,7 @@ void t.test('planReplicas creates or deletes pods to reach the wanted number, at
   test.end();
 });
 
-void t.test('replicaSetStatus counts pods, and reports a failure only once', (test) => {
+void t.test('replicaSetStatus counts pods, and keeps the condition of a repeated failure unchanged', (test) => {
   const pods = [pod('a'), pod('b', { readyFor: 5 }), pod('c', { readyFor: -5 })];
   const status = replicaSetStatus(set(3, 10), pods, undefined, nowMs, 'now');
   test.match(status, {

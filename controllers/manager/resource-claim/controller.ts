@@ -59,7 +59,7 @@ export function resourceClaimController(context: ControllerContext): Controller 
 const claimKeysOf = (pod: Pod): string[] =>
   claimsOfPod(pod).map(({ name }) => `claim:${pod.metadata?.namespace}/${name}`);
 
-/** A finished pod frees its claims. Any other pod may need claims. */
+/** Returns the keys to reconcile: a finished pod's claims, to free them, or a live pod that may need claims. */
 function workFor(pod: Pod): string[] {
   if (isPodOver(pod)) return claimKeysOf(pod);
   return pod.spec?.resourceClaims?.length && !pod.metadata?.deletionTimestamp ? [`pod:${keyOf(pod)}`] : [];
@@ -92,7 +92,7 @@ class PodClaims {
     );
   }
 
-  /** Returns the keys of the claims that the pod has used. */
+  /** Records the pod's deletion, and returns the keys of the claims that it used. */
   podDeleted(pod: Pod): string[] {
     const uid = pod.metadata?.uid ?? '';
     for (const { name } of pod.spec?.resourceClaims ?? []) this.#created.delete(`${uid}/${name}`);

@@ -27,7 +27,7 @@ void t.test('claimFromTemplate makes a claim that the pod owns', (t) => {
     spec: template.spec.spec,
   });
   const long = claimFromTemplate(podOf('p'.repeat(60)), { name: 'q'.repeat(20) }, template).metadata?.generateName;
-  t.equal(long, `${'p'.repeat(41)}-${'q'.repeat(13)}`, 'the pod’s name and the entry’s name are both shortened');
+  t.equal(long, `${'p'.repeat(41)}-${'q'.repeat(13)}`, 'the pod name and the claim name are both shortened');
   t.end();
 });
 

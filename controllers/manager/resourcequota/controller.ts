@@ -8,7 +8,7 @@ import { QuotaUsage, secondCheckMs } from './quota-usage.ts';
 
 /**
  * Recomputes the usage of quotas: when a quota is new or changed, when a counted object is deleted or uses less quota,
- * and periodically. Admission counts new objects.
+ * and periodically. New objects trigger nothing here, because the admission plugin adds their usage.
  */
 export function resourceQuotaController(context: ControllerContext): Controller {
   const usage = new QuotaUsage(context);
@@ -28,7 +28,7 @@ export function resourceQuotaController(context: ControllerContext): Controller 
       return { requeueAfterMs: secondCheckMs };
     },
   });
-  // Stop both parts at once: the counter may be waiting for an informer's first list, and only stopping `usage` ends
-  // that wait.
+  // Stop `counter` and `usage` concurrently: `counter` may be waiting for an informer's first list, and only stopping
+  // `usage` ends that wait.
   return combinedController(counter, usage);
 }

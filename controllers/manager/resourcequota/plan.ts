@@ -20,7 +20,7 @@ export function plannedStatus(quota: ResourceQuota, counted: QuantityList): Reso
   return { hard: quantityTexts(hard), used: quantityTexts(used) };
 }
 
-/** `count/deployments.apps` → deployments of apps; undefined for names of another form */
+/** `count/deployments.apps` → group `apps`, resource `deployments`; undefined for other kinds of quota */
 export function countedResource(name: string): { readonly group: string; readonly resource: string } | undefined {
   const alias = ['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'].find((own) => own === name);
   if (alias !== undefined) return { group: '', resource: alias };

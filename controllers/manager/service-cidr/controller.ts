@@ -12,8 +12,8 @@ import type { RangeStep } from './plan.ts';
 const isLeaving = ({ metadata }: ServiceCIDR): boolean => metadata?.deletionTimestamp !== undefined;
 
 /**
- * Tells API servers which ranges they may allocate Service addresses from, and keeps a deleted range while a Service
- * needs it.
+ * Sets each ServiceCIDR's Ready condition, which lets API servers allocate Service addresses from it. A finalizer keeps
+ * a deleted range while a Service needs it.
  */
 export function serviceCidrController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;

@@ -4,7 +4,7 @@ import { IpBlock } from '../../../base/net/ip-block.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 
 export const finalizer = 'networking.k8s.io/service-cidr-finalizer';
-/** API servers may allocate from a deleted range for this long, until they have seen its deletion. */
+/** How long API servers may take to see that a range is being deleted. Until then, they may still allocate from it. */
 const noticeMs = 10_000;
 
 const blocksOf = ({ spec }: ServiceCIDR): IpBlock[] => (spec?.cidrs ?? []).flatMap((cidr) => IpBlock.parse(cidr) ?? []);
@@ -27,7 +27,7 @@ export const rangeCanAllocate = (range: ServiceCIDR, address: string): boolean =
 export const rangesOverlap = (a: ServiceCIDR, b: ServiceCIDR): boolean =>
   blocksOf(a).some((block) => blocksOf(b).some((other) => other.overlaps(block)));
 
-/** True if API servers manage the address for a Service. */
+/** True if an API server has allocated the address for a Service. */
 export const isAllocated = ({ metadata }: IPAddress): boolean =>
   metadata?.labels?.['ipaddress.kubernetes.io/managed-by'] === 'ipallocator.k8s.io';
 

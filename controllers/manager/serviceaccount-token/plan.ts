@@ -12,7 +12,7 @@ export const accountOf = ({ metadata }: Secret): { readonly name: string; readon
   uid: metadata?.annotations?.[uidAnnotation] ?? '',
 });
 
-/** The claims of a token without an expiry, which is valid while its Secret exists. */
+/** The JWT claims of a legacy token. It has no expiry, and is valid as long as its Secret exists. */
 export const legacyClaims = (account: ServiceAccount, secret: Secret): Record<string, string> => {
   const { namespace = '', name = '', uid = '' } = account.metadata ?? {};
   return {
@@ -27,7 +27,7 @@ export const legacyClaims = (account: ServiceAccount, secret: Secret): Record<st
 
 export type TokenPlan =
   | { readonly action: 'none' }
-  /** the account does not exist */
+  /** delete the Secret, because its service account does not exist */
   | { readonly action: 'delete' }
   /** write the Secret, with a new token if it has none */
   | { readonly action: 'fill'; readonly secret: Secret; readonly needsToken: boolean };

@@ -42,14 +42,14 @@ void t.test('a StatefulSet starts, updates, rolls back to its earlier revision, 
   patch(statefulSets, 'web', { spec: { template: template('web:1') } });
   await eventually('rolled back', rolledOut('web:1'));
   const revisions = list(controllerRevisions).map(({ revision }: ControllerRevision) => revision);
-  test.strictSame(new Set(revisions), new Set([2, 3]), 'the first revision is the newest again');
+  test.strictSame(new Set(revisions), new Set([2, 3]), 'the rollback renumbers revision 1 to 3');
 
   patch(statefulSets, 'web', { spec: { replicas: 1 } });
   await eventually('smaller', () => names().join() === 'web-0');
   test.equal(claims().length, 2, 'the claims stay');
 });
 
-void t.test('a new claim gets its owner although the cache of claims lags behind', async (test) => {
+void t.test('a new claim gets its owner reference even if the claim informer lags behind', async (test) => {
   const controllers = ['statefulset-controller'];
   const { server, create, list } = await startCluster(test, { controllers, leaderElect: false });
   const path = '/api/v1/persistentvolumeclaims';

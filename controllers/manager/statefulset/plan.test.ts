@@ -49,7 +49,7 @@ void t.test('planPods changes a StatefulSet’s pods one at a time, or all at on
     ['a failed pod is removed first', {}, '0 1f 2', '-1f'],
     ['scale-down deletes the highest ordinal first', { replicas: 1 }, '0 1 2', '-2'],
     ['scale-down waits for a terminating pod', { replicas: 1 }, '0 1 2d', ''],
-    ['scale-down while another pod is not ready', { replicas: 1 }, '0 1x 2', '-2'],
+    ['scale-down goes on while another excess pod is not ready', { replicas: 1 }, '0 1x 2', '-2'],
     ['parallel: all excess pods at once', { ...parallel, replicas: 1 }, '0 1 2', '-2 -1'],
     ['an update begins at the highest ordinal', {}, '0o 1o 2o', '-2o'],
     ['an update waits until the updated pod is ready', {}, '0o 1o 2x', ''],
@@ -123,7 +123,7 @@ void t.test('claimOwners carries out the retention policy', (test) => {
       undefined,
     ],
     [
-      'names the set, but not as its controller',
+      'owned by the set, but without the controller flag',
       { whenDeleted: 'Delete' },
       false,
       { metadata: { ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: 'set' }] } },

@@ -9,7 +9,7 @@ import { unusedClaimController } from './unused-claims.ts';
 import { claimsOf, isClassUsed, isVolumeUsed } from './usage.ts';
 
 /**
- * `kubernetes.io/pvc-protection` keeps a claim while a pod on a node uses it.
+ * The finalizer `kubernetes.io/pvc-protection` blocks a claim's deletion while a scheduled pod uses it.
  * The claim's Unused condition shows when the last pod stopped referencing it.
  */
 export function claimProtectionController(context: ControllerContext): Controller {
@@ -38,7 +38,7 @@ export function claimProtectionController(context: ControllerContext): Controlle
   return combinedController(protection, unusedClaimController(context));
 }
 
-/** `kubernetes.io/pv-protection` keeps a volume while it is bound. */
+/** The finalizer `kubernetes.io/pv-protection` blocks a volume's deletion while it is bound. */
 export const volumeProtectionController = (context: ControllerContext): Controller =>
   protectionController(context, {
     name: 'pvprotection',
@@ -47,7 +47,7 @@ export const volumeProtectionController = (context: ControllerContext): Controll
     isUsed: isVolumeUsed,
   });
 
-/** `kubernetes.io/vac-protection` keeps a class while a volume or a claim uses it. */
+/** `kubernetes.io/vac-protection` blocks the deletion of a VolumeAttributesClass while a volume or claim uses it. */
 export function classProtectionController(context: ControllerContext): Controller {
   const volumes = context.informers.informer(persistentVolumes).lister;
   const claims = context.informers.informer(persistentVolumeClaims).lister;

@@ -15,7 +15,7 @@ const disruption = {
   fail: false,
 };
 
-/** A lost node may have a hundred pods, which should all be replaced at once. */
+/** Many workers, because a failed node may have a hundred pods, which should all be evicted without delay. */
 const workers = 50;
 
 /** Deletes pods that do not tolerate a NoExecute taint of their node, or whose toleration has expired. */
@@ -50,7 +50,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
       const nowMs = clock.nowMs();
       const dueMs = evictionTimeMs(pod, taintsOf(pod), seenMs.get(pod.spec?.nodeName ?? '') ?? nowMs, correct);
       if (dueMs === undefined) return undefined;
-      // Check again at that time, because the taint or toleration may have changed by then.
+      // Check again when the eviction is due, because the taint or toleration may have changed by then.
       if (dueMs > nowMs) return { requeueAfterMs: dueMs - nowMs };
       recorder.event(pods, pod, 'Normal', 'TaintManagerEviction', `Marking for deletion Pod ${key}`);
       await disruptPod(client.resource(pods), pod, disruption, rfc3339(nowMs));

@@ -11,7 +11,7 @@ const { namespaces, pods } = refs;
 const served: ResourceRef[] = Object.values(refs).filter((value): value is ResourceRef => typeof value === 'object');
 export const log = process.env['KUORUM_TEST_LOG'] ? createLog('test', 'debug') : silentLog;
 /**
- * Only the retry period is shortened.
+ * Leader election with a shorter retry period.
  * The lease keeps its 15 seconds, so that the manager does not lose it on a busy machine.
  */
 export const timing = { retryPeriodMs: 100 };
@@ -20,7 +20,7 @@ interface ClusterOptions extends Partial<ControllerManagerOptions> {
   readonly nodeMonitorGraceMs?: number;
 }
 
-/** Starts a controller manager against a fake API server, with functions that act as the rest of the cluster. */
+/** Starts a controller manager against a fake API server, and returns helpers that simulate the other components. */
 export async function startCluster(test: Test, { nodeMonitorGraceMs = 60_000, ...options }: ClusterOptions = {}) {
   const server = new FakeApiServer(served);
   const client = createKubeClient({ servers: [await server.listen()] });

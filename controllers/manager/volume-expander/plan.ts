@@ -1,8 +1,8 @@
 import type { PersistentVolume } from '../../../api/types/core-v1.ts';
 
 /**
- * Volumes that Kubernetes once handled itself, by their field in `spec`: the name of the old plugin, and of the CSI
- * driver that replaced it.
+ * The former in-tree volume types, keyed by their field in `spec`. Each value names the old plugin and the CSI driver
+ * that replaced it.
  */
 const replacedPlugins = {
   awsElasticBlockStore: ['kubernetes.io/aws-ebs', 'ebs.csi.aws.com'],

@@ -14,7 +14,7 @@ export interface WaitingPodsOptions {
   readonly clock: Clock;
 }
 
-/** Pods without a node. A single pod is queued on its own. A pod group is queued as a whole once it is ready. */
+/** Pods without a node. A single pod is queued alone; a pod group is queued as a whole once `isGroupReady` holds. */
 export class WaitingPods {
   readonly #options: WaitingPodsOptions;
   /** the waiting pods of each group, by uid, in the order of their arrival; includes pods that are being bound */

@@ -30,10 +30,10 @@ const needsLess = (before: Amounts, after: Amounts): boolean =>
  */
 export class ClusterCache implements ClusterView {
   readonly #nodes = new Map<string, NodePods>();
-  /** the node of each counted pod, by uid */
+  /** the node of each bound or assumed pod, by uid */
   readonly #placed = new Map<string, string>();
   readonly #assumed = new Set<string>();
-  /** counted pods by their PodGroup and uid */
+  /** bound and assumed pods, by their PodGroup and uid */
   readonly #groups = new Map<string, Map<string, PodInfo>>();
   readonly #listers: ClusterListers;
   readonly #index: PodIndex;
@@ -98,8 +98,8 @@ export class ClusterCache implements ClusterView {
   removeNode(name: string): void {
     const info = this.#nodes.get(name);
     if (info === undefined) return;
-    // keep a deleted node's entry while it has pods: their deletions come later, or a node with the same name may
-    // return
+    // keep a deleted node's entry while it has pods: the pods' delete events arrive later, or a node with the same name
+    // may be created
     if (info.pods.size === 0) this.#nodes.delete(name);
     else info.setNode({});
     this.#index.setNodeLabels(name, undefined);
@@ -107,7 +107,7 @@ export class ClusterCache implements ClusterView {
     this.#version++;
   }
 
-  /** Adds or updates a bound pod from the API server. Returns the events that may help waiting pods. */
+  /** Adds or updates a bound pod from the API server. Returns the events that may make pending pods schedulable. */
   setPod(pod: Pod): readonly ClusterEvent[] {
     const uid = pod.metadata?.uid ?? '';
     const wasAssumed = this.#assumed.has(uid);
@@ -186,7 +186,7 @@ export class ClusterCache implements ClusterView {
     return owner && matcherOfSelector(owner.spec?.selector);
   }
 
-  /** Joins the selectors of all services that select the pod, and of its owner. */
+  /** Combines the selector of the pod's owner with the selectors of all Services that select the pod. */
   spreadSelector(pod: Pod): LabelMatcher | undefined {
     const labels = pod.metadata?.labels ?? {};
     const matchers: LabelMatcher[] = [];
@@ -223,7 +223,7 @@ export class ClusterCache implements ClusterView {
     if (members?.size === 0) this.#groups.delete(group);
   }
 
-  /** Pods may arrive before their node. A placeholder counts them, but accepts no new pods until the node exists. */
+  /** Pods may arrive before their node. A placeholder holds them, but is not offered for scheduling. */
   #nodeInfo(name: string): NodePods {
     const known = this.#nodes.get(name);
     if (known) return known;

@@ -24,7 +24,7 @@ export class NodePods implements NodeInfo {
     this.name = name;
   }
 
-  /** Copies a node, to test it with other pods. */
+  /** Copies a node, so that pods can be added to or removed from the copy for a simulation. */
   static copyOf(node: NodeInfo): NodePods {
     const copy = new NodePods(node.name);
     copy.node = node.node;

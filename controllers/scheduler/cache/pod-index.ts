@@ -25,7 +25,7 @@ interface CountedQuery {
  * Counts the pods that match a query on each node, and finds the affinity terms that select a pod.
  * Adding or removing a pod updates the counts, so a repeated query takes the same time for any number of pods.
  *
- *     pod app=a added to node a1   →   "app=a" counts 1 more on a1, and in each domain of a1
+ *     pod app=a added to node a1   →   "app=a" counts 1 more on a1, and in each topology domain of a1
  */
 export class PodIndex {
   readonly #namespaceLabels: NamespaceLabels;
@@ -62,7 +62,7 @@ export class PodIndex {
     }
   }
 
-  /** `undefined` removes the node. Pods that are still on it are in no domain. */
+  /** `labels` is undefined if the node was removed. Its remaining pods then belong to no topology domain. */
   setNodeLabels(node: string, labels: Labels | undefined): void {
     const before = this.#nodeLabels.get(node);
     if (labels === undefined) this.#nodeLabels.delete(node);

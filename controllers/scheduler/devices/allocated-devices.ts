@@ -6,7 +6,7 @@ export type Capacity = QuantityList;
 
 /** The devices that are allocated to claims, by driver/pool/name. */
 export class AllocatedDevices {
-  /** devices that belong to one claim */
+  /** devices that are allocated exclusively to one claim */
   readonly #whole = new Set<string>();
   /** the used capacity of devices that several claims share */
   readonly #shared = new Map<string, Capacity>();

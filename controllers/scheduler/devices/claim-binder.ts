@@ -26,7 +26,7 @@ export class ClaimBinder implements ReservePlugin {
   readonly #devices: ClusterDevices;
   readonly #clock: Clock;
   readonly #boundMsOf: (pod: Pod) => number | undefined;
-  /** pods that wait until their devices are prepared */
+  /** callbacks that wake the pods that wait for their devices to be prepared */
   readonly #waiting = new Set<() => void>();
   #stopped = false;
 
@@ -144,7 +144,7 @@ export class ClaimBinder implements ReservePlugin {
     return this.#claims.updateStatus({ ...kept, status: { ...kept.status, allocation: given, reservedFor } });
   }
 
-  /** Resolves once drivers have prepared the devices that need it. */
+  /** Resolves once the drivers have prepared all devices that need preparation before the binding. */
   async #prepared(claims: readonly ResourceClaim[], msMax: number | undefined): Promise<void> {
     for (;;) {
       const latest = claims.map((claim) => {

@@ -24,7 +24,7 @@ export interface DeviceListers {
 
 const implicitPrefix = 'deviceclass.resource.kubernetes.io/';
 
-/** If two classes name the same resource, the newer one provides it. With equal ages, the first by name wins. */
+/** If two DeviceClasses name the same extended resource, the newer one provides it. Ties go to the first by name. */
 const isPreferred = (a: DeviceClass, b: DeviceClass): boolean => {
   const made = a.metadata?.creationTimestamp ?? '';
   const other = b.metadata?.creationTimestamp ?? '';
@@ -35,7 +35,7 @@ const isPreferred = (a: DeviceClass, b: DeviceClass): boolean => {
 export class ClusterDevices {
   readonly #listers: DeviceListers;
   readonly #clock: Clock;
-  /** by the claim's uid: devices of pods that are being bound, until the claim's status has them */
+  /** allocations that the claim's status does not show yet, because the pod is still being bound; by claim UID */
   readonly #assumed = new Map<string, AllocationResult>();
   #slices: readonly ResourceSlice[] | undefined;
   /** by extended resource */

@@ -20,7 +20,7 @@ export class PoolCounters {
     this.#allocated = allocated;
   }
 
-  /** Returns false, and takes nothing, if too little is left for the device. */
+  /** Subtracts what the device consumes from the counters. If too little is left, changes nothing and returns false. */
   take({ device, pool }: OfferedDevice): boolean {
     const left = this.#leftOf(pool);
     const uses = usesOf(device);

@@ -20,10 +20,7 @@ export interface DevicePool {
   readonly state: 'usable' | 'updating' | 'invalid';
   /** the slices with devices that the node can use */
   readonly slices: readonly ResourceSlice[];
-  /**
-   * the pool's slices with devices for any node, because allocations on any node consume the pool's
-   * counters
-   */
+  /** all of the pool's slices with devices, even those of other nodes, whose allocations also consume its counters */
   readonly allSlices: readonly ResourceSlice[];
   readonly counterSets: ReadonlyMap<string, CounterSet>;
 }
@@ -37,7 +34,7 @@ interface NodeSelection {
   readonly nodeSelector?: NodeSelector;
 }
 
-/** Returns undefined for an unknown kind of node selection. */
+/** True if the selection includes the node. Undefined if none of the three fields is set. */
 function isAt({ nodeName, allNodes, nodeSelector }: NodeSelection, node: Node): boolean | undefined {
   if (nodeName) return nodeName === node.metadata?.name;
   if (allNodes) return true;
@@ -53,8 +50,8 @@ const isSliceAt = ({ spec }: ResourceSlice, node: Node): boolean =>
     : isAt(spec, node) === true;
 
 /**
- * False for a slice with devices in compatibility groups.
- * They need a feature that is off by default, so the slice is ignored.
+ * False if a device of the slice uses `compatibilityGroups`. That field needs a feature gate that is off by default, so
+ * we ignore such slices.
  */
 const isKnown = ({ spec }: ResourceSlice): boolean =>
   !(spec.devices ?? []).some(({ consumesCounters }) =>
@@ -117,8 +114,8 @@ export class OfferedDevices {
   }
 
   /**
-   * Finds the pools with devices for the node, in the order in which they are used: those with devices that must be
-   * prepared come last.
+   * Finds the pools with devices for the node, in the order in which the allocator tries them. Pools whose devices have
+   * `bindingConditions` come last.
    */
   poolsFor(node: Node): DevicePool[] {
     const own = this.#byNode.get(node.metadata?.name ?? '') ?? [];

@@ -15,7 +15,7 @@ export interface Choice {
   readonly takes?: Capacity;
 }
 
-/** A request of one of the claims, with the ways to fulfil it. */
+/** One device request of a ResourceClaim, with its alternatives. `claim` is the claim's index. */
 export interface Need {
   readonly claim: number;
   readonly wishes: readonly RequestAlternative[];
@@ -34,7 +34,7 @@ export class DeviceSearch {
   readonly #allocated: AllocatedDevices;
   readonly #counters: PoolCounters;
   readonly #constraints: readonly (readonly ConstraintCheck[])[];
-  /** by claim */
+  /** the devices chosen so far for each claim */
   readonly #choices: Choice[][];
   /** by device id, the indexes of the claims that get the whole device */
   readonly #owners = new Map<string, number[]>();
@@ -53,7 +53,7 @@ export class DeviceSearch {
     this.#choices = constraints.map(() => []);
   }
 
-  /** Returns the first solution, by claim; undefined if there is none. */
+  /** Returns the first solution found, as a list of devices for each claim; undefined if there is none. */
   run(): readonly (readonly Choice[])[] | undefined {
     return this.#fulfil(0) ? this.#choices : undefined;
   }

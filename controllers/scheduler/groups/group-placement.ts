@@ -17,7 +17,7 @@ import { PodFilter } from '../pod-filter.ts';
 import { minCountOf } from '../cache/pod-groups.ts';
 import type { Profile } from '../profile.ts';
 
-/** One attempt for a group. */
+/** One attempt to schedule a PodGroup. */
 export interface GroupAttempt {
   readonly group: PodGroup;
   /** the pods without a node */
@@ -45,7 +45,7 @@ export class MemberError extends Error {
   }
 }
 
-/** Finds nodes for the pods of a group, one after another, in the cache. */
+/** Finds nodes for a group's pods one after another. It changes only the scheduler's cache, and binds nothing. */
 export class GroupPlacement implements GroupProbe {
   readonly #attempt: GroupAttempt;
   readonly #options: GroupPlacementOptions;
@@ -129,7 +129,7 @@ export class GroupPlacement implements GroupProbe {
   }
 }
 
-/** Returns why the pod has no node; undefined if it has one now. */
+/** Places the pod on the node that was found. If none was found, returns the reason. */
 function placeOn(draft: DraftPlacement, info: PodInfo, found: Chosen | Unschedulable): Unschedulable | undefined {
   if (found.node === undefined) return found;
   draft.place(info, found.node);

@@ -1,4 +1,4 @@
-/** Finds pods in the whole cluster whose eviction makes room for a group. */
+/** Finds pods in the whole cluster whose eviction makes room for a pod group. */
 import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodDisruptionBudget } from '../../../api/types/policy-v1.ts';
 import type { ClusterCache } from '../cache/cluster-cache.ts';
@@ -20,15 +20,15 @@ export interface GroupPreemption {
 
 /** Tests whether the group fits in the current cache, and leaves the cache unchanged. */
 export interface GroupProbe {
-  /** returns the nodes of its pods, or why the group does not fit */
+  /** returns a node for each pod of the group, or why the group does not fit */
   place(): readonly PlannedPod[] | string;
   /** true if the pods fit on these nodes together */
   fits(planned: readonly PlannedPod[]): boolean;
 }
 
 /**
- * Removes all less important pods from the cache, places the group, and then puts back as many of these pods as still
- * fit. All pods are back in the cache in the end. Returns a message if evictions do not help.
+ * Removes all pods of lower priority from the cache, places the group, and then puts back as many of these pods as
+ * still fit. The others are the victims. Restores the cache at the end. Returns a message if evictions do not help.
  */
 export function planGroupPreemption(
   cache: ClusterCache,

@@ -108,7 +108,7 @@ export class GroupScheduler {
     }
     await this.#report([...refused].map(([{ pod }, { message }]) => [pod, message]));
     this.#reportGroup(group, { isScheduled: true, reason: 'Scheduled', message: '' });
-    // the group's remaining pods are tried again at once, and may preempt now
+    // retry the group's unplaced pods at once; in that attempt they may preempt other pods
     waiting.follow(keyOf(group));
   }
 
@@ -137,8 +137,8 @@ export class GroupScheduler {
   }
 
   /**
-   * Evicts the victims. The group stays in flight meanwhile, so that it is not tried again and causes no further
-   * evictions. Afterwards any event wakes it.
+   * Evicts the victims. Meanwhile the queue counts the group as in flight, so it is not tried again and causes no
+   * further evictions. Afterwards, any cluster event requeues it.
    */
   async #makeRoom(
     { group, pods }: GroupAttempt,

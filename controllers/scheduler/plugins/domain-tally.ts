@@ -1,7 +1,7 @@
 import type { NodeInfo } from '../framework.ts';
 import type { DomainCounts } from '../cache/topology-counts.ts';
 
-/** The number of pods in each topology domain: the counts of the index, plus the changes of a dry run. */
+/** The number of pods in each topology domain: the cached counts, adjusted for hypothetically added or removed pods. */
 export class DomainTally {
   readonly key: string;
   readonly #counts: DomainCounts | undefined;
@@ -12,7 +12,7 @@ export class DomainTally {
     this.#counts = counts;
   }
 
-  /** the count for the node's domain; 0 without the label */
+  /** the number of pods in the node's domain; 0 if the node lacks the label `key` */
   at(node: NodeInfo): number {
     const value = node.labels[this.key];
     if (value === undefined) return 0;

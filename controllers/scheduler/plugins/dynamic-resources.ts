@@ -10,7 +10,7 @@ interface State extends PodDevices {
   readonly nowMs: number;
 }
 
-/** Throws for an invalid claim, which ends the decision. */
+/** Throws if a claim is invalid. The error aborts the pod's scheduling attempt. */
 function devicesFor(node: Node, state: State): DeviceGrant | string {
   try {
     return devicesOn(node, state);
@@ -19,7 +19,7 @@ function devicesFor(node: Node, state: State): DeviceGrant | string {
   }
 }
 
-/** Accepts nodes that have the devices for the pod's claims. Devices may take `boundMs` to be prepared. */
+/** Accepts nodes that have the devices for the pod's claims. `boundMs` is the time limit for preparing a device. */
 export const dynamicResourcesFilter = (boundMs?: number): FilterPlugin<State> => ({
   name: 'DynamicResources',
   wakenBy: ['node-added', 'node-changed', 'devices-changed'],

@@ -19,9 +19,7 @@ const sizeOn = ({ node }: NodeInfo, image: string): number | undefined =>
 const imagesOf = ({ spec }: Pod): string[] =>
   [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ image }) => tagged(image ?? ''));
 
-/**
- * Prefers nodes that already have the images. Images on few nodes count less, so that these nodes do not get all pods.
- */
+/** Prefers nodes that have the pod's images. Rare images score less, so that their few nodes do not get all pods. */
 export const imageLocality: ScorePlugin<State> = {
   name: 'ImageLocality',
   weight: 1,

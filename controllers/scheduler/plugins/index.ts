@@ -16,7 +16,7 @@ import { volumeBinding, volumeBindingScore } from './volume-binding.ts';
 import { volumeRestrictions } from './volume-restrictions.ts';
 import { volumeZone } from './volume-zone.ts';
 
-/** Filters run in this order, and only the first refusal of a node is reported. */
+/** Filters run in this order, and only the first filter that rejects a node is reported. */
 export const filterPlugins = [
   nodeName,
   nodeUnschedulable,

@@ -14,7 +14,7 @@ interface State {
   readonly attached: ReadonlyMap<string, VolumesByDriver>;
 }
 
-/** Returns a claim's CSI driver and volume id. For an unbound claim, the driver is the provisioner of its class. */
+/** Returns a claim's CSI driver and volume id. For an unbound claim, the driver is its StorageClass's provisioner. */
 function csiVolumeOf(
   claim: PersistentVolumeClaim,
   storage: StorageListers,

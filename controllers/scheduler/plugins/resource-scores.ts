@@ -23,7 +23,7 @@ export function shapeScore(shape: readonly ShapePoint[], used: number): number {
   if (at <= 0) return scaled(at === 0 ? shape[0] : shape.at(-1));
   const before = shape[at - 1]!;
   const after = shape[at]!;
-  // multiply first, because a rounded fraction can lose a point: 90 * (42 / 60) is less than 63
+  // multiply first, because a rounded fraction can lower the score by 1: 90 * (42 / 60) is less than 63
   const rise = (scaled(after) - scaled(before)) * (used - before.utilization);
   return scaled(before) + Math.trunc(rise / (after.utilization - before.utilization));
 }
@@ -47,7 +47,7 @@ function scoreOf(strategy: ScoringStrategy, used: number, capacity: number): num
   }
 }
 
-/** A resource that counts for a pod. */
+/** A resource that is included in the score of nodes for a pod. */
 export interface CountedResource extends WeightedResource {
   readonly wanted: number;
   /**
@@ -68,7 +68,7 @@ export const countedFor = (
     return wanted === 0 && name.includes('/') ? [] : { name, weight, wanted, isAssumed };
   });
 
-/** Returns the weighted average over the resources that the node has. */
+/** Returns the weighted average of the scores of those resources that the node has. */
 export function resourceScore(
   strategy: ScoringStrategy,
   resources: readonly CountedResource[],

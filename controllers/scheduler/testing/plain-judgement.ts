@@ -1,5 +1,5 @@
 /**
- * The verdicts of plugins that look at other pods, computed from complete lists each time, as a reference for tests.
+ * A reference implementation of InterPodAffinity and PodTopologySpread for tests. It scans all pods on each call.
  */
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import { nodeMatchesPod } from '../../../api/pods/node-selection.ts';
@@ -8,14 +8,14 @@ import type { Node, Pod, PodAffinityTerm, TopologySpreadConstraint } from '../..
 
 export interface PlainCluster {
   readonly nodes: readonly Node[];
-  /** pods with spec.nodeName, even if the node does not exist */
+  /** the pods that have a spec.nodeName, including those whose node does not exist */
   readonly pods: readonly Pod[];
   readonly namespaceLabels: Readonly<Record<string, Record<string, string>>>;
 }
 
 const labelOf = (node: Node, key: string): string | undefined => node.metadata?.labels?.[key];
 
-/** Returns each pod with its domain, if its node exists and has the label. */
+/** Returns each pod with its topology domain. Omits pods whose node does not exist or lacks the label `key`. */
 const placed = ({ nodes, pods }: PlainCluster, key: string): { pod: Pod; domain: string }[] =>
   pods.flatMap((pod) => {
     const node = nodes.find(({ metadata }) => metadata?.name === pod.spec?.nodeName);
@@ -94,7 +94,7 @@ export function affinityScore(cluster: PlainCluster, pod: Pod, node: Node): numb
   return sum;
 }
 
-/** An empty selector counts no other pods. */
+/** True if `other` counts towards the spread constraint of `pod`. With an empty selector, only `pod` itself counts. */
 function spreads(pod: Pod, constraint: TopologySpreadConstraint, other: Pod): boolean {
   const { namespace, deletionTimestamp, labels } = other.metadata ?? {};
   const isEmpty =

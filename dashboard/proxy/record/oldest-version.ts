@@ -8,7 +8,7 @@ const stepsMax = 40;
 
 /**
  * Finds roughly the oldest version up to `high` for which `isThere` is true, in a logarithmic number of steps.
- * It searches back from the newest version in growing steps, because the history is only a small part of all versions.
+ * It searches back from the newest version in growing steps, because all but the recent versions are compacted.
  */
 export async function oldestOf(high: number, isThere: (version: number) => Promise<boolean>): Promise<number> {
   let known = high;
@@ -29,8 +29,8 @@ export async function oldestOf(high: number, isThere: (version: number) => Promi
 }
 
 /**
- * Returns a resource version a little newer than the oldest that the API server can still list, which is usually five
- * minutes old; 0 if the server has no history. Versions are numbers in every server that stores its objects in etcd.
+ * Returns a resource version slightly newer than the oldest that the API server can still list (usually five minutes
+ * old); 0 if it has no history. This assumes numeric versions, which every server backed by etcd has.
  */
 export async function oldestVersion({ client }: ApiAccess): Promise<number> {
   const list = (version: string): Promise<KubeList<KubeObject>> =>
@@ -50,7 +50,7 @@ export async function oldestVersion({ client }: ApiAccess): Promise<number> {
     const from = Math.ceil(oldest + (newest - oldest) * spare);
     return from < newest ? from : 0;
   } catch {
-    // for users who may not list namespaces, the record starts at the present
+    // if the user may not list namespaces, the dashboard records only from now on
     return 0;
   }
 }

@@ -34,7 +34,7 @@ void t.test('readPast starts at the oldest version in the watch cache if the req
   );
 });
 
-void t.test('RecordFeed follows a kind that is defined soon after a discovery', async (t) => {
+void t.test('RecordFeed follows a kind whose CRD is created just after API discovery ran', async (t) => {
   const served: ResourceRef[] = [pods, customResourceDefinitions];
   const server = new FakeApiServer(served);
   const api = new ApiAccess({ servers: [await server.listen()] });

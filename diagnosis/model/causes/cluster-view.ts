@@ -28,7 +28,7 @@ export interface ClusterView {
   pods(namespace: string, selector: LabelMatcher): readonly Pod[];
   /** Returns the top owner of an object, or the object itself. */
   rootOf(object: WithMetadata): ObjectLink;
-  /** Returns the events, the oldest first. `container` omits those about the pod's other containers. */
+  /** Returns an object's events, oldest first. If `container` is given, omits events about other containers. */
   events(object: WithMetadata, container?: string): readonly EventNote[];
 }
 
@@ -45,7 +45,7 @@ export const listOf = <T = AnyObject>(cluster: ClusterView, kind: string, namesp
 
 const namedMax = 5;
 
-/** `a, b and 3 more` */
+/** Joins up to `namedMax` distinct names, and counts the rest: `a, b, c, d, e and 3 more`. */
 export function abbreviatedList(all: Iterable<string>): string {
   const names = [...new Set(all)];
   const more = names.length - namedMax;
@@ -64,7 +64,7 @@ export function firstCause<T>(
   return undefined;
 }
 
-/** The kinds that objects refer to by name. */
+/** The ids of the kinds that objects can refer to by name. */
 export const kindIds = {
   ClusterRole: 'clusterroles.rbac.authorization.k8s.io',
   ConfigMap: 'configmaps',

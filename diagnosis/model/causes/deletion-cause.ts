@@ -9,7 +9,7 @@ import type { ClusterView } from './cluster-view.ts';
 import { nodeDownCause } from './pod-causes.ts';
 import { usersOf } from './volume-causes.ts';
 
-/** A deletion may take this long. For a pod, this time starts after its grace period. */
+/** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
 /**
  * A deletion gets a note if more than this much of its grace period remains. It counts as broken if it is overdue by
@@ -31,7 +31,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
     const users = abbreviatedList(usersOf(object as PersistentVolumeClaim, cluster));
     return warning(
       `${effect}: pods still use it`,
-      `It stays while pods mount it: ${users || 'this includes finished pods'}.`,
+      `It is kept while pods mount it: ${users || 'this includes finished pods'}.`,
       'Delete those pods, or their workload.',
       more,
     );
@@ -39,7 +39,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
   if (finalizers.includes('kubernetes.io/pv-protection'))
     return warning(
       `${effect}: a claim still uses it`,
-      'It stays while it is bound.',
+      'It is kept while it is bound.',
       'Delete its PersistentVolumeClaim.',
       more,
     );
@@ -52,7 +52,7 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
     );
   const deletedMs = msSince(object.metadata?.deletionTimestamp, cluster);
   const what = `${effect}: the finalizer ${abbreviatedList(finalizers)} keeps it`;
-  const why = 'It was deleted, but the controller of the finalizer has not removed it.';
+  const why = 'It is marked for deletion, but the responsible controller has not removed the finalizer.';
   if (deletedMs < graceMsMax) return warning(what, why, 'Wait, because a clean-up can take minutes.', more);
   const type = [object.kind?.toLowerCase(), groupOf(object)].filter(Boolean).join('.');
   const place = namespaceOf(object) && ` -n ${namespaceOf(object)}`;

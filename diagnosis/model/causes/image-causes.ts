@@ -20,7 +20,7 @@ const pullRules: readonly Rule[] = [
   ],
   [
     /toomanyrequests|rate limit|\b429\b/i,
-    'the registry limits how often its image is pulled',
+    'the registry rate-limits pulls of its image',
     'Log in with imagePullSecrets, use a mirror, or wait.',
   ],
   [
@@ -88,8 +88,8 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
 }
 
 /**
- * Kuorum simulates pods with missing images until a registry has answered.
- * They look ready, but their programs do not run.
+ * Reports a pod that Kuorum simulates because its image is missing and no registry has answered yet. Such a pod looks
+ * ready, but its programs do not run.
  */
 export function simulationCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const event = lastEvent(cluster.events(pod), 'Simulated');

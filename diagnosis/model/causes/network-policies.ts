@@ -48,7 +48,7 @@ function mayExist(
   return namespaces.some((namespace) => selector.empty || cluster.pods(namespace, selector).length > 0);
 }
 
-/** Returns why policies let no client reach a port of a pod. */
+/** Returns a cause if NetworkPolicies block all clients from this port of the pod. */
 export function blockedCause(pod: Pod, port: PodPort, cluster: ClusterView): Cause | undefined {
   const policies = policiesOf(pod, 'Ingress', cluster);
   if (policies.length === 0) return undefined;
@@ -60,14 +60,14 @@ export function blockedCause(pod: Pod, port: PodPort, cluster: ClusterView): Cau
   if (rules.length === 0)
     return suspicion(
       what,
-      'The policy selects its pods and allows no traffic to them.',
+      'The policy selects the pods of the Service and allows no traffic to them.',
       'Add an ingress rule for the clients.',
     );
   if (open.length === 0)
     return suspicion(
       what,
-      `No rule allows port ${port.number} of its pods.`,
-      "Allow the pods' port in the policy. Policies do not see the port of the Service.",
+      `No ingress rule allows port ${port.number} of the pods.`,
+      "Allow that port in the policy. Policies match the pods' port, not the Service's.",
     );
   return suspicion(
     what,
@@ -78,7 +78,7 @@ export function blockedCause(pod: Pod, port: PodPort, cluster: ClusterView): Cau
 
 const dnsPort: PodPort = { number: 53, name: 'dns', protocol: 'UDP' };
 
-/** True if the policies of a pod let no query reach the cluster's nameserver. */
+/** True if the pod's egress policies block all queries to the cluster's DNS server. */
 export function blocksDns(pod: Pod, cluster: ClusterView): boolean {
   const policies = policiesOf(pod, 'Egress', cluster);
   if (policies.length === 0 || pod.spec?.hostNetwork === true) return false;

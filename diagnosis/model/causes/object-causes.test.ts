@@ -49,14 +49,14 @@ const failedJob = objectOf('batch/v1/Job', 'backup-1', {
   status: condition('Failed', 'True'),
 });
 
-/** The objects, and the problems as `level subject what`. */
+/** Each case lists its objects, followed by the expected problems as `level subject what`. */
 const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]]>> = {
   'a Service with a ready pod': [[service(), pod()]],
   'a target port that appears only in the container arguments': [
     [service({ targetPort: 9090 }), pod('web', { args: ['--listen=:9090'] })],
   ],
-  'a target port of a pod that declares none': [[service({ targetPort: 9090 }), pod('web', { ports: [] })]],
-  'another protocol': [
+  'a target port, with a pod that declares no ports': [[service({ targetPort: 9090 }), pod('web', { ports: [] })]],
+  'a Service with a different protocol than its pod': [
     [service({ protocol: 'UDP' }), pod()],
     'good web sends to port 8080/UDP, which its pods do not declare',
   ],
@@ -105,10 +105,10 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [service({}, { type: 'LoadBalancer' }), pod()],
     'wait web has no external address',
   ],
-  "a policy with the pods' port": [
+  "a policy that allows the pods' port": [
     [service(), pod(), policy({ policyTypes: ['Ingress'], ingress: [{ ports: [{ port: 8080 }] }] })],
   ],
-  "a policy with the Service's port": [
+  "a policy that allows the Service's port instead of the pods' port": [
     [service(), pod(), policy({ policyTypes: ['Ingress'], ingress: [{ ports: [{ port: 80 }] }] })],
     'good web is blocked by the NetworkPolicy fence',
   ],

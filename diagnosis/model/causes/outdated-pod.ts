@@ -25,8 +25,8 @@ function isChanged({ field, log }: Cause, pod: Pod, template: PodTemplateSpec): 
 }
 
 /**
- * Adds the advice to delete the pod if it has an outdated template of a StatefulSet. A StatefulSet does not replace a
- * pod that is not ready, even after the template was corrected.
+ * If a StatefulSet's pod was created from an outdated template, adds the advice to delete the pod. A StatefulSet does
+ * not replace a pod that is not ready, even after the template was corrected.
  */
 export function withOutdatedAdvice(cause: Cause, pod: Pod, cluster: ClusterView): Cause {
   const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'StatefulSet');
@@ -45,7 +45,7 @@ export function withOutdatedAdvice(cause: Cause, pod: Pod, cluster: ClusterView)
   return {
     ...cause,
     why,
-    advice: `The failing part of the template has since changed. To apply it, ${replace}`,
+    advice: `The failing part of the template has since changed. To apply the change, ${replace}`,
     field: undefined,
     isAdviceFinal: true,
   };

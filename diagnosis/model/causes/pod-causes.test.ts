@@ -256,7 +256,7 @@ void t.test('podCause finds why a pod does not work', async (t) => {
   }
 });
 
-void t.test('the events of another container do not change the cause of a container', async (t) => {
+void t.test('a container’s diagnosis is not affected by the events of another container', async (t) => {
   const container = { readinessProbe: {}, livenessProbe: {}, lifecycle: { postStart: {} } };
   const eventsOf = (name: string, messages: readonly (readonly [string, string])[]): AnyObject[] =>
     messages.map(([reason, message]) => {

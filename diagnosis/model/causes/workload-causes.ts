@@ -13,11 +13,11 @@ import { containersIn, requiredBy, servicesIn, settingsOf } from './spec-referen
 import { podSubPathCause } from './sub-path-causes.ts';
 
 /**
- * A pod that its controller has replaced this many times is failing, because no rollout replaces it so often.
+ * After this many replacements by its controller, a pod counts as failing. No rollout replaces a pod so often.
  */
 const replacementsMax = 10;
 
-/** Rules for the messages with which the API server refuses an object. Their `field` paths are relative to the pod. */
+/** Maps the API server's rejection messages to a cause, advice and a field path, which is relative to the pod. */
 const refusalRules: readonly Rule[] = [
   [
     /exceeded quota: ([^,]+)/,

@@ -8,9 +8,7 @@ const refusal =
 const has = (list: readonly string[] | undefined, wanted: string): boolean =>
   list?.some((each) => each === wanted || each === '*') ?? false;
 
-/**
- * Returns advice for a line in which the API server refuses a ServiceAccount. It looks at the bindings that exist now.
- */
+/** Returns advice, based on the current RBAC bindings, for a log line with a ServiceAccount's "forbidden" error. */
 export function grantAdvice({ cluster }: Suspect, line: string): string | undefined {
   const [, home, account, verb = '', resource = '', group = '', namespace] =
     refusal.exec(line.replaceAll('\\"', '"')) ?? [];
@@ -38,7 +36,7 @@ export function grantAdvice({ cluster }: Suspect, line: string): string | undefi
       : listOf<RoleBinding>(cluster, 'rolebindings.rbac.authorization.k8s.io', namespace)),
   ].find(grants);
   if (granting !== undefined)
-    return `Wait for the next start, because the binding ${nameOf(granting)} grants this now.`;
+    return `Wait until the container runs again, because the binding ${nameOf(granting)} grants this now.`;
   return line.includes('at the cluster scope')
     ? 'Grant that with a ClusterRole and a ClusterRoleBinding. A RoleBinding covers only one namespace.'
     : `Grant that with a Role and a RoleBinding${namespace === undefined ? '' : ` in ${namespace}`}.`;

@@ -7,7 +7,7 @@ import type { Mistake, Suspect } from './suspect.ts';
 /** Advice that depends on the pod or the cluster. Returns undefined if the rule does not apply to this pod. */
 type Advise = (suspect: Suspect, line: string) => string | undefined;
 
-/** A pattern in a line of the log, its meaning, which may use the pattern's groups (`$1`), and the advice. */
+/** A pattern for a log line, its meaning, and advice. The meaning may refer to capture groups, such as `$1`. */
 type Rule = readonly [pattern: RegExp, meaning: string, advice: string | Advise];
 
 const tokenAdvice: Advise = ({ container }) =>
@@ -30,7 +30,7 @@ const loginAdvice: Advise = (_, line) =>
 const argumentAdvice: Advise = ({ container }) =>
   wordsOf(container).length === 0
     ? "Check the image's own command, because the pod sets no command or args."
-    : "Correct args. Note that command replaces the image's ENTRYPOINT, and args replaces its CMD.";
+    : "Correct the args. Note that command replaces the image's ENTRYPOINT, and args replaces its CMD.";
 
 const readOnlyAdvice: Advise = ({ container }, line) => {
   const mount = container.volumeMounts?.find(({ readOnly, mountPath }) => readOnly && line.includes(`${mountPath}/`));
@@ -56,7 +56,7 @@ const rules: readonly Rule[] = [
   [
     / is forbidden: |403.{1,3}Forbidden.*\/apis?\/|Reason: Forbidden/,
     'The API server forbids a request of the program.',
-    'Grant it to the ServiceAccount of the pod with a Role and a RoleBinding.',
+    'Grant the permission to the ServiceAccount of the pod with a Role and a RoleBinding.',
   ],
   [
     /(no such file|ENOENT|can't open).*serviceaccount\/|serviceaccount\/.*no such file/i,
@@ -88,7 +88,7 @@ const rules: readonly Rule[] = [
   [
     /cannot find (module|package)|No module named|ClassNotFoundException|error (while )?loading shared librar/i,
     'The image lacks a module or library of the program.',
-    'Correct the command or workingDir, or add it to the image.',
+    'Correct the command or workingDir, or add what is missing to the image.',
   ],
   [/read-only file system/i, 'The program writes to a read-only file system.', readOnlyAdvice],
   [/address (already )?in use|EADDRINUSE/i, 'The port is taken.', takenAdvice],
@@ -108,7 +108,7 @@ const rules: readonly Rule[] = [
   [
     /x509|certificate verify failed/i,
     'The program does not trust a certificate.',
-    'Give it the CA, and check the host name.',
+    'Give it the CA certificate, and check the host name.',
   ],
   [
     /\r.*not found|\$'.*\\r'|\^M: bad interpreter/,
@@ -140,8 +140,8 @@ const rules: readonly Rule[] = [
 ];
 
 /**
- * Returns the common failures that the log names, the last one first. The advice is only a guess, because a program may
- * keep running after any of them.
+ * Returns the common failures that appear in the log, the most recent first. The advice is only a guess, because a
+ * program may keep running after any of them.
  */
 export const logMistakes = (suspect: Suspect): Mistake[] =>
   suspect.lines.toReversed().flatMap((line) =>

@@ -87,7 +87,7 @@ function isEncodedText(value: string): boolean {
   return /^[ -~\r\n]+$/.test(atob(value)) && btoa(atob(value)) === value;
 }
 
-/** Returns values that look wrong. The container may fail for another reason. */
+/** Returns values that look wrong. These are guesses: the container's failure may have another cause. */
 export function valueMistakes(suspect: Suspect): Mistake[] {
   const variables = variablesOf(suspect);
   const files = mountedFilesOf(suspect).filter(({ from }) => from?.source.kind === 'Secret');
@@ -97,7 +97,7 @@ export function valueMistakes(suspect: Suspect): Mistake[] {
     const isSecret = from?.source.kind === 'Secret';
     const subject = `The ${isVariable ? 'variable' : 'file'} ${name}${originOf(setting)}`;
     if (isSecret && isEncodedText(value.trim()) && !/b(ase)?64/i.test(name + from.key)) {
-      const advice = guess('Encode a value in data only once. stringData and --from-literal take the plain value.');
+      const advice = guess('Encode values under `data` only once. stringData and --from-literal take the plain value.');
       return { why: `${subject} seems to be encoded with base64 twice.`, advice, field };
     }
     if (!isVariable) return [];
@@ -114,7 +114,7 @@ export function valueMistakes(suspect: Suspect): Mistake[] {
       };
     }
     if (from === undefined || !/^("[^"\n]*"|'[^'\n]*'|\S+ +| +\S+)$/.test(value)) return [];
-    const advice = guess('Remove them, and restart the pods. --from-env-file keeps them.');
+    const advice = guess('Remove them, and restart the pods. Note that --from-env-file does not strip them.');
     return {
       why: `${subject} has quotes or spaces around it, which the program gets as part of the value.`,
       advice,

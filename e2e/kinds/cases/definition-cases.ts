@@ -2,7 +2,7 @@ import { changed, type Changes, type KindCase, type KindGroup } from '../kind-ca
 
 const path = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 
-/** Returns a definition such as `widgets.cases.example.com`, with one version. */
+/** Returns a CRD such as `widgets.cases.example.com`, with one version. */
 export const definition = (plural: string, schema: object, more: Changes = {}): object =>
   changed(
     {
@@ -39,7 +39,7 @@ const keyed = {
   'x-kubernetes-list-map-keys': ['k'],
 };
 
-/** Validation of CustomResourceDefinitions. The server refuses most of these. */
+/** Cases for the validation of CustomResourceDefinitions. The server refuses most of them. */
 export const definitionGroup: KindGroup = {
   name: 'definitions',
   cases: [

@@ -11,7 +11,7 @@ const deployments = new ResourceCases('/apis/apps/v1/namespaces/{ns}/deployments
 
 type List = Readonly<Record<string, string>>;
 
-/** Writes the status like the controller, which does not run here. */
+/** Writes a quota's status in place of the quota controller, which does not run in these tests. */
 const counted = (name: string, hard: List, used: List = {}): KindCase => {
   const zero = Object.fromEntries(Object.keys(hard).map((key) => [key, '0']));
   return quotas.patch(`${name} counted`, name, { status: { hard, used: { ...zero, ...used } } }, 'status');

@@ -260,7 +260,7 @@ const alarms = group('alarm', [
   ],
 ]);
 
-/** The alarm cases need etcd 3.6, because 3.4 answers them without a header. */
+/** The alarm cases need etcd 3.6, because the responses of 3.4 have no header. */
 const headed = alarms.map((one): ParityCase => ({ ...one, since: '3.6' }));
 
 export const clusterCases = [...cluster, ...maintenance, ...headed];

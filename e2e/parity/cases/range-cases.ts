@@ -33,7 +33,7 @@ const sorted = Object.entries(targets).flatMap(([target, sortTarget]) =>
   ),
 );
 
-/** A case with its request for the keys a to e, which were written at the revisions `s.at(1)` to `s.at(5)`. */
+/** A case's name and range request. Before the request, the keys a to e are put at revisions `s.at(1)` to `s.at(5)`. */
 type OnFiveKeys = readonly [string, RangeIn | ((s: Session) => RangeIn), CaseOptions?];
 const onFiveKeys = (subject: string, written: readonly OnFiveKeys[]): ParityCase[] =>
   group(

@@ -120,7 +120,7 @@ export const volumeSteps: readonly Step[] = [
     new RegExp(reason),
   ]),
   [`echo kept > ${folderOf('data-db-0')}/file && ${nodeOfDb0} > $HOME/node`, /^$/],
-  // the set's status may still count the deleted pod
+  // wait for the pod itself, because the StatefulSet's status may still count the deleted pod
   ['kubectl delete pod db-0 && until kubectl wait --for=condition=Ready pod/db-0; do sleep 0.5; done', /condition met/],
   [`cat ${folderOf('data-db-0')}/file && ${nodeOfDb0} | diff - $HOME/node`, /^kept$/],
   [
@@ -187,7 +187,7 @@ spec:
   priorityClassName: important
   containers: [{name: c, image: app, resources: {requests: {cpu: 3}}}]`;
 
-/** Each node has room for one of these pods. */
+/** Each pod requests 3 CPUs, so only one fits on a node. */
 export const preemptionSteps: readonly Step[] = [
   ['kubectl create priorityclass important --value=1000', /created/],
   ['kubectl create deployment low --image=app:1 --replicas=0', /created/],

@@ -15,7 +15,7 @@ import type { Step } from '../shell-session.ts';
 export const realControllersMissing = skipUnlessInstalled('kubectl', 'kube-controller-manager', 'kube-scheduler');
 const timeoutMs = 60_000;
 const commentLengthMax = 500;
-/** The release of the served API, which newer components must emulate. */
+/** The Kubernetes release whose API we serve. Newer components must emulate it. */
 const release = '1.37';
 const minorOf = (text: string): number => Number(/1\.(\d+)/.exec(text)?.[1]);
 const versionFlags = (component: string): string[] => {
@@ -159,7 +159,7 @@ export async function playRealControllers(t: Test, types: ContentTypes): Promise
   await session.play(t, workloadSteps);
   for (const [line, prints] of outcomes) await untilPrints(session, line, prints, timeoutMs);
   await session.ok('kubectl delete namespace shop --wait=false');
-  // the namespace controller waits for half of its pods' grace periods, and longer after each try
+  // the namespace controller waits half of the pods' grace period before it checks again, and then backs off
   await untilPrints(session, 'kubectl get namespace shop --ignore-not-found -o name | wc -l', /^0$/m, 3 * timeoutMs);
   for (const component of components) {
     t.ok(component.isAlive(), 'the component runs');

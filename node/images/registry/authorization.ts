@@ -48,13 +48,11 @@ async function tokenIn(answer: Answer, host: string): Promise<string> {
     throw new ImageError('unauthorized', `${host} refuses the credentials: status ${answer.statusCode}`);
   const token = tokenOf(body.toString());
   if (typeof token !== 'string' || !/^[\x21-\x7e]+$/.test(token))
-    throw new ImageError('unavailable', `${host} answers without a token`);
+    throw new ImageError('unavailable', `the response from ${host} contains no valid token`);
   return token;
 }
 
-/**
- * Returns the `Authorization` header for a registry's challenge (distribution's documentation, "Token Authentication").
- */
+/** Returns the `Authorization` header for a registry's challenge (CNCF Distribution docs, "Token Authentication"). */
 export async function authorizationFor(
   http: Http,
   challenge: Challenge,

@@ -18,7 +18,7 @@ interface DockerConfig {
   readonly auths?: Readonly<Record<string, StoredLogin>>;
   /** the helper program for each registry */
   readonly credHelpers?: Readonly<Record<string, string>>;
-  /** the helper program for all others */
+  /** the helper program for registries that are not in `credHelpers` */
   readonly credsStore?: string;
 }
 
@@ -92,7 +92,7 @@ async function loginFrom(config: DockerConfig, registry: string, repository: str
   return login ?? loginIn(config, `${registry}/${repository}`);
 }
 
-/** Returns the credentials for a repository from `docker login` or `podman login`. */
+/** Returns the credentials that `docker login` or `podman login` has stored for a repository. */
 export async function userLogin(
   registry: string,
   repository: string,

@@ -36,7 +36,7 @@ function contextFor({ ca, clientCertificates }: Endpoint['connection']): SecureC
   });
 }
 
-/** The connections of one pull, through the proxies in the environment. */
+/** The HTTP connections of one image pull. They use the proxies that the environment variables name. */
 export class Http {
   readonly #connect: { timeout: number; secureContext: SecureContext; rejectUnauthorized: boolean };
   /** keyed by proxy URL */
@@ -61,7 +61,7 @@ export class Http {
   #agentFor(url: URL): Dispatcher {
     const proxy = proxyFor(url);
     const connect = this.#connect;
-    // with `proxyTls`, undici would speak TLS to a SOCKS proxy
+    // set `proxyTls` only for an HTTPS proxy. Otherwise undici would also speak TLS to a SOCKS proxy
     const proxyTls = /^https:/i.test(proxy ?? '') ? connect : undefined;
     // plain HTTP is not tunneled, because many proxies allow tunnels only to port 443
     const options = { connect, requestTls: connect, proxyTls, proxyTunnel: false };
@@ -127,7 +127,7 @@ export class Http {
   }
 }
 
-/** Replaces OpenSSL's obscure error for a server without TLS. */
+/** Returns the error's message, but replaces the obscure one that OpenSSL gives for a server without TLS. */
 function reasonOf(error: unknown, url: URL): string {
   const text = messageOf(error);
   if (!text.includes('wrong version number')) return text;

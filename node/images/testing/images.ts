@@ -18,7 +18,7 @@ export interface MadeImage {
 export const ociManifest = 'application/vnd.oci.image.manifest.v1+json';
 export const ociIndex = 'application/vnd.oci.image.index.v1+json';
 
-/** An image whose layers have these files, each with its own name as content. */
+/** Builds an image from a list of files per layer. A file given as a string contains its own path. */
 export function makeImage(
   layers: readonly (readonly (string | ArchiveEntry)[])[],
   {

@@ -9,7 +9,7 @@ import type { MadeImage } from './images.ts';
 export interface TestRegistry {
   /** `127.0.0.1:12345` */
   readonly host: string;
-  /** `GET /v2/app/manifests/latest`, followed by the credentials, if any */
+  /** a line per request, such as `GET /v2/app/manifests/latest`, followed by its Authorization header, if any */
   readonly requests: string[];
   /** Called first for each request. Returns true if it has handled the request. */
   intercept: (request: IncomingMessage, response: ServerResponse) => boolean;

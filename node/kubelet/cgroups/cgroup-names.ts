@@ -2,7 +2,7 @@ import { qosClassOf } from '../../../api/pods/qos-class.ts';
 import type { QosClass } from '../../../api/pods/qos-class.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 
-/** The cgroup of all pods. The two lower QoS classes have their own cgroups below it. */
+/** The parent cgroup of all pods. The QoS classes Burstable and BestEffort have their own cgroups below it. */
 export const podsCgroup = '/kubepods';
 
 const classFolders: Record<QosClass, string> = { Guaranteed: '', Burstable: '/burstable', BestEffort: '/besteffort' };
@@ -16,7 +16,7 @@ export const podCgroupPathIn = (qos: QosClass, uid: string): string => `${qosCgr
 export const podCgroupPath = (pod: Pod): string => podCgroupPathIn(qosClassOf(pod), pod.metadata?.uid ?? '');
 
 /**
- * Returns systemd's name of the same cgroup, in which a dash means one level deeper:
+ * Converts a cgroupfs path to systemd slices. In a slice's name, dashes separate the levels:
  * `/kubepods/burstable/poda-b` → `/kubepods.slice/kubepods-burstable.slice/kubepods-burstable-poda_b.slice`
  */
 export function systemdSliceOf(path: string): string {

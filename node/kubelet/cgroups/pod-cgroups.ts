@@ -16,7 +16,7 @@ import {
   systemdSliceOf,
 } from './cgroup-names.ts';
 
-/** The root folders of the controllers' cgroups. In cgroup v2, all share one. */
+/** The root folder of each cgroup controller's hierarchy. In cgroup v2, all controllers share one folder. */
 export interface CgroupRoots {
   readonly isUnified: boolean;
   /** the folders of the available controllers, by name */
@@ -28,7 +28,7 @@ export interface CgroupRoots {
 export interface PodCgroupsOptions {
   readonly roots: CgroupRoots;
   readonly log: Log;
-  /** with `systemd`, systemd creates the cgroups by their names, and the kubelet sets no limits */
+  /** with `systemd`, the kubelet only chooses slice names: systemd creates the cgroups, and no pod limits are set */
   readonly driver: 'cgroupfs' | 'systemd';
   /** the maximum number of processes per pod; -1 for no limit */
   readonly pidsMax: number;
@@ -60,8 +60,8 @@ export class PodCgroups {
   }
 
   /**
-   * Creates the pod's cgroup or updates its limits. Resolves with its name for the runtime, or '' if the kubelet cannot
-   * create cgroups.
+   * Creates the pod's cgroup or updates its limits. Resolves with the cgroup name to pass to the runtime, or '' if the
+   * kubelet cannot create cgroups.
    */
   async prepare(pod: Pod): Promise<string> {
     const { driver, pidsMax } = this.#options;
@@ -74,7 +74,7 @@ export class PodCgroups {
     return path;
   }
 
-  /** Removes the cgroup of an ended pod. Rejects while a process is in it. */
+  /** Removes the cgroup of an ended pod. Rejects if the cgroup still contains a process. */
   async remove(uid: string): Promise<void> {
     const { roots, driver } = this.#options;
     if (driver === 'systemd') return;
@@ -140,7 +140,7 @@ export class PodCgroups {
     if (isWritten) this.#limits.set(path, wanted);
   }
 
-  /** Enables a controller for children. In cgroup v2, each ancestor must enable it, from the root down. */
+  /** Enables a controller for the child cgroups of `path`. In cgroup v2, all ancestors must enable it first. */
   async #enable(controller: string, root: string, path: string): Promise<void> {
     if (path !== '/' && path !== '.') await this.#enable(controller, root, dirname(path));
     const file = join(root, path, 'cgroup.subtree_control');

@@ -2,7 +2,7 @@ import { goDurationText } from '../../../base/time/go-duration.ts';
 import { ConfigurationError } from './field-kinds.ts';
 import type { KubeletSettings } from './fields.ts';
 
-/** Checks settings that depend on each other, like Kubernetes. */
+/** Checks the constraints between settings, as Kubernetes' kubelet does. */
 export function checkSettings(settings: KubeletSettings): void {
   const { imageGCLowThresholdPercent: low, imageGCHighThresholdPercent: high } = settings;
   if (low >= high) {

@@ -7,7 +7,7 @@ export class ConfigurationError extends Error {
   override name = 'ConfigurationError';
 }
 
-/** How to read and show one field, with its default. */
+/** A configuration field: its default, how to parse it, and how to display it. */
 export interface Field<T> {
   readonly fallback: T;
   /** throws ConfigurationError */

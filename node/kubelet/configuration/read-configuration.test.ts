@@ -21,7 +21,7 @@ void t.test('readConfiguration reads durations, sizes and nested fields, and kee
   t.end();
 });
 
-void t.test('readConfiguration accepts kubeadm’s files, in which absent values are zeros', (t) => {
+void t.test('readConfiguration accepts kubeadm’s files, which write unset values as zeros', (t) => {
   const written = `${head}authentication:
   anonymous: { enabled: false }
   webhook: { cacheTTL: 0s, enabled: true }
@@ -79,7 +79,7 @@ void t.test('an unsupported field may be set to its default, and tuning fields a
   t.end();
 });
 
-void t.test('no switch is ignored in silence, even if it is set to false', (t) => {
+void t.test('no unsupported boolean field is silently ignored, even if it is set to false', (t) => {
   for (const [name, accepted] of unsupported) {
     if (typeof accepted !== 'boolean') continue;
     t.doesNotThrow(() => readConfiguration(`${head}${name}: ${accepted}`), name);

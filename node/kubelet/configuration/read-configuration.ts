@@ -13,7 +13,7 @@ export interface ReadConfiguration {
   readonly settings: KubeletSettings;
   /** the names of the fields in the file */
   readonly given: ReadonlySet<string>;
-  /** the names of fields without an effect */
+  /** the names of the fields in the file that have no effect in this kubelet */
   readonly ignored: readonly string[];
 }
 
@@ -21,7 +21,7 @@ type Values = Readonly<Record<string, unknown>>;
 const apiVersion = 'kubelet.config.k8s.io/v1beta1';
 const kind = 'KubeletConfiguration';
 
-/** True for a zero value, which counts as unset, because kubeadm writes zeros. It writes no `false` by itself. */
+/** True for a zero value other than `false`. These count as unset, because kubeadm writes them for unset fields. */
 const isEmpty = (value: unknown): boolean =>
   value === null ||
   value === '' ||
@@ -53,7 +53,7 @@ function documentIn(source: string): Values {
   }
 }
 
-/** Reads the file of --config. Throws a ConfigurationError that names an unusable field. */
+/** Parses the contents of the --config file. If a field is unusable, throws a ConfigurationError that names it. */
 export function readConfiguration(source: string): ReadConfiguration {
   const { apiVersion: version, kind: ownKind, ...values } = documentIn(source);
   if (version !== apiVersion || ownKind !== kind) {
@@ -82,7 +82,7 @@ export function readConfiguration(source: string): ReadConfiguration {
   return { settings: read, given, ignored };
 }
 
-/** Returns the settings for GET /configz, nested and with Go's durations. */
+/** Returns the settings for GET /configz, as nested objects and with durations in Go's format. */
 export function shownSettings(settings: KubeletSettings): Record<string, unknown> {
   const shown: Record<string, unknown> = {};
   for (const [name, field] of Object.entries(fields)) {

@@ -77,7 +77,7 @@ export class ContainerStopper {
     return end;
   }
 
-  /** Waits until no Service routes to a deleted pod. Otherwise its server would refuse the last clients. */
+  /** Waits until no Service routes to a deleted pod. Otherwise clients could still reach it and be refused. */
   #unused({ pod }: StopInput): Promise<void> | undefined {
     return pod?.metadata?.deletionTimestamp === undefined ? undefined : this.#options.untilUnused?.(pod);
   }

@@ -2,7 +2,7 @@ import { parseTime } from '../../../api/meta/time.ts';
 import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { simulatedRuntimeName } from '../../../api/extensions/simulated-runtime.ts';
 
-/** A simulated container that a pod's status shows. */
+/** One run of a simulated container, as recorded in a pod's status. */
 export interface EarlierContainer {
   readonly container: Container;
   readonly attempt: number;

@@ -10,8 +10,8 @@ const isPlainAnswer = (error: unknown): boolean =>
   error instanceof Error && /wrong version number|packet length too long/i.test(error.message);
 
 /**
- * Calls the hook's server; every answer counts as success.
- * If the server has no TLS, it is called again without TLS and credentials.
+ * Sends the hook's request; any response counts as success. If the server does not speak TLS, the request is repeated
+ * over plain HTTP, without the Authorization header.
  */
 async function callHttp(action: HTTPGetAction, target: ProbeTarget, signal: AbortSignal | undefined): Promise<void> {
   const options = { purpose: 'lifecycle', signal };

@@ -143,7 +143,7 @@ void t.test('volumes become folders of files', async (t) => {
   for (const [volume, message] of refused) await t.rejects(prepare(volume), { message });
 });
 
-void t.test('a running pod’s volume is updated with its source, and keeps its files if that is deleted', async (t) => {
+void t.test('a running pod’s volume follows its source, and keeps its files if the source is deleted', async (t) => {
   const podDir = await mkdtemp(join(tmpdir(), 'kuorum-volumes-'));
   t.teardown(() => rm(podDir, { recursive: true }));
   let settings: Record<string, string> | undefined = { a: '1', b: '2' };
@@ -209,7 +209,7 @@ void t.test('restarts back off from ten seconds to five minutes, and reset after
   t.equal(nextBackoff(entry, 600_001).delayMs, 10_000);
   const short = nextBackoff(nextBackoff(undefined, 0, 5000), 0, 5000);
   t.equal(short.delayMs, 5000, 'the configured maximum limits the delay');
-  t.equal(backoffLeftMs(short, 9000, 10_001), 0, 'a shorter maximum also resets sooner');
+  t.equal(backoffLeftMs(short, 9000, 10_001), 0, 'with a shorter maximum, the back-off resets sooner');
   t.strictSame([10_000, 160_000, 300_000].map(durationText), ['10s', '2m40s', '5m0s']);
   t.end();
 });
@@ -236,7 +236,7 @@ void t.test('a hostname is cut to 63 characters and loses a trailing dash, as in
   t.end();
 });
 
-void t.test('requests and limits become shares, quota and bytes', (t) => {
+void t.test('requests and limits become CPU shares, a CPU quota and a memory limit', (t) => {
   const container: Container = {
     name: 'c',
     resources: { requests: { cpu: '250m' }, limits: { cpu: '1', memory: '1Mi' } },

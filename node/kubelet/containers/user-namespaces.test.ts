@@ -12,7 +12,7 @@ void t.test('each pod has its own range of ids, and keeps it across a restart of
     const namespaces = new UserNamespaces(dir, 2, true, async () => ({ uids: all, gids: all }));
     return (await namespaces.of(uid)).uids?.[0]?.hostId;
   };
-  t.equal(await hostIdOf('a'), 65_536, "the host's own users are left out");
+  t.equal(await hostIdOf('a'), 65_536, "the ids of the host's own users are skipped");
   t.equal(await hostIdOf('b'), 2 * 65_536);
   t.equal(await hostIdOf('a'), 65_536, 'a pod keeps its range');
   await t.rejects(hostIdOf('c'), { message: /could not find an empty slot/ });

@@ -29,7 +29,7 @@ export class UserNamespaces {
   readonly #changesOwners: boolean;
   readonly #existingIds: () => Promise<ExistingIds>;
 
-  /** `changesOwners` means that the runtime changes the owners of the pod's volumes. */
+  /** `changesOwners` is true if the runtime chowns the files in a pod's volumes instead of using id-mapped mounts. */
   constructor(podsDir: string, podsMax: number, changesOwners = false, existingIds = ownIds) {
     this.#podsDir = podsDir;
     this.#podsMax = podsMax;

@@ -61,7 +61,7 @@ function storageLimitOf(pod: Pod): number {
   return limit === undefined ? 0 : Number(unitsOf(limit));
 }
 
-/** Returns the disk limit that a pod exceeds, as a message; undefined if there is none, or if the pod is critical. */
+/** Returns an eviction message if the pod exceeds one of its disk limits. Critical pods are exempt. */
 export function storageExcess({ pod, stats }: Candidate): string | undefined {
   if (stats === undefined || isCritical(pod)) return undefined;
   for (const { name, emptyDir } of pod.spec?.volumes ?? []) {
@@ -86,8 +86,8 @@ export function storageExcess({ pod, stats }: Candidate): string | undefined {
 }
 
 /**
- * True for a pod with ephemeral storage limits. Measuring disk usage is slow, so it is done often only while such a pod
- * runs.
+ * True for a pod with ephemeral storage limits. Measuring disk usage is slow, so the kubelet measures at short
+ * intervals only while such a pod runs.
  */
 export const limitsStorage = ({ spec }: Pod): boolean =>
   (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir?.sizeLimit !== undefined) || storageLimitOf({ spec }) > 0;

@@ -9,7 +9,7 @@ export interface Candidate {
   readonly stats: PodStats | undefined;
 }
 
-/** Returns a pod's usage of a signal's resource. Undefined if it is unknown. */
+/** Returns how much a pod uses of the resource that an eviction signal measures. Undefined if it is unknown. */
 export function usageOf({ stats }: Candidate, signal: Signal): number | undefined {
   const { resource } = signals[signal];
   if (resource === 'memory') return stats?.memory?.workingSetBytes;
@@ -18,14 +18,14 @@ export function usageOf({ stats }: Candidate, signal: Signal): number | undefine
   return resource === 'inodes' ? disk?.inodesUsed : disk?.usedBytes;
 }
 
-/** Pods with at least this priority are never evicted, and neither are static pods and their mirrors. */
+/** Pods with at least this priority are never evicted, and neither are static pods and mirror pods. */
 const systemCriticalPriority = 2_000_000_000;
 export const isCritical = ({ metadata, spec }: Pod): boolean =>
   (spec?.priority ?? 0) >= systemCriticalPriority ||
   metadata?.annotations?.['kubernetes.io/config.mirror'] !== undefined ||
   (metadata?.annotations?.['kubernetes.io/config.source'] ?? 'api') !== 'api';
 
-/** Sorts pods for eviction: first those above their requests, then by low priority, then by the excess. */
+/** Sorts pods for eviction: those that exceed their requests first, then lowest priority, then largest excess. */
 export function rankPods(candidates: readonly Candidate[], signal: Signal): Candidate[] {
   const { resource } = signals[signal];
   const excess = (candidate: Candidate): number => {

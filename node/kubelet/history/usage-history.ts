@@ -9,7 +9,7 @@ import { writeWhole } from '../../../base/files/write-whole.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { UsageRing } from './usage-ring.ts';
 
-/** The maximum number of containers per node whose usage is kept, including deleted ones. Each takes about 4 KB. */
+/** The history keeps at most this many containers per node, including deleted ones. Each takes about 4 KB. */
 export const seriesMax = 500;
 const saveMs = 300_000;
 const formatVersion = 1;

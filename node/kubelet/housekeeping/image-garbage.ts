@@ -53,7 +53,7 @@ export class ImageGarbage {
     return removableImages({ images, known: this.#known, inUse, nowMs: elapsedMs(this.#options.clock), minimumAgeMs });
   }
 
-  /** Removes the images in order until `wantedBytes` are free. Resolves with the freed bytes. */
+  /** Removes the images in order until it has freed `wantedBytes`. Resolves with the freed bytes. */
   async #remove(images: readonly Image[], wantedBytes: number): Promise<number> {
     const { cri, log } = this.#options;
     let freed = 0;

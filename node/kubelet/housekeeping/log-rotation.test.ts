@@ -5,7 +5,7 @@ import { silentLog } from '../../../base/log.ts';
 import { defaultSettings } from '../configuration/fields.ts';
 import { LogRotation, type LogRotationOptions } from './log-rotation.ts';
 
-void t.test('the runtime reopens a log whose file was deleted, and no other', async (t) => {
+void t.test('log rotation asks the runtime to reopen only the log whose file was deleted', async (t) => {
   const folder = t.testdir({ 'kept.log': 'a line\n' });
   const reopened: string[] = [];
   const call = async (method: string, { containerId }: { containerId: string }) => {

@@ -27,8 +27,8 @@ export const rotatedName = (path: string, nowMs: number): string =>
   `${path}.${new Date(nowMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
 
 /**
- * Returns the name of the next rotated file. Parts are ordered by name, so it sorts after all others, even if the clock
- * was set back.
+ * Returns the name of the next rotated file. It sorts after all `parts` (the earlier rotated files) even if the clock
+ * was set back, because readers order them by name.
  */
 export function nextPartName(path: string, parts: readonly string[], nowMs: number): string {
   const stamp = /\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:\.gz)?$/.exec(parts.at(-1) ?? '');
@@ -37,7 +37,7 @@ export function nextPartName(path: string, parts: readonly string[], nowMs: numb
   return rotatedName(path, Math.max(nowMs, lastMs + 1000));
 }
 
-/** Returns the older parts of a log, the oldest first, and separately the remains of an interrupted compression. */
+/** Returns a log's rotated files (`parts`), oldest first, and the files that an interrupted compression left behind. */
 export function partsOf(log: string, names: readonly string[]): { parts: string[]; leftovers: string[] } {
   const own = names.filter((name) => name.startsWith(`${log}.`)).sort();
   const leftovers = own.filter((name) => name.endsWith(temporary));
@@ -81,7 +81,7 @@ export class LogRotation {
     const { logPath } = status;
     if (logPath === '') return;
     const file = await stat(logPath).catch(() => undefined);
-    // the runtime would keep writing into a deleted or moved file, which nobody reads or rotates
+    // if the log was deleted or moved, reopen it: otherwise the runtime keeps writing to a file that nobody reads
     if (file === undefined) await cri.call('ReopenContainerLog', { containerId });
     if (file === undefined || file.size <= settings.containerLogMaxSize) return;
     await this.#makeRoom(logPath);
@@ -106,7 +106,7 @@ export class LogRotation {
     try {
       await cri.call('ReopenContainerLog', { containerId });
     } catch (error) {
-      await rename(part, logPath); // the runtime still writes into it
+      await rename(part, logPath); // undo the rename, because the runtime still writes to this file
       throw error;
     }
   }

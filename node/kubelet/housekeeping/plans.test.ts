@@ -41,7 +41,7 @@ void t.test('bytesToFree is 0 below the high threshold, and otherwise frees down
   t.end();
 });
 
-void t.test('partsOf finds the older parts of a log, and the remains of an interrupted compression', (t) => {
+void t.test('partsOf finds the rotated files of a log, and the remains of an interrupted compression', (t) => {
   t.equal(rotatedName('/l/0.log', Date.UTC(2026, 0, 2, 15, 4, 5)), '/l/0.log.20260102-150405');
   const after = (parts: string[]): string => nextPartName('/l/0.log', parts, Date.UTC(2026, 0, 2, 15, 4, 5));
   t.equal(after([]), '/l/0.log.20260102-150405');

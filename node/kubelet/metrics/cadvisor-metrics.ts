@@ -170,7 +170,7 @@ export interface CadvisorInput {
   readonly nowMs: number;
 }
 
-/** Returns the answer to GET /metrics/cadvisor with cAdvisor's names. It has only metrics that the runtime measures. */
+/** Returns the body of GET /metrics/cadvisor: those of cAdvisor's metrics that our runtime measures. */
 export function cadvisorMetrics({ summary, pods, machine, nowMs }: CadvisorInput): string {
   const { node } = summary;
   const byUid = new Map(pods.map((pod) => [pod.metadata?.uid, pod]));

@@ -23,7 +23,7 @@ const fill = (path: string, mebibytes: number): string =>
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const options = { skip: ociMissing() ?? false, timeout: 300_000 };
 
-if (!hasOwnNetwork) void t.test('a node of real containers under pressure', options, inOwnNetwork);
+if (!hasOwnNetwork) void t.test('a node with real containers under resource pressure', options, inOwnNetwork);
 else {
   void t.test(
     'disk pressure: images are removed first, then the pod with the highest usage is evicted',

@@ -21,7 +21,7 @@ export interface NodeInput {
   readonly capacity: Readonly<Record<string, string>>;
   /** the resources that pods may request */
   readonly allocatable: Readonly<Record<string, string>>;
-  /** the types of pressure conditions that are True */
+  /** the pressure conditions that are True, such as `MemoryPressure` */
   readonly pressures: ReadonlySet<string>;
   readonly machine: Machine;
   /** the runtime's name and version, such as `containerd://1.6.20` */

@@ -14,7 +14,7 @@ const input = {
   nowMs: 0,
 } as unknown as NodeInput;
 
-void t.test('conditions report why pods are simulated, and which features real ones lack', (t) => {
+void t.test('conditions report why pods are simulated, and which features real pods lack', (t) => {
   const type = 'kuorum.dev/Simulated';
   const find = (status: ReturnType<typeof nodeStatus>) => status.conditions?.find((each) => each.type === type);
   t.equal(find(nodeStatus(input)), undefined);

@@ -18,6 +18,6 @@ export const isWritten = (pod: Pod, volume: Volume): boolean =>
     volumeMounts?.some(({ name, readOnly }) => name === volume.name && !readOnly),
   );
 
-/** Returns true for volumes with the content of API objects, which are read-only. */
+/** Returns true for volumes whose files come from API objects. Such volumes are read-only. */
 export const isMadeOfObjects = ({ configMap, secret, downwardAPI, projected }: Volume): boolean =>
   (configMap ?? secret ?? downwardAPI ?? projected) !== undefined;

@@ -13,7 +13,7 @@ export interface EndInput {
   readonly record: Pick<PodRecord, 'stoppedSandboxes'>;
 }
 
-/** Orders the stops: sidecars stop after the containers, in reverse start order. */
+/** Returns the stop actions. Sidecars stop after the main containers, in reverse start order. */
 function stopsOf(pod: Pod | undefined, running: readonly ObservedContainer[], graceMs: number): StopAction[] {
   const named = (name: string) => running.filter(({ metadata }) => metadata.name === name);
   const sidecars = (pod?.spec?.initContainers ?? []).filter(isSidecar).reverse();
@@ -35,7 +35,7 @@ function stopsOf(pod: Pod | undefined, running: readonly ObservedContainer[], gr
 }
 
 /**
- * Plans the next steps for a pod that must end: first its containers, then its sandboxes. `remove` also deletes the
+ * Plans the next steps to terminate a pod: stop its containers first, then its sandboxes. `remove` also deletes the
  * sandboxes from the runtime.
  */
 export function planEnd({ pod, observed, record }: EndInput, graceMs: number, remove: boolean): Plan {

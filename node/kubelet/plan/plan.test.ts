@@ -39,7 +39,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     observed([found('i1', exited, { exitCode: 1 })]),
     [],
   ],
-  ['init containers that were removed do not run again', inits, observed([found('c', running)]), []],
+  ['init containers do not run again after garbage collection', inits, observed([found('c', running)]), []],
   [
     'containers wait until a sidecar counts as started',
     { initContainers: [side] },
@@ -149,7 +149,7 @@ for (const [name, spec, state, actions, probes] of cases) {
   });
 }
 
-void t.test('a container that was stopped for its new definition is replaced, even with Never', (t) => {
+void t.test('a container that was stopped because its spec changed is replaced, even with Never', (t) => {
   const containers = [container('c'), container('d', { image: 'app:2' })];
   const input = { pod: pod({ restartPolicy: 'Never', containers }), probes: () => passingProbes, nowMs };
   const stopping = plan({ ...input, observed: observed([found('c', exited), found('d', running)]), record: record() });

@@ -23,7 +23,7 @@ interface ResizeInput {
   readonly record: Pick<PodRecord, 'resources' | 'podResources'>;
 }
 
-/** A container's current resources: remembered since its start, or read from the status after a kubelet's restart. */
+/** Returns a container's current resources from the kubelet's memory, or after a kubelet restart, from the status. */
 export function resourcesNow(
   { pod, record }: ResizeInput,
   container: Container,
@@ -65,7 +65,7 @@ const within = (ofPod: ResourceRequirements = {}, own: ResourceRequirements = {}
   limits: { ...ofPod.limits, ...own.limits },
 });
 
-/** Returns how to give a running container its pod's current resources. Undefined if it has them. */
+/** Returns whether a resize updates a running container in place or restarts it. Undefined if it needs no resize. */
 export function resizeOf(
   input: ResizeInput,
   container: Container,
@@ -110,9 +110,8 @@ export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]):
 }
 
 /**
- * Returns the pod with the resources that it holds.
- * While a resize is pending, these are the resources in its status. Container restarts and the admission of other pods
- * use them.
+ * Returns the pod with its allocated resources. While a resize is pending, these are the resources in its status.
+ * Container restarts and the admission of other pods use them.
  */
 export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
   const { spec, status = {} } = pod;
@@ -122,7 +121,7 @@ export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod 
   return withResourcesOf({ ...pod, spec: { ...spec, resources } }, statuses);
 }
 
-/** Returns why a growing pod must wait. Undefined if it fits. */
+/** Returns why a resize must wait for room on the node. Undefined if the resized pod fits. */
 export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amounts): ResizePending | undefined {
   const wanted = podRequests(pod);
   for (const name of resizable) {
@@ -141,7 +140,7 @@ export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amo
   return undefined;
 }
 
-/** Returns why a memory limit cannot shrink yet. The kernel would kill the container, or refuse. */
+/** Returns an error if a new memory limit is below usage. The kernel would reject it, or kill the container. */
 export async function memoryInUse(
   input: ResizeInput,
   observed: ObservedPod,

@@ -16,7 +16,7 @@ void t.test('admissionFailure respects the node’s resources', (t) => {
     ['enough CPU', pod({ cpu: '3' }), [pod({ cpu: '1' })], undefined],
     ['not enough CPU', pod({ cpu: '3' }), [pod({ cpu: '2' })], 'OutOfcpu'],
     ['not enough of an extended resource', pod({ 'example.com/known': '2' }), [], 'OutOfexample.com/known'],
-    ['an extended resource that only the API server knows of', pod({ 'example.com/other': '2' }), [], undefined],
+    ['an extended resource that the kubelet does not know', pod({ 'example.com/other': '2' }), [], undefined],
     [
       'the same port on another address or protocol',
       onPort('10.0.0.1'),

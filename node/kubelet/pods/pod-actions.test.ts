@@ -9,7 +9,7 @@ import { newRecord } from '../plan/pod-record.ts';
 import { apiPodSources } from '../sources/pod-sources.ts';
 import { featuresOf } from '../runtime/runtime-features.ts';
 
-void t.test('a failed stop is repeated after a pause, and reported once', async (t) => {
+void t.test('a failed container stop is retried after a delay, with only one event', async (t) => {
   const seen = { stops: 0, events: 0, wakes: 0 };
   const pauses: (() => void)[] = [];
   const actions = new PodActions({
@@ -35,7 +35,7 @@ void t.test('a failed stop is repeated after a pause, and reported once', async 
   stop();
   t.strictSame(seen, { stops: 1, events: 1, wakes: 0 }, 'nothing happens before the pause ends');
   pauses[0]?.();
-  await eventually('the pod is woken', () => seen.wakes === 1);
+  await eventually('a new sync of the pod is requested', () => seen.wakes === 1);
   stop();
   await eventually('it pauses again', () => pauses.length === 2);
   t.strictSame(seen, { stops: 2, events: 1, wakes: 1 });

@@ -69,7 +69,7 @@ export class PodLifecycleEvents {
     }
   }
 
-  /** Compares the runtime's lists with the previous ones. */
+  /** Lists the sandboxes and containers, and reports the pods that have changed since the last relist. */
   async relist(): Promise<void> {
     const { cri, changed, clock, activity } = this.#options;
     const startedMs = clock.monotonicMs();

@@ -46,11 +46,11 @@ export interface PodWorkersOptions {
   readonly files: PodFiles;
   readonly activity?: KubeletActivity;
   readonly hostIps: readonly string[];
-  /** returns the name of this sandbox's or container's runtime, which prefixes container ids in the status */
+  /** returns the name of the runtime that runs a sandbox or container; the status shows ids as `<name>://<id>` */
   readonly runtimeNameFor: (id: string) => string;
-  /** reads the node again if the pod does not fit it, because the node may have new labels */
+  /** fetches the Node again if the pod does not fit the cached one, whose labels may be outdated */
   readonly lookAtNode: (pod: Pod) => Promise<void>;
-  /** returns why a pod cannot run here with the others, or undefined */
+  /** returns why a pod cannot run on this node alongside `others`, or undefined if it can */
   readonly admit: (pod: Pod, others: readonly Pod[]) => Failure | undefined;
   /** returns why a pod cannot get its requested resources now, or undefined */
   readonly resizePending: (pod: Pod, others: readonly Pod[]) => ResizePending | undefined;
@@ -129,8 +129,7 @@ export class PodWorkers {
   }
 
   /**
-   * Terminates a pod permanently on the node's initiative. Returns false if it is unknown, has ended or has already
-   * failed.
+   * Fails a pod permanently, as in an eviction. Returns false if the pod is unknown, has ended or has failed.
    */
   disrupt(uid: string, failure: Required<Failure>): boolean {
     const record = this.#records.get(uid);
@@ -219,7 +218,7 @@ export class PodWorkers {
     if (wakeAtMs !== Infinity) return { requeueAfterMs: Math.max(1, wakeAtMs - elapsedMs(clock)) };
   }
 
-  /** Reads the pod from the runtime. First resumes it if it is a simulated pod from a snapshot. */
+  /** Reads the pod's state from the runtime. A simulated pod that was restored from a snapshot is resumed first. */
   async #observe(record: PodRecord): Promise<ObservedPod> {
     const { cri, actions } = this.#options;
     const observed = await observePod(cri, record.uid);
@@ -351,7 +350,7 @@ export class PodWorkers {
     // ignore a failure to remove the pod's cgroup: the runtime may still be removing the containers' cgroups inside it
     if (!record.finished) {
       await this.#options.actions.removeCgroup(record.uid).catch(() => {});
-      await this.#options.files.removeEmptyDirs(record.uid, pod).catch(() => {}); // the deletion of the pod's folder tries again
+      await this.#options.files.removeEmptyDirs(record.uid, pod).catch(() => {}); // #forget removes whatever is left
     }
     record.finished = true;
     await this.#options.actions.releaseVolumes(record.uid);

@@ -83,7 +83,7 @@ export function realProbeRunner(cri: CriClient): ProbeRunner {
   };
 }
 
-/** Returns a runner for nodes with real and simulated containers. */
+/** Returns a runner that handles both real and simulated containers. */
 export const probeRunnerFor = ({ cri, isSimulated }: Pick<RuntimeConnection, 'cri' | 'isSimulated'>): ProbeRunner => {
   const runReal = realProbeRunner(cri);
   return (probe, target, kind) =>

@@ -8,7 +8,7 @@ import { joinRuntimes } from './joined-runtimes.ts';
 
 const configWith = (annotations: Record<string, string>): PodSandboxConfig => ({ annotations }) as PodSandboxConfig;
 
-/** Answers each call with its own name, and lists one item. */
+/** A fake runtime that puts `name` into each response, and returns one item in each list. */
 function runtime(name: string, calls: string[], events?: CriClient['events']): CriClient {
   const call = (method: CriMethodName, request: object): Promise<unknown> => {
     calls.push(`${name} ${method}`);
@@ -49,12 +49,12 @@ for (const [name, [method, request, wanted]] of Object.entries(requests)) {
   });
 }
 
-void t.test('joinRuntimes merges the lists of both runtimes, and skips a simulator without the method', async (t) => {
+void t.test('joinRuntimes merges the lists of both runtimes, even if the simulator lacks the method', async (t) => {
   t.hasStrict(await join().call('ListPodSandbox', {}), { items: ['real', 'simulated'] });
   t.hasStrict(await join().call('ListPodSandboxStats', {}), { stats: ['real'] });
 });
 
-void t.test('joinRuntimes gives each runtime its own half of the addresses', async (t) => {
+void t.test('joinRuntimes gives each runtime its own half of the pod CIDR', async (t) => {
   const calls: string[] = [];
   const update = { runtimeConfig: { networkConfig: { podCidr: '10.244.1.0/24' } } };
   const answer = await join(calls).call('UpdateRuntimeConfig', update);

@@ -9,7 +9,7 @@ import { asksForSimulation } from '../../simulator/simulated-process.ts';
 /** The simulator, when it runs alongside a runtime for real containers. */
 export interface SimulatorPart {
   readonly cri: CriClient;
-  /** returns true if it has a sandbox or container with this id */
+  /** returns true if the simulator has a sandbox or container with this id */
   has(id: string): boolean;
 }
 
@@ -45,7 +45,7 @@ function isForSimulator(request: Target, simulator: SimulatorPart): boolean {
 }
 
 /**
- * Joins both event streams. It ends when one of them ends, so that the caller connects again to a restarted runtime.
+ * Merges the event streams, and ends when either ends, so that the caller reconnects to a restarted runtime.
  */
 async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): AsyncGenerator<ContainerEvent> {
   const queue = new MessageQueue<ContainerEvent>();

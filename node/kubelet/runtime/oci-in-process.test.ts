@@ -12,9 +12,9 @@ const options = { skip: ociMissing() ?? false, timeout: 300_000 };
 const ofReal = /^kuorum:\/\//;
 const ofSimulator = /^kuorum-embedded:\/\//;
 
-if (!hasOwnNetwork) void t.test('a kubelet that serves real containers itself', options, inOwnNetwork);
+if (!hasOwnNetwork) void t.test('a kubelet with an in-process OCI runtime', options, inOwnNetwork);
 else {
-  void t.test('a node runs real pods, and simulates those that request it', options, async (t) => {
+  void t.test('a node runs pods in real containers, unless they ask to be simulated', options, async (t) => {
     const node = await startOciNode(t);
     await node.load(image);
     t.match(node.kubelet.runtimeVersion, ofReal);
@@ -30,7 +30,7 @@ else {
     t.equal(node.statusOf('simulated')?.ready, false, 'the annotation sets the result of the probe');
     const lastOctet = (name: string): number =>
       Number(/^10\.9\.1\.(\d+)$/.exec(node.get(name)?.status?.podIP ?? '')?.[1]);
-    t.ok(lastOctet('real') < 128 && lastOctet('simulated') >= 128, 'each runtime has its half of the addresses');
+    t.ok(lastOctet('real') < 128 && lastOctet('simulated') >= 128, 'each runtime uses its own half of the pod CIDR');
 
     const before = ['real', 'simulated'].map((name) => node.statusOf(name)?.containerID);
     await node.restart();

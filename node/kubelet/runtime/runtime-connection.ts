@@ -20,7 +20,7 @@ import { startEmbeddedRuntime } from '../../simulator/server.ts';
 export type RuntimeEndpoint = 'embedded' | 'oci' | `unix://${string}`;
 
 /**
- * How often to ask a runtime for its pods and its health. External runtimes get the periods of Kubernetes' kubelet. An
+ * How often to ask a runtime for its pods and its health. External runtimes are polled at Kubernetes' intervals. An
  * in-process runtime is asked less often, because it cannot fail on its own and its events report every change.
  */
 export const periodsFor = (endpoint: RuntimeEndpoint): { readonly relistMs: number; readonly healthMs: number } =>
@@ -41,7 +41,7 @@ export interface RuntimeConnection {
   readonly nameFor: (id: string) => string;
   /** the runtime's name and version, such as `containerd://1.6.20` */
   readonly version: string;
-  /** Returns the features that this machine could not give to containers so far, one sentence for each. */
+  /** Returns the container features that have turned out to be unavailable on this machine, one sentence for each. */
   readonly limitations: () => readonly string[];
   close(): Promise<void>;
 }
@@ -72,7 +72,7 @@ interface ServedRuntime {
 
 const versionTimeoutMs = 5000;
 
-/** Starts the runtime if it belongs to this process. */
+/** Starts the runtime if it is an in-process one (`embedded` or `oci`). */
 async function serveRuntime(options: RuntimeConnectionOptions): Promise<ServedRuntime> {
   const { runtimeEndpoint, nodeName, podNetwork, podsEndWithinMs: endsWithinMs, podCidr, clock, log } = options;
   const dataDir = resolve(options.dataDir);
@@ -121,8 +121,8 @@ async function removeFormerPods(cri: CriClient): Promise<void> {
 }
 
 /**
- * Connects to the runtime, and starts it if it belongs to this process.
- * A runtime for real containers is joined with the simulator, which runs the pods that request simulation.
+ * Connects to the runtime, and starts it first if it is an in-process one.
+ * A runtime for real containers is combined with the simulator, which runs the pods that request simulation.
  */
 export async function connectRuntime(options: RuntimeConnectionOptions): Promise<RuntimeConnection> {
   const { runtimeEndpoint, podCidr, clock, log } = options;

@@ -22,7 +22,7 @@ const reviewPath = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
 
 const under = (path: string, root: string): boolean => path === root || path.startsWith(`${root}/`);
 
-/** Returns the node subresources for this path. The client needs access to one of them. */
+/** Returns the node subresources that grant access to this path. Permission for any one of them is enough. */
 export function subresourcesFor(path: string): string[] {
   if (under(path, '/stats')) return ['stats'];
   if (under(path, '/metrics')) return ['metrics'];

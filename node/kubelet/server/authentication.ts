@@ -45,7 +45,7 @@ export class Authentication {
     this.#options = options;
   }
 
-  /** Resolves with undefined for unknown clients. Rejects if the API server does not answer. */
+  /** Resolves with undefined if authentication fails. Rejects if the API server does not answer. */
   async callerOf(request: IncomingMessage): Promise<Caller | undefined> {
     const { clock, settings } = this.#options;
     const byCertificate = callerByCertificate(request, machineTimeMs(clock));

@@ -42,7 +42,7 @@ export async function containerLogs({ options, request, response, parts, query }
       clock: options.clock,
       signal: abort.signal,
       isRunning: () => {
-        // the reader now waits for more lines, and clients must not wait that long for the headers
+        // the reader is about to wait for more lines, so send the headers now instead of with the first line
         if (!response.headersSent) response.writeHead(200, { 'content-type': 'text/plain' }).flushHeaders();
         return isRunning(options.cri, id);
       },

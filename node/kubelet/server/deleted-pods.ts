@@ -11,7 +11,7 @@ async function write(response: ServerResponse, text: Buffer, signal: AbortSignal
 }
 
 /**
- * GET /deletedPods: the deleted pods whose logs are still here.
+ * GET /deletedPods: the deleted pods whose logs are still on this node.
  * GET /deletedPods/UID/CONTAINER: the log of one of their containers, with the options of /containerLogs.
  */
 export async function deletedPods({ options, response, parts, query }: KubeletRequest): Promise<void> {

@@ -116,7 +116,7 @@ export class KubeletServer {
     this.#stopRenewalChecks = this.#options.clock.every(renewalCheckMs, () => this.#renew());
   }
 
-  /** Serves a connection from another listener. Its local port identifies the node. */
+  /** Serves a connection that another listener has accepted. The socket's local port selects the node that answers. */
   accept(socket: Socket): void {
     this.#server.emit('connection', socket);
   }

@@ -16,7 +16,7 @@ export interface TailStart {
   readonly lines: number;
 }
 
-/** Finds the last `count` lines. An unfinished line at the end counts as one. */
+/** Finds where the last `count` lines start. An unfinished line at the end also counts as a line. */
 export async function tailStart(file: LogFile, count: number): Promise<TailStart> {
   const { size } = await file.stat();
   if (count === 0 || size === 0) return { position: size, lines: 0 };

@@ -39,9 +39,9 @@ function sinceOf(query: URLSearchParams, nowMs: number): number | undefined {
   return atMs;
 }
 
-/** Reads the options. Throws a LogOptionsError. */
+/** Throws a LogOptionsError if the query is invalid. */
 export function logOptionsOf(query: URLSearchParams, nowMs: number): LogOptions {
-  // an older name of `tailLines`, for which `all` means no limit
+  // `tail` is the older name of `tailLines`; `tail=all` means no limit
   const tail = query.get('tail');
   if (tail !== null) query.set('tailLines', tail);
   if (tail === 'all') query.delete('tailLines');

@@ -37,7 +37,7 @@ export async function openNewest(path: string): Promise<OpenLog> {
   }
 }
 
-/** Call this after the open file was rotated. Returns the parts that were rotated after it; usually none. */
+/** Returns the rotated parts that are newer than the open file; usually none. Call it once that file was rotated. */
 export async function partsAfter(path: string, { older }: OpenLog): Promise<string[]> {
   const known = new Set(older.map(identityOf));
   const [, ...later] = (await listParts(path)).filter((part) => !known.has(identityOf(part)));

@@ -70,7 +70,7 @@ void t.test('readLog reports a missing file', async (t) => {
   await t.rejects(read('/nowhere/0.log', {}), /failed to try resolving symlinks in path "\/nowhere\/0.log"/);
 });
 
-void t.test('a client that follows a silent container gets the response headers', async (t) => {
+void t.test('a client that follows an empty log still gets the response headers', async (t) => {
   const status = { logPath: await fileWith(t, ''), state: containerState.running };
   const containerStatuses = [{ name: 'c', containerID: 'x://1', state: { running: {} } }];
   const pod = { spec: { containers: [{ name: 'c' }] }, status: { containerStatuses } };

@@ -1,4 +1,4 @@
-/** Serves exec, attach and portForward: it connects the client with an address that the runtime opens for it. */
+/** Serves exec, attach and portForward: asks the runtime for a streaming URL, and proxies the client to that URL. */
 import { ServerResponse } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -107,14 +107,14 @@ const openPortForward: Opener = async ({ options, parts, query }) => {
   return (await options.cri.call('PortForward', { podSandboxId: sandbox.id, port })).url;
 };
 
-/** The functions that open streams, by the first part of the path. */
+/** The functions that get a streaming URL from the runtime, by the first segment of the request's path. */
 export const streamOpeners: ReadonlyMap<string, Opener> = new Map([
   ['exec', openExec],
   ['attach', openAttach],
   ['portForward', openPortForward],
 ]);
 
-/** Resolves with undefined if the runtime refuses. The reason has then been sent to the client. */
+/** Returns the runtime's streaming URL. On failure, sends the error to the client and returns undefined. */
 async function urlOf(open: Opener, request: KubeletRequest): Promise<string | undefined> {
   try {
     return await open(request);

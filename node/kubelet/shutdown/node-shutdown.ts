@@ -27,12 +27,12 @@ const termination = {
 };
 const pollMs = 200;
 /**
- * How long to wait after a group's grace period, so that the API server learns the final status of pods that ignored
- * SIGTERM and were killed.
+ * How long to wait after a priority group's grace period, so that the API server learns the final status of pods that
+ * ignored SIGTERM and were killed.
  */
 const reportMs = 2000;
 
-/** Ends the pods before the machine shuts down: lowest priority first, each group within its grace period. */
+/** Ends the pods before the machine shuts down: in groups by priority, lowest first, each with its grace period. */
 export class NodeShutdown {
   readonly #options: NodeShutdownOptions;
   #running: Promise<void> | undefined;

@@ -24,7 +24,7 @@ export function valueInEnvFile(text: string, key: string): string {
 }
 
 /**
- * Reads a file that a container has written into a volume. Symlinks cannot escape the volume, and pipes do not block.
+ * Reads a file that a container wrote to a volume. Symlinks cannot escape the volume, and a FIFO cannot hang the call.
  */
 export async function readEnvFile(volume: string, path: string): Promise<string> {
   const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants;

@@ -108,11 +108,11 @@ async function valueOf(
   );
 }
 
-/** Returns all variables of a container: services, envFrom and env. Later ones override earlier ones. */
+/** Returns a container's environment. `env` overrides `envFrom`, which overrides the variables for Services. */
 export async function environmentOf(context: EnvironmentContext): Promise<Map<string, string>> {
   const { pod, container, sources } = context;
   const namespace = pod.metadata?.namespace ?? '';
-  // static pods start without an API server
+  // static pods do not wait for the list of Services, because they must start without an API server
   if (pod.metadata?.annotations?.['kubernetes.io/config.source'] !== 'file') await sources.servicesKnown?.();
   const master = sources.services('default').filter(({ metadata }) => metadata?.name === 'kubernetes');
   const linked = pod.spec?.enableServiceLinks === false ? [] : sources.services(namespace);

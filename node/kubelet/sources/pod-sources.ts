@@ -40,12 +40,10 @@ export interface PodSources {
   services(namespace: string): Service[];
   /** resolves when the Services have been read, or after a timeout */
   servicesKnown?(): Promise<void>;
-  /** returns a service account's token that is bound to a pod. Undefined if the API server issues none */
+  /** returns a pod-bound token for a service account. Undefined if the API server issues none */
   token(namespace: string, account: string, request: TokenOptions): Promise<string | undefined>;
   trustBundles(query: { readonly name?: string; readonly signerName?: string }): Promise<ClusterTrustBundle[]>;
-  /**
-   * returns the certificate for a source of a projected volume; throws MissingSourceError until a signer has issued it
-   */
+  /** returns the certificate for a `podCertificate` projection; throws MissingSourceError until it is issued */
   certificate(pod: Pod, place: string, source: PodCertificateProjection): Promise<PodCredentials>;
 }
 
@@ -55,7 +53,7 @@ export interface ApiPodSources extends PodSources {
 }
 
 const firstListMsMax = 10_000;
-/** How long a read waits for the API server if it can use an earlier answer instead. */
+/** How long a read waits for the API server before it falls back to the cached answer, if there is one. */
 const rereadMsMax = 5000;
 
 function answerKeysOf(pod: Pod): string[] {
@@ -75,7 +73,7 @@ export function apiPodSources(client: KubeClient, services: Informer<Service>, c
     (namespace, account, options) => requestToken(client, namespace, account, options, nowMs),
     clock,
   );
-  /** each object's last answer, which may be "not found", so that containers can restart while the API is down */
+  /** the last response for each object (even "not found"), so that containers can restart while the API is down */
   const answers = new Map<string, Promise<unknown>>();
   async function orLastAnswer<T>(key: string, read: Promise<T>): Promise<T> {
     const keep = (): unknown => answers.set(key, read);

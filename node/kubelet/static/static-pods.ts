@@ -47,7 +47,7 @@ export class StaticPods {
   readonly #running = new Map<string, Pod>();
   #wanted: ReadonlyMap<string, Pod> = new Map();
   #found: ReadManifests = { pods: new Map(), files: new Map(), problems: new Map() };
-  /** the pods' files by namespace and name */
+  /** each pod's manifest file, by the pod's namespace and name */
   #files: ReadonlyMap<string, string> = new Map();
   /** the uids of mirror pods that this kubelet has seen in a phase other than Succeeded or Failed */
   readonly #ownMirrors = new Set<string>();
@@ -65,7 +65,7 @@ export class StaticPods {
     this.#run();
     const what = 'sync the mirrors of static pods';
     // without a manifest path there is nothing to poll.
-    // Old mirror pods may still exist, and their events trigger a sync
+    // Leftover mirror pods are still removed, because their events trigger a sync
     const options = { clock, log, what, periodMs: path === '' ? undefined : periodMs };
     this.#rounds = repeat(options, () => this.#sync());
     if (this.#isRecheckPending) void this.#rounds.now();

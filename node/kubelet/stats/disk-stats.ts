@@ -10,7 +10,7 @@ import type { ContainerStats, FsStats, PodStats, VolumeStats } from './summary-t
 export interface DiskStatsOptions {
   readonly files: PodFiles;
   readonly clock: Clock;
-  /** returns the paths on the host of the pod's volumes, by name */
+  /** returns the host path of each of the pod's volumes, by volume name */
   readonly volumesOf: (uid: string) => ReadonlyMap<string, string>;
 }
 
@@ -20,7 +20,7 @@ interface PodDisk {
   readonly volumes: readonly VolumeStats[];
 }
 
-/** How long sizes stay valid, as in Kubernetes, because counting files is expensive. */
+/** How long measured sizes are cached (the same time as in Kubernetes), because walking folders is expensive. */
 const keptMs = 60_000;
 
 const isCounted = ({ emptyDir, configMap, secret, downwardAPI, projected }: Volume): boolean =>
@@ -86,7 +86,7 @@ export class DiskStats {
     return disk;
   }
 
-  /** Adds the disk usage to a pod's figures. */
+  /** Adds the disk usage to a pod's stats. */
   async complete(stats: PodStats, pod: Pod, fileSystem: FsStats | undefined, maxAgeMs = keptMs): Promise<PodStats> {
     const { logs, volumes } = await this.#of(pod, maxAgeMs);
     const { usedBytes: _used, inodesUsed: _files, ...limits } = fileSystem ?? { time: stats.startTime };

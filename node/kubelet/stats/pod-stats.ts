@@ -10,7 +10,7 @@ import { podLabels } from '../plan/observed-pod.ts';
 import type { ContainerStats, CpuStats, InterfaceStats, MemoryStats, PodStats, SwapStats } from './summary-types.ts';
 import type { UsageRates } from './usage-rates.ts';
 
-/** A runtime's answers at one moment. */
+/** The sandboxes, containers and usage that the runtime reports at one moment. */
 export interface RuntimeUsage {
   readonly sandboxes: readonly PodSandbox[];
   readonly containers: readonly CriContainer[];

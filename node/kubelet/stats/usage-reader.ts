@@ -50,7 +50,7 @@ export class UsageReader {
     return this.#last.summary;
   }
 
-  /** `maxAgeMs` limits the age of the sizes of volumes and logs. */
+  /** Cached sizes of volumes and logs are used only if they are at most `maxAgeMs` old. */
   async summary(maxAgeMs?: number): Promise<Summary> {
     const { dataDir, clock, disks, cri } = this.#options;
     const { node, pods } = await this.cpuAndMemory();
@@ -86,7 +86,7 @@ export class UsageReader {
     return { sandboxes: sandboxes.items, containers: containers.containers, pods: pods ?? [], containerStats };
   }
 
-  /** Returns undefined if the runtime only measures containers. */
+  /** Returns undefined if the runtime measures only containers, not whole pods. */
   async #podStats(): Promise<RuntimeUsage['pods'] | undefined> {
     if (!this.#measuresPods) return undefined;
     try {

@@ -116,7 +116,7 @@ const simulatedCondition = 'kuorum.dev/Simulated';
 const temporaryConditions = new Set([...resizeConditions, simulatedCondition]);
 
 /**
- * Returns the conditions. Keeps those set by others.
+ * Returns the pod's conditions, keeping those that other components set.
  * The kubelet's own conditions keep their transition time while their status is the same.
  */
 function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: string): PodCondition[] {
@@ -177,7 +177,7 @@ const neverStarted = {
   exitCode: 137,
 };
 
-/** As in Kubernetes, when the node fails a pod, the containers that were next to start are reported as terminated. */
+/** As in Kubernetes, if the kubelet fails a pod, it reports the containers that would start next as terminated. */
 function withoutWaiting({ init, containers }: ContainerStatuses): Pick<ContainerStatuses, 'init' | 'containers'> {
   const ended = (each: ContainerStatus): ContainerStatus =>
     each.state?.waiting ? { ...each, state: { terminated: neverStarted } } : each;
@@ -194,9 +194,9 @@ export function podStatus(input: StatusInput): PodStatus {
   const statuses = containerStatuses(input);
   const before = pod.status?.phase;
   const isFinal = before === 'Succeeded' || before === 'Failed';
-  // a final phase never changes, even if the node has failed the pod while its success was being reported
+  // a final phase never changes, even if the kubelet marked the pod as failed while it was reporting Succeeded
   const record = before === 'Succeeded' ? { ...input.record, failure: undefined } : input.record;
-  // a pod that the node terminates becomes Failed only after its containers exit, because controllers then replace it
+  // controllers replace a Failed pod at once, so report Failed only after all its containers have exited
   const failure = observed.containers.some(isRunning) ? undefined : record.failure;
   const phase = failure ? 'Failed' : isFinal ? before : phaseOf(pod, statuses, ending);
   const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);

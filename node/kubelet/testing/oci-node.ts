@@ -13,7 +13,7 @@ import type { MadeImage } from '../../images/testing/images.ts';
 import type { KubeletOptions } from '../kubelet.ts';
 import { startNode } from './node.ts';
 
-/** Starts a node with real containers and its own images. Call it in the namespaces of `inOwnNetwork`. */
+/** Starts a node with real containers and its own image store. Call it in the namespaces of `inOwnNetwork`. */
 export async function startOciNode(t: Test, options: Partial<KubeletOptions> = {}) {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-oci-kubelet-'));
   t.teardown(() => rm(folder, { recursive: true }));
@@ -25,7 +25,7 @@ export async function startOciNode(t: Test, options: Partial<KubeletOptions> = {
     get kubelet() {
       return node.kubelet;
     },
-    /** Loads an image under this name, by default busybox. */
+    /** Loads the image `made` (default: busybox) into the node's image store as `name`. */
     async load(name: string, made?: MadeImage): Promise<void> {
       const image = made ?? (await busyboxImage());
       const layout = join(folder, 'layout');

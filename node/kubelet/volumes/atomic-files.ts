@@ -23,7 +23,7 @@ export interface Access {
   readonly folderMode?: number;
 }
 
-/** Returns the path inside the volume. Throws if it leads outside. */
+/** Normalizes a path that is relative to the volume. Throws if it leads outside the volume. */
 function inside(path: string): string {
   const clean = normalize(path);
   if (clean.startsWith('/') || clean.split('/').includes('..')) {
@@ -66,7 +66,7 @@ async function write(folder: string, files: VolumeFiles, access: Access): Promis
   const version = versionOf(files, access);
   const current = await readlink(join(folder, '..data')).catch(() => '');
   if (current !== version) await writeVersion(folder, files, access, version);
-  // check the links of an unchanged version too, because a full disk or a kill may have interrupted the last write
+  // check the symlinks even if the files are unchanged: a full disk or a crash may have interrupted the last write
   const tops = new Set([...files.keys()].map(topOf));
   const entries = await readdir(folder, { withFileTypes: true });
   const present = new Set(entries.map(({ name }) => name));

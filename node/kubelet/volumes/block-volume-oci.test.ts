@@ -16,7 +16,7 @@ t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 if (!hasOwnNetwork) void t.test('block volumes of the default class', options, inOwnNetwork);
 else {
-  void t.test('the next pod finds the data on a claim’s block device', options, async (t) => {
+  void t.test('a pod reads what an earlier pod wrote to a claim’s block device', options, async (t) => {
     const node = await startOciNode(t);
     await node.load(image);
     mkdirSync(`${node.dataDir}/volumes/v`);

@@ -26,7 +26,7 @@ export interface MountPlace extends HostPathPlace {
   readonly folder: string;
   readonly mountCsi?: MountCsi;
   readonly localVolumes?: LocalVolumes;
-  /** collects the group in the volume's annotation, for the pod's containers */
+  /** receives the GID from the volume's annotation, as a supplemental group for the pod's containers */
   readonly groups?: Set<number>;
 }
 

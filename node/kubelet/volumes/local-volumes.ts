@@ -14,8 +14,8 @@ import { MissingSourceError } from '../sources/missing-source.ts';
  * The volumes of the default StorageClass.
  * The node finds them by name and not by their recorded path, because the cluster's folder may have moved since.
  *
- *     pvc-…/         a volume, made for its first pod
- *     .made/id       a link to a random id, which the provisioner copies into new volumes
+ *     pvc-…/         a volume's folder, created when the first pod uses it
+ *     .made/id       a symlink whose target is a random id. The provisioner annotates new volumes with this id
  *     .made/pvc-…    an empty file for each volume that was ever made here
  *
  * If a volume has no folder, it is new only if its annotation has this id and `.made` has no file for it. Otherwise its
@@ -33,7 +33,7 @@ export class LocalVolumes {
     this.#folders = [...new Set([folder, own])];
   }
 
-  /** Volumes are in `shared`, or else in the kubelet's `dataDir`. */
+  /** Volumes are stored in the folder `shared` if it is given, and otherwise in the kubelet's `dataDir`. */
   static async open(dataDir: string, shared?: string): Promise<LocalVolumes> {
     const own = join(dataDir, 'volumes');
     const folder = shared ?? own;
@@ -55,7 +55,7 @@ export class LocalVolumes {
     const path = found ?? join(this.folder, name);
     if (isNew) {
       await makeFolder(path);
-      await chmod(path, 0o777); // containers run with all sorts of ids
+      await chmod(path, 0o777); // containers may run as any user
       await writeFile(made, '');
     } else if (found === undefined && !isSimulated) {
       const former = spec?.hostPath?.path === path ? '' : ` It was made at ${spec?.hostPath?.path}.`;

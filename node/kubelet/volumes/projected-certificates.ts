@@ -1,4 +1,4 @@
-/** Files of projected volumes with the cluster's certificates: those to trust, and the pod's own. */
+/** Builds the certificate files of projected volumes: ClusterTrustBundles, and the pod's own certificate and key. */
 import { createHash } from 'node:crypto';
 import { base64In, pemBlocks, pemText } from '../../../api/meta/pem.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';

@@ -14,7 +14,7 @@ function expandAll(text: string, environment: ReadonlyMap<string, string>): stri
   return expand(text, environment);
 }
 
-/** Returns the mounted part of a volume, or '' for all of it. Throws if the path escapes the volume. */
+/** Returns the expanded subPath of a mount, or '' for the whole volume. Throws if the path escapes the volume. */
 export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, string>): string {
   const subPath = mount.subPathExpr ? expandAll(mount.subPathExpr, environment) : (mount.subPath ?? '');
   if (subPath.startsWith('/') || normalize(subPath).split('/').includes('..')) {
@@ -24,7 +24,7 @@ export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, s
 }
 
 /**
- * Returns the path on the host of a part of a volume. Missing folders get the volume's own mode, so that the same users
+ * Returns the host path of a subPath. Creates missing folders with the volume's own mode, so that the same users
  * can write to them. Earlier containers may have created symlinks, but the result never escapes the volume.
  */
 export async function placeSubPath(volume: string, subPath: string): Promise<string> {

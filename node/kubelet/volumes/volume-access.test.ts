@@ -86,7 +86,7 @@ void t.test('a subPath gets its volume’s mode, and never escapes the volume', 
   t.throws(() => subPathOf({ ...mount, subPath: 'a/../../b' }, known), /must not be absolute or contain/);
 });
 
-void t.test('/etc/hosts has the pod, its aliases, and Kubernetes’ comment', async (t) => {
+void t.test('/etc/hosts has the pod’s address, its hostAliases, and Kubernetes’ header comment', async (t) => {
   const pod = podWith({ subdomain: 'sub', hostAliases: [{ ip: '1.2.3.4', hostnames: ['foo', 'bar'] }] });
   const text = await hostsFile(pod, ['10.1.1.1'], 'cluster.local');
   t.match(text, /^# Kubernetes-managed hosts file\.\n127\.0\.0\.1\tlocalhost\n/);
@@ -105,7 +105,7 @@ void t.test('a container’s termination message can be the end of its log', asy
   t.match(await files.exitMessage(pod, 'c', 0), /^line 20\n[^]*line 99\n$/);
 });
 
-void t.test('mount points are created inside a volume of API objects, and survive an update', async (t) => {
+void t.test('mount points inside a ConfigMap or Secret volume are created, and survive updates', async (t) => {
   const outer = await folderOf(t);
   const inner = await folderOf(t);
   const write = (name: string) =>

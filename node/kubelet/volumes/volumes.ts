@@ -32,7 +32,7 @@ export interface VolumeContext {
   readonly pod: Pod;
   /** the pod's own folder on this node */
   readonly podDir: string;
-  /** holds substitutes for hostPath folders that the node cannot create */
+  /** the folder with substitutes for the hostPath folders that the node cannot create */
   readonly standIns: string;
   readonly sources: PodSources;
   readonly node: NodeFacts;
@@ -42,7 +42,7 @@ export interface VolumeContext {
   readonly localVolumes?: LocalVolumes;
   /** receives the GIDs from the annotations of persistent volumes */
   readonly groups?: Set<number>;
-  /** true if containers are simulated, so that no tmpfs is mounted and a hostPath without a type is not created */
+  /** true if containers are simulated. If so, no tmpfs is mounted, and a hostPath without a type is not created */
   readonly isSimulated?: boolean;
   /** reports a problem with a volume, such as a failed mount */
   warn(message: string, reason?: string): void;
@@ -123,7 +123,7 @@ async function projected(context: VolumeContext, source: VolumeProjection, place
   throw new MissingSourceError('a projected source is empty: it needs a newer version of the API server');
 }
 
-/** Returns the mode and owner of tokens and keys. They are private if the pod has a single user or an fsGroup. */
+/** Returns the mode and owner of tokens and keys. The mode is 0600 if the pod runs as one user or has an fsGroup. */
 function secretAccess(pod: Pod): { mode: number | undefined; user: number | undefined } {
   const user = onlyUserOf(pod);
   const isPrivate = user !== undefined || pod.spec?.securityContext?.fsGroup !== undefined;
@@ -151,7 +151,7 @@ async function filesOf(context: VolumeContext, volume: Volume): Promise<{ files:
   };
 }
 
-/** Reads all sources. The error names all missing ones at once. */
+/** Reads all sources of a projected volume. If several fail, one error lists them all. */
 async function allProjected(
   context: VolumeContext,
   volume: string,
@@ -221,8 +221,8 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   }
   await mkdir(folder, { recursive: true });
   const group = context.pod.spec?.securityContext?.fsGroup;
-  // the same modes as in Kubernetes, where all these volumes except ConfigMaps are a tmpfs, whose mode is 1777.
-  // Containers mount these folders read-only
+  // Use the same folder modes as Kubernetes: 0777 for a ConfigMap, and 1777 for the others, which are a tmpfs there.
+  // Containers mount these folders read-only, so they cannot write to them.
   const folderMode = volume.configMap ? 0o777 : 0o1777;
   await writeAtomically(folder, made.files, { mode: made.mode, group, folderMode });
   return folder;
@@ -230,7 +230,7 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
 
 /**
  * Prepares the mounted volumes, and returns their paths on the host by name. A volume that fails is omitted, with a
- * warning. A volume from an earlier call stays usable if its objects are gone.
+ * warning. A volume that an earlier call prepared stays usable even if its ConfigMap or Secret is deleted.
  */
 export async function mountVolumes(context: VolumeContext): Promise<Map<string, string>> {
   const paths = new Map<string, string>();
@@ -248,7 +248,7 @@ export async function mountVolumes(context: VolumeContext): Promise<Map<string, 
 
 /**
  * Updates the files of ConfigMaps and Secrets, and renews tokens before they expire.
- * A volume whose objects are gone keeps its files, with a warning. Volumes that are not mounted yet are skipped.
+ * A volume whose source was deleted keeps its files, with a warning. Volumes that are not mounted yet are skipped.
  */
 export async function refreshVolumes(context: VolumeContext): Promise<void> {
   const { pod, podDir, csi } = context;

@@ -41,7 +41,7 @@ export interface IptablesOptions {
 const bucketsCount = 64;
 const zonesMax = 65_535;
 const affinitySecondsDefault = 10_800;
-/** Sends a reset, because IPv6 clients ignore an ICMP rejection of a TCP connection. */
+/** Sends a TCP reset, because IPv6 clients ignore an ICMP rejection of a TCP connection. */
 const refuseTcp = 'REJECT --reject-with tcp-reset';
 /** No process listens on this port, so the kernel refuses connections to it. */
 const deadPort = 1;
@@ -91,7 +91,7 @@ class RuleWriter {
     this.#back.add(`-s ${ip} -d ${ip} -m conntrack --ctstate DNAT -j MASQUERADE`);
   }
 
-  /** Returns the matches for packets to those addresses of this node at which NodePorts are open. */
+  /** Returns iptables match expressions for the node addresses at which NodePorts are open. */
   #ownPorts(): string[] {
     const { family, nodePortAddresses = [], view } = this.#options;
     const local = '-m addrtype --dst-type LOCAL';
@@ -196,7 +196,7 @@ class PortRules {
     return `-d ${ip}/${bitsOf[this.#options.family]} ${this.#dport(port)}`;
   }
 
-  /** Sends packets to a chain. Without endpoints it refuses them, or drops them if only other nodes have endpoints. */
+  /** Sends packets to `chain`. Rejects them if there are no endpoints; drops them if policy Local excludes them all. */
   #route(destination: Destination, match: string, chain: string | undefined, isLocal: boolean): void {
     const lead = (table: TableName, rule: string): void => this.#writer.lead(table, destination, this.#bucket, rule);
     if (chain !== undefined) lead('nat', `${match} -j ${chain}`);
@@ -248,7 +248,7 @@ class PortRules {
 
   /**
    * Returns the chain for clients outside the cluster.
-   * With the policy Local, only pods and this node reach endpoints on other nodes.
+   * With the policy Local, they reach only local endpoints, but pods and the node itself still reach all endpoints.
    */
   #external(isLocal: boolean): string | undefined {
     const cluster = this.#pool('cluster');
@@ -267,7 +267,7 @@ class PortRules {
     return name;
   }
 
-  /** Limits the load balancer's addresses to the allowed sources. */
+  /** Drops connections to the load balancer's addresses from sources outside `loadBalancerSourceRanges`. */
   #guard(balancers: readonly string[]): void {
     const ranges = (this.#service.spec?.loadBalancerSourceRanges ?? [])
       .map((range) => range.trim())

@@ -19,7 +19,7 @@ export interface BaseOptions {
 
 const port = 'meta l4proto . th dport';
 
-/** Returns the maps and sets that Services fill, with their types. */
+/** Returns the type of each map and set to which the rules of a Service add elements. */
 function containers(address: string): Record<string, string> {
   const place = `${address} . inet_proto . inet_service`;
   return {
@@ -36,8 +36,8 @@ function containers(address: string): Record<string, string> {
 }
 
 /**
- * No process listens on this port, so the kernel refuses connections to it. Redirecting to a loopback address would not
- * work.
+ * Connections are refused by redirecting them to this port, on which no process listens. Redirecting to a loopback
+ * address would not work.
  */
 const deadPort = 1;
 

@@ -10,8 +10,8 @@ const dynamicSets = (parts: Iterable<RulePart>): Set<string> =>
   new Set([...parts].flatMap(({ sets }) => Object.keys(sets).filter((name) => sets[name]?.includes('dynamic'))));
 
 /**
- * Copies the clients from one table's sets to another table, so that they keep their endpoints. `listing` is nft's
- * output:
+ * Returns the nft commands that copy the session affinity entries of an old table into `table`, so that clients keep
+ * their endpoints. `listing` is nft's listing of the old table:
  *
  *     set clients/default/web/tcp/80/10.244.1.3/8080/10800 {
  *             elements = { 10.244.1.7 expires 2h59m, 10.244.1.8 expires 12s }

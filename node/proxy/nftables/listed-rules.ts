@@ -16,7 +16,7 @@ const nameOf = ({ family, table }: { readonly family: string; readonly table: st
   `${family} ${table.replace(/-[ab]$/, '')} ${name}`;
 
 /**
- * Returns the rules and elements in the output of `nft -j list ruleset` by chain, map and set. Elements are sorted,
+ * Parses `nft -j list ruleset` into the rules of each chain and the elements of each map and set. Elements are sorted,
  * because their order does not matter. This lets tests compare incrementally updated rules with those that a new proxy
  * writes.
  */

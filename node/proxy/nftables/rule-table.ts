@@ -8,12 +8,12 @@ import { RuleBook, transactions, type Step } from './rule-book.ts';
 import { familyKeywords, type RulePart } from './rule-part.ts';
 
 /**
- * The maximum transaction size for an ordinary user, whose netlink socket accepts about 200 KB.
- * The rules take more space as netlink messages than as text.
+ * The maximum size of a transaction's text without root. The netlink socket then accepts about 200 KB, but rules
+ * are much larger as netlink messages than as text.
  */
 const bytesMaxOfUsers = 24_000;
 const bytesMaxOfRoot = 500_000;
-/** The size limit is halved whenever the kernel refuses a transaction as too long, until it reaches this value. */
+/** The size limit is halved, down to about this value, whenever the kernel refuses a transaction as too long. */
 const transactionBytesFloor = 3_000;
 
 /** True for the machine's root user. False in a user namespace, even for its root. */
@@ -27,11 +27,11 @@ function isMachinesRoot(): boolean {
 
 /** A table's initial contents. */
 export interface TableFrame {
-  /** the name before `-a` or `-b` */
+  /** the table's name without its suffix, which alternates between `-a` and `-b` */
   readonly name: string;
   /** returns the maps and chains, which get no traffic yet */
   readonly base: (table: string) => string[];
-  /** returns the chains that the kernel calls, which put the table into effect */
+  /** returns the chains that attach to netfilter hooks; adding them puts the table into effect */
   readonly hooks: (table: string) => string[];
 }
 
@@ -60,7 +60,7 @@ export class RuleTable {
     this.#names = [`${options.frame.name}-a`, `${options.frame.name}-b`];
   }
 
-  /** Applies changes. `all` returns every part, for a new table. */
+  /** Applies the changed parts. `all` returns every part, and is called only if the table must be rewritten. */
   async apply(
     changed: ReadonlyMap<string, RulePart | undefined>,
     all: () => ReadonlyMap<string, RulePart>,

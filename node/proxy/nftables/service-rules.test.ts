@@ -45,7 +45,7 @@ void t.test('the built-in nameserver’s Service gets no rules while it has no r
   t.end();
 });
 
-void t.test('chains of Services with long names are short enough for nft', (t) => {
+void t.test('chain names stay within nft’s length limit for Services with long names', (t) => {
   const name = 'a'.repeat(63);
   const long = service({ externalIPs: ['203.0.113.1'] }, { namespace: name, name, uid: 'u-1' });
   const { chains } = serviceRules(long, [slice], 'IPv4', view);

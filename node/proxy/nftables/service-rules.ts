@@ -34,7 +34,7 @@ function portIdOf({ metadata }: Service, { name = '', port }: ServicePort, proto
   return id.length <= chainNameMax ? id : `${metadata?.uid}/${protocol}/${port}`;
 }
 
-/** The destination of traffic to an address or a node port: a chain, or none. */
+/** Where the traffic for an address or a node port goes. `chain` is undefined if no endpoint can take it. */
 interface Destination {
   readonly chain: string | undefined;
   /** the verdict for packets without an endpoint */
@@ -173,7 +173,7 @@ class PortRules {
     return id;
   }
 
-  /** Returns the load balancer's addresses on this machine, with their ports. */
+  /** Returns the load balancer's addresses in the host's loopback range (`machineRange`), with their ports. */
   #onMachine(): Map<string, number[]> {
     const isThere = this.#view.machineRange !== undefined && this.#family === 'IPv4';
     return isThere ? machinePorts(this.#service, this.#port) : new Map<string, number[]>();

@@ -56,7 +56,7 @@ export class NetworkPolicies {
   readonly #policies: Informer<NetworkPolicy>;
   readonly #tables: ReadonlyMap<Family, RuleTable>;
   readonly #loop: SyncLoop;
-  /** the watches of pods and namespaces, which start with the first policy, because most clusters have none */
+  /** the pod and namespace informers. They start only once a policy exists, because most clusters have no policies */
   #others: { readonly pods: Informer<Pod>; readonly namespaces: Informer<Namespace> } | undefined;
   readonly #iptables = new Map<Family, IptablesTables>();
   #hasIptablesRules = false;
@@ -109,7 +109,7 @@ export class NetworkPolicies {
     };
     if (this.#options.run === undefined && !hasNft()) {
       if (policies.length > 0 || this.#hasIptablesRules) await this.#writeIptables(policies, view);
-      // the last policy may have been deleted while no process ran here
+      // remove leftover rules: the last policy may have been deleted while this process was not running
       else await removeIptablesRules(policiesFrame);
       return;
     }

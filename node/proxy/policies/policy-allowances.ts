@@ -10,7 +10,7 @@ import { addToGroup } from '../../../base/grouped.ts';
 import { IpBlock } from '../../../base/net/ip-block.ts';
 import type { Family } from '../endpoint-places.ts';
 
-/** A nameserver that is not a pod. Policies treat it like the CoreDNS pods, which they usually select. */
+/** The built-in nameserver. It is not a pod, but it matches the selectors that policies use for the CoreDNS pods. */
 export interface Nameserver {
   /** where it listens */
   readonly addresses: readonly string[];
@@ -51,7 +51,7 @@ export interface AllowedPort {
   readonly protocol: string;
   /** the first and the last port */
   readonly range?: readonly [number, number];
-  /** the pods with a port of that name */
+  /** for a named port: the address and port number of each pod that has a port with that name */
   readonly named?: readonly { readonly ip: string; readonly port: number }[];
 }
 
@@ -67,7 +67,7 @@ export interface AllowancesOfPolicy {
   readonly directions: ReadonlyMap<Direction, readonly Allowance[]>;
 }
 
-/** A pod that policies select. In the directions that they cover, only traffic that one of them allows can pass. */
+/** A pod that policies select. In each direction that a policy covers, traffic passes only if some policy allows it. */
 export interface SelectedPod {
   /** `namespace/name` */
   readonly name: string;
@@ -208,7 +208,7 @@ class PolicyReader {
   }
 }
 
-/** Returns the policies that select pods of this node, and these pods. */
+/** Returns the policies that select pods on this node, and the pods that they select. */
 export function allowancesOf(
   policies: readonly NetworkPolicy[],
   view: PolicyView,

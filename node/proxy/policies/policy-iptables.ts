@@ -13,14 +13,14 @@ const chainOf = (...id: readonly string[]): string => shortChain(prefix, id.join
 
 interface Match {
   readonly match: string;
-  /** matches of packets that the rule does not allow */
+  /** iptables matches for the `except` ranges of an ipBlock, which are excluded from `match` */
   readonly except: readonly string[];
 }
 
 const contains = (peer: string, ip: string): boolean =>
   peer.includes('/') ? IpBlock.parse(peer)?.offsetOf(ip) !== undefined : peer === ip;
 
-/** Returns a match for each peer with each port. */
+/** Returns an iptables match for each combination of peer and port. */
 function matchesOf({ peers, ports }: Allowance, direction: Direction): Match[] {
   const side = direction === 'ingress' ? '-s' : '-d';
   const ofPods = (peers?.pods ?? []).map((cidr) => ({ cidr, except: [] }));
@@ -35,7 +35,7 @@ function matchesOf({ peers, ports }: Allowance, direction: Direction): Match[] {
   });
   return from.flatMap((peer) =>
     to.flatMap(({ ip, match }): Match[] => {
-      // a named port belongs to one pod, `ip`. For egress, the peer is the destination too, so it must include that pod
+      // a named port resolves to the pod at `ip`. For egress, the peer is also the destination, so it must contain `ip`
       const isBoth = direction === 'egress' && ip !== undefined;
       if (isBoth && peer !== undefined && !contains(peer.cidr, ip)) return [];
       const sides = [isBoth || peer === undefined ? '' : `${side} ${peer.cidr}`, ip === undefined ? '' : `-d ${ip}`];

@@ -23,7 +23,7 @@ const shortened = (name: string): string =>
 
 const chainOf = (direction: Direction, { name }: AllowancesOfPolicy): string => `${direction}/${shortened(name)}`;
 
-/** Returns all parts for this node. The policies' parts come first, because the pods' parts refer to them. */
+/** Returns this node's rules: a part per policy, then a part per pod, because pod chains jump to policy chains. */
 export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView): Map<string, RulePart> {
   const read = allowancesOf(policies, view);
   return new Map([
@@ -32,7 +32,7 @@ export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView
   ]);
 }
 
-/** Returns the rules of a pod that policies select. They always let the pod reach itself. */
+/** Returns the rules for a pod that a policy selects. The rules always let the pod reach itself. */
 function podPart({ name: pod, address, policies }: SelectedPod, family: Family): RulePart {
   const { ip } = familyKeywords[family];
   const chains: Record<string, string[]> = {};
@@ -68,7 +68,7 @@ class PolicyPart {
     return { chains, sets: this.#sets, elements: this.#elements };
   }
 
-  /** Returns rules for each peer with each port. */
+  /** Returns one rule for each combination of peer and port. */
   #rules({ peers, ports }: Allowance, direction: Direction, id: string): string[] {
     const from = peers === undefined ? [''] : this.#peers(peers, direction, id);
     const to = ports === undefined ? [''] : ports.map((port, i) => this.#port(port, `${id}/port${i}`));

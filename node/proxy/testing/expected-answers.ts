@@ -1,6 +1,6 @@
 /**
- * The endpoints that clients of a Service reach.
- * Pods a, b and c are on the node of the proxy, r is on another one, and x is not a pod.
+ * The expected result of each check, usually the pods that answer. Pods a, b and c are on the proxy's node, r is on
+ * another node, and x is not a pod.
  */
 const answersOf = (client: string, outside: string): Readonly<Record<string, string | RegExp>> => ({
   'each endpoint answers': 'a,b',

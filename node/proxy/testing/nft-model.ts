@@ -1,6 +1,6 @@
 import type { Step } from '../nftables/rule-book.ts';
 
-/** A model of nftables. Like the kernel, it refuses references to missing parts, and deletions of parts in use. */
+/** A model of nftables. Like the kernel, it refuses to reference a missing chain or set, or to delete a used one. */
 export class NftModel {
   readonly #chains = new Map<string, string[]>([['refuse', ['reject']]]);
   readonly #sets = new Set<string>();

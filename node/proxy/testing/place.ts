@@ -1,5 +1,5 @@
 /**
- * Runs the client and server in one network namespace of `networks.sh`.
+ * A test program that acts as client and server in one of the network namespaces that `networks.sh` creates.
  * It reads each command as a line of JSON, listens or connects, and answers with `[id, text]`.
  */
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
@@ -16,7 +16,7 @@ export interface PlaceCommand {
   readonly flow?: string;
 }
 
-/** An unanswered packet counts as dropped after this many loopback connections, with this pause between them. */
+/** A packet counts as dropped if it is still unanswered after this many loopback connections, `pauseMs` apart. */
 const ownConnections = 15;
 const pauseMs = 50;
 const plain = (address = ''): string => address.replace('::ffff:', '');
@@ -91,7 +91,7 @@ function hold({ id, host, port, flow = '' }: PlaceCommand): void {
   known.on('error', () => finish('ended'));
 }
 
-/** Sends a datagram from a connected socket, which reports a refusal. */
+/** Sends a datagram. The socket is connected, because only a connected UDP socket reports ECONNREFUSED. */
 function udp({ id, host, port, flow = '' }: PlaceCommand): void {
   const known = flows.get(flow);
   const socket = known ?? createSocket(familyOf(host));

@@ -58,7 +58,7 @@ export class Places {
     return this.#places.get(from)!.tell({ does: 'tcp', host, port });
   }
 
-  /** Sends a datagram. With the same `flow`, it always uses the same port. */
+  /** Sends a datagram. Calls with the same `flow` use the same source port. */
   udp(from: PlaceName, host: string, port: number, flow?: string): Promise<string> {
     return this.#places.get(from)!.tell({ does: 'udp', host, port, ...(flow !== undefined && { flow }) });
   }

@@ -37,7 +37,7 @@ const table = new RuleTable({ family: 'IPv4', frame: policyFrame('IPv4'), run: r
 const tables = new IptablesTables(policiesFrame, 'IPv4', silentLog);
 let before: ReadonlyMap<string, RulePart> = new Map();
 
-/** Returns the clients that reach the pod `to`, such as `b,node`. */
+/** Returns the clients that can reach the pod `to`, as a comma-separated list such as `b,node`. */
 async function reach(to: keyof typeof addresses, port = 8080): Promise<string> {
   const all: readonly PlaceName[] = ['a', 'b', 'c', 'r', 'x', 'node'];
   const answers = await Promise.all(all.map((from) => places.tcp(from, addresses[to], port)));

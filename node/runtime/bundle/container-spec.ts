@@ -24,7 +24,7 @@ export interface MachineLimits {
   readonly oomScoreAdjMin: number;
   /** the CPU architecture as Node.js names it, e.g. `x64` */
   readonly architecture: string;
-  /** the user and group ids that exist here */
+  /** the user and group ids that are mapped in the runtime's user namespace */
   readonly uids: readonly IdRange[];
   readonly gids: readonly IdRange[];
 }
@@ -37,8 +37,8 @@ export interface ContainerSpecInput {
   readonly hostname: string;
   readonly files: PodFiles;
   /**
-   * Paths of the pod's namespaces for the container to join. Without a path, it stays in the machine's namespace,
-   * unless it asks for its own PID namespace.
+   * Paths of the pod's namespaces for the container to join. Where a path is missing, the container uses the machine's
+   * namespace. It can also ask for a PID namespace of its own.
    */
   readonly namespaces: Readonly<Partial<Record<'network' | 'ipc' | 'pid' | 'user', string>>>;
   /** set if the pod has its own user namespace */

@@ -2,7 +2,7 @@ import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import { namespaceMode } from '../../cri/types.ts';
 import type { IdMapping, NamespaceOption } from '../../cri/types.ts';
 
-/** The ids of a pod with its own user namespace. The pod's root has the id `first` on this machine. */
+/** The range of host UIDs and GIDs that a pod's user namespace maps to. Root in the pod is `first` on the host. */
 export interface PodIds {
   readonly first: number;
   readonly count: number;
@@ -21,7 +21,7 @@ function onlyRange(kind: string, mappings: readonly IdMapping[] = []): PodIds {
   return { first: hostId, count: length };
 }
 
-/** Returns undefined if the pod uses the machine's users. Throws for mappings that are not supported. */
+/** Returns undefined if the pod shares the host's user namespace. Throws for mappings that are not supported. */
 export function podIdsOf({ usernsOptions }: Partial<NamespaceOption> = {}): PodIds | undefined {
   if (usernsOptions === undefined || usernsOptions.mode === namespaceMode.node) return undefined;
   if (usernsOptions.mode !== namespaceMode.pod) throw refuse('the user namespace mode must be POD or NODE');

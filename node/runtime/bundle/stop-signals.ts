@@ -6,7 +6,7 @@ const names =
   'TSTP TTIN TTOU URG USR1 USR2 VTALRM WINCH XCPU XFSZ';
 const named = names.split(' ').map((name) => `SIG${name}`);
 
-/** SIGRTMIN in glibc, from which programs count real-time signals */
+/** glibc's SIGRTMIN, the base of names such as `SIGRTMIN+3` */
 const firstRealTime = 34;
 
 /**
@@ -16,7 +16,7 @@ export function signalOf(number: number): string {
   return named[number] ?? String(firstRealTime + number - named.length);
 }
 
-/** Returns CRI's number for an image's `SIGTERM`, `TERM` or `SIGRTMIN+3`. Returns 0 for others, including `15`. */
+/** Converts an image's stop signal (`SIGTERM`, `TERM`, `SIGRTMIN+3`) to CRI's enum. Other forms, like `15`, give 0. */
 export function signalNumberOf(text: string): number {
   const realTime = /^(?:SIG)?RTMIN(?:\+(\d+))?$/.exec(text);
   if (realTime !== null) return named.length + Number(realTime[1] ?? 0);

@@ -4,7 +4,7 @@ import type { OciUser } from './spec.ts';
 
 export interface AvailableUser {
   readonly user: OciUser;
-  /** true if the requested user does not exist here */
+  /** true if root is used instead, because the requested user or group is not mapped in this user namespace */
   readonly isReplaced: boolean;
 }
 

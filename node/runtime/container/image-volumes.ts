@@ -16,7 +16,7 @@ export interface ImageVolumeOptions {
   readonly images: Images;
 }
 
-/** Prepares a read-only image volume, with the whole image or one of its folders. Other mounts stay as they are. */
+/** Prepares a read-only image volume, with the whole image or one of its folders. Other mounts are returned as is. */
 export async function withImageVolume(
   mount: Mount,
   index: number,

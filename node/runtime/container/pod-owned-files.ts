@@ -7,15 +7,15 @@ import { shiftOwners } from '../oci/shift-owners.ts';
 
 export interface PodOwner {
   readonly podUid: string;
-  /** the pod's users on this machine */
+  /** the host UIDs and GIDs that the pod's users map to */
   readonly ids: PodIds;
   readonly machine: ExistingIds;
   readonly commands: Pick<OciCommands, 'whyNoMappedMounts'>;
 }
 
 /**
- * Matches a path below a pod's `volumes/` if the volume is deleted with the pod. Kubernetes' kubelet starts such paths
- * with a plugin name; ours uses no `kubernetes.io~` prefix for them.
+ * Matches a path below a pod's `volumes/` if the volume is deleted with the pod. Kubernetes' kubelet names the plugin,
+ * as in `kubernetes.io~secret/`; ours gives these volumes no such prefix.
  */
 const volumeOfOnePod = /^(?!kubernetes\.io~)|^kubernetes\.io~(empty-dir|configmap|secret|projected|downward-api)\//;
 

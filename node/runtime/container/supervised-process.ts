@@ -15,9 +15,9 @@ import type { TerminalSize } from './terminal.ts';
 const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 
 /**
- * The script of the supervisor, a shell that waits for the container and records its exit code, even while no runtime
- * runs. The shell exits once a runtime has read the code. Until then it holds the pipes open, which preserves unread
- * output. If the container's stdin must stay open, a `sleep` process holds the pipe's write end.
+ * The script of the supervisor, a shell that waits for the container and records its exit code, even while our CRI
+ * runtime is down. The shell exits once the runtime has read the code. Until then it holds the pipes open, which
+ * preserves unread output. If the container's stdin must stay open, a `sleep` process holds the pipe's write end.
  */
 const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
 
@@ -40,7 +40,7 @@ export interface SupervisedOptions {
   readonly log: ContainerLog;
   /** called when output is lost because it could not be written to the log */
   readonly onLogError: (error: unknown) => void;
-  /** called when the init process has exited. Processes that it leaves running keep the output open */
+  /** called when the container's init process has exited, even if other processes still keep its output open */
   readonly onExit?: () => Promise<void>;
 }
 
@@ -64,7 +64,7 @@ const pollMs = 200;
  */
 export class SupervisedProcess {
   readonly pid: number;
-  /** Resolves when the container has ended and all its output is in the log; never after `release`. */
+  /** Resolves when the container has ended and all its output is in the log; never resolves after `release`. */
   readonly ended: Promise<Ending>;
   readonly listeners = new Set<OutputListener>();
   readonly #options: SupervisedOptions;

@@ -14,8 +14,8 @@ export interface TerminalSize {
 }
 
 /**
- * Wraps the command in script(1), which gives it a terminal that forwards all keystrokes to the container's terminal.
- * The terminal's name appears in `nameFile` once it is ready.
+ * Wraps the command in script(1), which gives it a pseudo-terminal. Raw mode passes all keystrokes on to the container.
+ * When the pseudo-terminal is ready, its device path is written to `nameFile`.
  */
 export function withTerminal(command: readonly string[], nameFile: string): string[] {
   if (!isInstalled('script')) {
@@ -29,7 +29,7 @@ export function withTerminal(command: readonly string[], nameFile: string): stri
 
 const nameAttempts = 250;
 
-/** Waits for the terminal's name, because a client may send its size before the terminal exists. */
+/** Waits for the terminal's device path, because a client may request a resize before the terminal exists. */
 export async function terminalNameIn(file: string): Promise<string | undefined> {
   for (let attempt = 0; attempt < nameAttempts; attempt++) {
     const text = await readFile(file, 'utf8').catch(() => '');

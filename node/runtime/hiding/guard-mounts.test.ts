@@ -53,7 +53,7 @@ void t.test('guardMounts shows only the entries of a read-only home that are not
   ]);
 });
 
-void t.test('guardMounts covers the dot entries of a writable home one by one', async (t) => {
+void t.test('guardMounts hides each dotfile of a writable home with a separate mount', async (t) => {
   t.strictSame((await guarded({})).slice(0, 5), [
     '/mnt rw',
     '/mnt/.kube cover cache',

@@ -14,7 +14,7 @@ import type { OciRuntime } from './oci-runtime.ts';
 
 const run = promisify(execFile);
 
-/** Prefers runc with cgroup v1, where only runc lets us detect that a container ran out of memory. */
+/** On cgroup v1, runc comes first, because no other runtime lets us detect OOM kills there. */
 const candidatesFor = (cgroups: Cgroups): string[] =>
   cgroups.areThere && !cgroups.isUnified ? ['runc', 'crun'].flatMap(programPaths) : ociRuntimePaths();
 
@@ -33,7 +33,7 @@ async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
     await writeFile(join(folder, 'config.json'), JSON.stringify(config));
     await (canStart ? commands.startDetached(id, folder) : commands.create(id, folder));
   } finally {
-    await commands.remove(id).catch(() => {}); // must not hide an error from the start
+    await commands.remove(id).catch(() => {}); // a failed removal must not hide the container's start error
     await cgroups.removeEmpty(`/${id}`);
     await rm(folder, { recursive: true, force: true });
   }

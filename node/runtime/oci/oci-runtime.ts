@@ -12,7 +12,7 @@ export interface OciRuntime {
   readonly version: string;
 }
 
-/** The last error that the runtime wrote to its log, without the common prefix. */
+/** The last error that the runtime wrote to its log, without a prefix such as `runc run failed:`. */
 export async function loggedError(path: string): Promise<string | undefined> {
   const text = await readFile(path, 'utf8').catch(() => '');
   const messages = text.split('\n').flatMap((line) => {
@@ -45,7 +45,7 @@ const supportsIdMappedMounts = (path: string): Promise<boolean> =>
     () => false,
   );
 
-/** Runs the OCI runtime's commands for containers that share one state folder. */
+/** Runs the commands of runc or crun. All containers use the same state folder (`--root`). */
 export class OciCommands {
   readonly runtime: OciRuntime;
   readonly #options: readonly string[];
@@ -77,7 +77,7 @@ export class OciCommands {
     return this.line(logIn(folder), 'run', '--no-new-keyring', ...keep, '--pid-file', 'pid', '--bundle', folder, id);
   }
 
-  /** Starts a container without input and output. Its PID is then in the bundle's `pid` file. */
+  /** Starts a container in the background, without stdio. Its PID is then in the bundle's `pid` file. */
   startDetached(id: string, bundle: string): Promise<void> {
     return this.#detached(id, bundle, 'run', '--detach');
   }
@@ -96,7 +96,7 @@ export class OciCommands {
     });
   }
 
-  /** Also resolves if the process or the container is already gone. */
+  /** Sends a signal to the container. Does not fail if the process or the container is already gone. */
   async kill(id: string, signal: string): Promise<void> {
     await this.#run('kill', id, signal);
   }
@@ -106,7 +106,7 @@ export class OciCommands {
     await this.#run('delete', '--force', id);
   }
 
-  /** Updates a container's limits. It passes them to the runtime in `file`. */
+  /** Updates a container's limits. They are written to `file`, from which the runtime reads them. */
   async update(id: string, resources: OciResources, file: string): Promise<void> {
     await writeFile(file, JSON.stringify(resources));
     await runProgram(this.line([], 'update', '--resources', file, id));

@@ -1,6 +1,6 @@
 /**
- * The machine code by `process.arch`. The program ignores SIGCHLD, so that the kernel reaps its children, and then
- * sleeps.
+ * The machine code for each `process.arch`. The program ignores SIGCHLD, so that the kernel reaps its children, and
+ * then sleeps.
  */
 const programs: Readonly<Record<string, { readonly machine: number; readonly code: string }>> = {
   x64: {
@@ -46,7 +46,7 @@ export const hasReaperProgram = (architecture: string): boolean => architecture 
 
 /**
  * The init process of pods whose containers see each other's processes: a static program of some 200 bytes.
- * An ordinary program would need files of the machine, which containers could then read through /proc/1/root.
+ * An ordinary program would need host files such as libc, which containers could then read through /proc/1/root.
  */
 export function reaperProgram(architecture: string): Buffer {
   const program = programs[architecture];

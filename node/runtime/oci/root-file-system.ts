@@ -15,7 +15,7 @@ function commonFolder(paths: readonly string[]): string {
   return common;
 }
 
-/** mount(2) accepts one page of options. The path of a layer has about 70 bytes. */
+/** The options of mount(2) must fit into one memory page. Each layer's path takes about 70 bytes of that. */
 const optionBytesMax = 4000;
 
 interface Writable {
@@ -30,7 +30,7 @@ const overlayOptions = (layers: readonly string[], more: readonly string[], writ
     ...(writable ? [`upperdir=${writable.upper}`, `workdir=${writable.work}`] : []),
   ].join(',');
 
-/** Mounts many layers through links with short names, and removes the links afterwards. */
+/** Mounts the layers through temporary symlinks with short names, so that the options fit even with many layers. */
 async function mountByLinks(target: string, layers: readonly string[], more: readonly string[], writable?: Writable) {
   const links = await mkdtemp(join(tmpdir(), 'kuorum-layers-'));
   try {
@@ -62,7 +62,7 @@ export async function mountOverlay(
 
 const copyInto = (target: string, source: string) => runProgram(['cp', '-a', '--reflink=auto', `${source}/.`, target]);
 
-/** Copies the layers, for file systems that allow only a read-only overlay, as inside another container. */
+/** Copies the layers into `root`. This is the fallback where overlays can only be read-only, as inside a container. */
 async function copyLayers(
   folder: string,
   root: string,

@@ -8,8 +8,8 @@ const setIdBits = 0o6000;
 const atOnce = 8;
 
 /**
- * Changes the owners of all files below `path` to the matching ids of a pod's user namespace. Files that already belong
- * to such an id stay as they are. The kernel clears the set-uid bits of a file with a new owner, so they are set again.
+ * Shifts the uid and gid of all files below `path` into the host id range of a pod's user namespace. Ids that are
+ * already shifted stay as they are. chown clears the setuid and setgid bits, so this function restores them.
  */
 export async function shiftOwners(path: string, ids: PodIds): Promise<void> {
   const stats = await lstat(path).catch(() => undefined);

@@ -24,7 +24,7 @@ const idleMs = 60_000;
 /** the maximum number of UDP flows for one port */
 const flowsMax = 1_000;
 
-/** A listening address of the node and the pod address that it forwards to, of the same family if possible. */
+/** A node address to listen on, and the pod address to forward to. Both have the same IP family if possible. */
 interface Route {
   readonly host: string;
   readonly podIp: string;
@@ -33,7 +33,7 @@ interface Route {
 const anyAddressFor = (podIp: string): string => (isIPv6(podIp) ? '::' : '0.0.0.0'); // each family has its own socket
 
 /**
- * Returns the node's addresses of the pod's family, to bind a UDP socket to each. A wildcard socket may reply from an
+ * Returns the node's addresses in the IP family of `podIp`; each gets a UDP socket. A wildcard socket may reply from an
  * address other than the one that the client used, and clients drop such replies.
  */
 const eachAddressFor = (podIp: string): string[] =>
@@ -41,7 +41,7 @@ const eachAddressFor = (podIp: string): string[] =>
     .flatMap((addresses = []) => addresses)
     .flatMap(({ address, scopeid }) => (isIPv6(address) === isIPv6(podIp) && !scopeid ? address : []));
 
-/** A port without an address is open at all addresses of the families that the pod has. */
+/** A port without `hostIp` listens on all of the node's addresses, in each IP family that the pod has. */
 function routesOf({ hostIp, protocol }: PortMapping, podIps: readonly string[]): Route[] {
   const hostsFor = (podIp: string): string[] =>
     protocol === protocolNumber['UDP'] ? [...new Set(eachAddressFor(podIp))] : [anyAddressFor(podIp)];
@@ -107,8 +107,8 @@ async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }
 }
 
 /**
- * Serves the ports of the node that route to pods.
- * This process forwards their traffic, so the machine's firewall does not change.
+ * Serves the `hostPort`s of pods. This process forwards their traffic itself, so it needs no firewall rules on the
+ * machine.
  */
 export class HostPorts {
   readonly #folder: string;
@@ -116,7 +116,7 @@ export class HostPorts {
   readonly #open = new Map<string, Closing[]>();
   #dialer: Promise<NetworkDialer> | undefined;
 
-  /** `network`: the namespace that the pods' interfaces are in; undefined: the one of this process */
+  /** `network` is the network namespace from which the pods are reachable; undefined if it is this process' own. */
   constructor(folder: string, network: string | undefined) {
     this.#folder = folder;
     this.#network = network;

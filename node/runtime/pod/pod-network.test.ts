@@ -37,7 +37,7 @@ void t.test('pods reach each other and the node; a disconnected pod frees its ad
   t.strictSame(addresses, [['10.99.7.2'], ['10.99.7.3']]);
   const filters = 'cat /proc/sys/net/bridge/bridge-nf-call-* 2>/dev/null || :';
   const filtered = await run('nsenter', [`--net=${network.namespace}`, 'sh', '-c', filters]);
-  t.notMatch(filtered.stdout, /1/, 'the bridge itself applies no rules, so a pod reaches itself through a Service');
+  t.notMatch(filtered.stdout, /1/, 'bridge-nf-call is off, so that a pod can reach itself through a Service');
   const { stdout } = await inPod('aaaa', 'cat', '/proc/sys/net/ipv4/ip_unprivileged_port_start');
   t.equal(stdout, '80\n');
 
@@ -124,7 +124,7 @@ void t.test('a new pod answers at once, even if it reuses the address of an earl
     await network.remove();
     await rm(folder, { recursive: true });
   });
-  // five addresses of each family
+  // these ranges have only five pod addresses each, so the 12 pods must reuse them
   await network.setPodCidr(hasIpv6 ? '10.99.7.0/29,fd00:99:7::/125' : '10.99.7.0/29', []);
   const random = seededRandom(1);
   for (let i = 0; i < 12; i++) {
@@ -136,7 +136,7 @@ void t.test('a new pod answers at once, even if it reuses the address of an earl
     await makeNamespaces(join(folder, name), { own: ['network'], sysctls: network.podSysctls });
     const addresses = await network.connect(name, join(folder, name, 'network'));
     pods.push({ name, addresses });
-    // the kernel would find a new hardware address by itself, but only after more than five seconds
+    // a stale ARP or NDP entry would fail this ping, because the kernel takes more than five seconds to refresh one
     const ping = [`--net=${network.namespace}`, 'busybox', 'ping', '-c', '1', '-W', '5'];
     for (const address of addresses) await t.resolves(run('nsenter', [...ping, address]), `${name} at ${address}`);
   }
@@ -192,7 +192,7 @@ void t.test('hasNamespaces is true only while all the namespaces exist', { skip 
   await rm(join(folder, '..'), { recursive: true });
 });
 
-void t.test('sysctls that reach beyond the pod are refused', (t) => {
+void t.test('sysctls that would have an effect outside the pod are refused', (t) => {
   checkSysctls(['net.core.somaxconn', 'kernel.sem', 'fs.mqueue.msg_max'], ['network', 'ipc']);
   t.throws(() => checkSysctls(['kernel.hostname'], ['network']), { message: /not separate for each pod/ });
   t.throws(() => checkSysctls(['net.core.somaxconn'], ['ipc']), { message: /not allowed with the host's network/ });

@@ -46,7 +46,7 @@ export interface SandboxesOptions {
   readonly hostPorts: HostPorts;
   readonly cgroups: Cgroups;
   readonly commands: OciCommands;
-  /** the ids that exist here, some of which pods can get */
+  /** the UIDs and GIDs of the runtime's user namespace; a pod's user namespace must map to a range of them */
   readonly users: ExistingIds;
   readonly clock: Clock;
   readonly log: Log;
@@ -76,8 +76,8 @@ export class Sandboxes {
   }
 
   /**
-   * Opens the sandboxes, including those of an earlier runtime.
-   * After a reboot, these are not ready, because their namespaces are gone.
+   * Loads the sandboxes that an earlier runtime process has created. After a reboot, they are not ready, because their
+   * namespaces are gone.
    */
   static async open(options: SandboxesOptions): Promise<Sandboxes> {
     await makeTraversable(options.folder);

@@ -11,8 +11,8 @@ export interface Traffic {
 }
 
 /**
- * Parses the content of /proc/net/dev in the node's network, where the other ends of the pods' interfaces are.
- * Traffic received there was sent by the pod.
+ * Parses the node's /proc/net/dev, which lists the node's end of each pod's veth pair. The directions are swapped: what
+ * that end receives, the pod has sent.
  */
 export function trafficIn(text: string): Map<string, Traffic> {
   const found = new Map<string, Traffic>();

@@ -6,12 +6,12 @@ import { runProgram } from '../run-program.ts';
 
 export type PodNamespace = 'network' | 'ipc';
 
-/** The script creates the user namespace first, so that it owns the other ones and the pod's root can change them. */
+/** Creates the user namespace first, so that it owns the other namespaces and root in the pod can configure them. */
 const script = readFileSync(new URL('./make-user-namespace.sh', import.meta.url), 'utf8');
 
 /**
- * Makes the pod's namespaces, each held by a file in `folder`, and the user namespace that owns them.
- * The script `prepare` runs in them.
+ * Creates the pod's namespaces and the user namespace that owns them. Each is kept alive by a bind mount on a file in
+ * `folder`. The shell script `prepare` runs inside the new namespaces.
  */
 export async function makeOwnedNamespaces(
   folder: string,

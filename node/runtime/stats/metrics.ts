@@ -55,7 +55,7 @@ async function factsOf(
   };
 }
 
-/** cAdvisor's metrics of containers, for kubelets that ask their runtime for them. */
+/** Returns cAdvisor-style container metrics, for kubelets that get these metrics through CRI. */
 export async function metricsOf(runtime: OciContainerRuntime): Promise<PodSandboxMetrics[]> {
   const { containers, network, nowMs } = runtime;
   const traffic = await network.traffic();

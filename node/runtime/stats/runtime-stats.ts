@@ -22,7 +22,7 @@ const interfaceUsage = (traffic: Traffic): InterfaceUsage => ({
   txErrors: { value: traffic.txErrors },
 });
 
-/** The resource usage of pods and containers: from their cgroups, otherwise from their processes. */
+/** Reads the resource usage of pods and containers from their cgroups or, without cgroups, from their processes. */
 export class RuntimeStats {
   readonly #runtime: OciContainerRuntime;
   readonly #disks: DiskUsages;
@@ -54,7 +54,7 @@ export class RuntimeStats {
 
   /**
    * Starts one disk measurement for all containers, which is faster than one for each.
-   * Without cgroups, it also returns the processes from /proc, to read the usage from.
+   * Without cgroups, it also reads /proc, and returns the usage of the processes.
    */
   async #begin(records: readonly ContainerRecord[]): Promise<ProcessUsages | undefined> {
     const { containers, cgroups } = this.#runtime;

@@ -14,7 +14,7 @@ export interface CommandStreams {
 
 const resizeBytesMax = 1024;
 
-/** Calls `resize` with each `{"Width":80,"Height":24}` of the stream. Stops at anything else. */
+/** Calls `resize` with each `{"Width":80,"Height":24}` of the stream. Rejects on invalid input. */
 export async function followSizes(stream: Readable, resize: (size: TerminalSize) => Promise<void>): Promise<void> {
   let text = '';
   for await (const chunk of stream as AsyncIterable<Buffer>) {

@@ -83,7 +83,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
   });
 
   await t.test('the terminal of exec gets the client’s size, and follows resizes', async (t) => {
-    // the command polls the size itself, because another process that opened the terminal early would become its owner
+    // poll the size in the command itself: another process that opened the terminal first would get control of it
     const script = 'for size; do until [ "$(stty size 2>/dev/null)" = "$size" ]; do sleep 0.05; done; echo $size; done';
     const { url } = await exec(['sh', '-c', script, 'sh', '33 101', '24 80'], { tty: true, stderr: false });
     const client = await connect(url, command);
@@ -185,7 +185,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     t.match(heard[2], /^..HTTP.*staff:x:50:app/s);
   });
 
-  await t.test('attach ends when the client closes its input, if the container’s stdin stays open', async () => {
+  await t.test('without stdinOnce, attach ends as soon as the client closes its input', async () => {
     const other = await startContainer(
       node.client,
       { ...pod, metadata: { ...pod.metadata, name: 'open', uid: 'open' } },

@@ -27,7 +27,7 @@ export function ociMissing(): string | undefined {
 const applets =
   'sh sleep true false echo cat env httpd wget test kill mkdir id ls ps mount hostname stty tty nc yes head dd ip touch rm';
 
-/** Fills `folder` as the only layer of an image, with a static busybox. */
+/** Fills `folder` with a static busybox, so that it can serve as the only layer of an image. */
 export async function busyboxLayer(folder: string): Promise<string> {
   for (const name of ['bin', 'tmp', 'etc', 'dev', 'proc', 'sys']) await mkdir(join(folder, name), { recursive: true });
   await cp('/bin/busybox', join(folder, 'bin', 'busybox'), { dereference: true });

@@ -34,7 +34,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
   await t.test('a container gets its hostname, user, working directory and memory limit', async (t) => {
     const lines = await output('hostname; cat /etc/hostname; echo $HOSTNAME; id -u; pwd; ls /proc | grep -c "^[0-9]"');
     t.match(lines, /^once\nonce\nonce\n0\n\/\n[2-4]\n$/);
-    // if root is the only mapped user, it stands in for all users
+    // if root is the only mapped user, every container runs as root
     t.equal(
       await output('id; pwd', { image: { image: 'obeys-int:1' } }),
       hasUsers ? 'uid=100(app) gid=101 groups=50(staff),101\n/tmp\n' : 'uid=0(root) gid=0(root)\n/tmp\n',

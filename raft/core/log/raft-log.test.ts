@@ -126,7 +126,7 @@ void t.test('handOutCommitted returns only durable entries, and stays within the
   log.commitTo(4);
   const taken = (): number[] => log.handOutCommitted().map((e) => e.index);
   t.strictSame(taken(), [1, 2], 'the entries fit the limit of 60 bytes');
-  t.strictSame(taken(), [3], 'one entry may go over the bound');
+  t.strictSame(taken(), [3], 'one entry may exceed the limit');
   t.strictSame(taken(), []);
   log.appliedTo(3);
   t.strictSame(taken(), [], '4 is committed, but not on our disk');

@@ -9,7 +9,7 @@ import { Unstable } from './unstable.ts';
  *     snapshot | first ... applied ... handedOut ... committed ... last
  *
  * Invariants: applied <= handedOut <= committed <= lastIndex; committed never goes back; no committed entry is ever
- * overwritten; nothing above `stableIndex` is handed out.
+ * overwritten; nothing above `stableIndex` is handed out to be applied.
  */
 export class RaftLog {
   readonly unstable: Unstable;
@@ -73,12 +73,12 @@ export class RaftLog {
     return this.termAt(index) === term;
   }
 
-  /** Section 5.4.1: a later last term wins, then the longer log. */
+  /** True if a candidate's log is at least as up to date as ours: compares last terms, then lengths (section 5.4.1). */
   isUpToDate(lastIndex: LogIndex, lastTerm: Term): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
 
-  /** Entries from `low` on, about `maxBytes` of them and at least one; undefined when they have been compacted. */
+  /** Returns entries from `low` on, up to about `maxBytes` but at least one; undefined if they have been compacted. */
   entriesFrom(low: LogIndex, maxBytes: number, end: LogIndex = this.unstable.end): readonly Entry[] | undefined {
     if (low >= end) return [];
     if (low < this.firstIndex) return undefined;

@@ -6,7 +6,7 @@ import type { Inflights } from './inflights.ts';
  *
  *     probe      one append at a time, until the place where the logs agree is found
  *     replicate  optimistic: `next` runs ahead of `match` by what is in flight
- *     snapshot   nothing is sent until the offered snapshot is reported or acknowledged
+ *     snapshot   no append is sent until the snapshot transfer ends or the member acknowledges the snapshot
  *
  * Invariant: match < next.
  */
@@ -18,7 +18,7 @@ export class Progress {
   recentActive = false;
   /** true if the member responded between the last two quorum checks */
   #wasActive = false;
-  /** the ticks for which the member has lacked entries with no sign that appends reach it */
+  /** for how many ticks the member has been behind, without any sign that appends reach it */
   starvedTicks = 0;
   isLearner: boolean;
   /** in state 'snapshot': the index of the snapshot that is being sent */
@@ -99,7 +99,7 @@ export class Progress {
   }
 
   /**
-   * Handles the rejection of the append after `rejected`; `hint` is the index to try next. Returns false if
+   * Handles a rejected append whose previous index was `rejected`; `hint` is the index to try next. Returns false if
    * the response is stale.
    */
   maybeDecreaseTo(rejected: LogIndex, hint: LogIndex): boolean {

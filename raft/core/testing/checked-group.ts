@@ -14,7 +14,7 @@ export class CheckedGroup {
   readonly members = new Map<NodeId, TestMember>();
   readonly invariants = new RaftInvariants();
   network: Message[] = [];
-  /** the blocked directions as `from>to` */
+  /** the one-way links on which messages are lost, each as `from>to` */
   readonly cut = new Set<string>();
   readonly #random: Random;
   readonly #clocks = new Map<NodeId, { readonly rate: number; ticks: number }>();

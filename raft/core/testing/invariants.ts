@@ -17,7 +17,7 @@ const termsOfVotesMax = 256;
  *
  * Call `observe` after every call into a member, before its messages are delivered. Call `sent` with each message
  * when it is actually sent, which may be after a write to the disk. Call `restarted` when a member starts again.
- * All of a term's leaders must be observed. The first observed state of a member counts as correct.
+ * Every member that becomes leader must be observed. The first observed state of a member is assumed to be correct.
  */
 export class RaftInvariants {
   /** the leader of each term */
@@ -224,7 +224,7 @@ export class RaftInvariants {
     const known = records.find(({ term }) => term === entry.term);
     if (known === undefined) {
       if (!given && (view.role !== 'leader' || entry.term !== view.term)) {
-        throw new InvariantViolation('log matching', `${view.id} holds ${nameOf(entry)}, which no leader made`);
+        throw new InvariantViolation('log matching', `${view.id} holds ${nameOf(entry)}, which no leader appended`);
       }
       const record = { term: entry.term, type: entry.type, data: entry.data, previousTerm };
       records.push(record);

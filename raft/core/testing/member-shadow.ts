@@ -23,11 +23,11 @@ export class MemberShadow {
   commit: LogIndex = 0;
   applied: LogIndex = 0;
   durable: LogIndex = 0;
-  /** the last checked acknowledgement to a term's leader */
+  /** the leader's term and its match index for this member, when they were last checked */
   acknowledged = { term: 0, index: 0 };
   /** the durable index before a restart, until the member is checked again */
   durableBeforeRestart: LogIndex = 0;
-  /** the last entry that its state machine applied, if that is reported */
+  /** the last entry that the member's state machine applied; undefined if none was reported */
   appliedEntry: LogIndex | undefined;
   base: LogIndex;
   #baseTerm: Term;
@@ -47,7 +47,7 @@ export class MemberShadow {
     return this.#terms.at(-1) ?? this.#baseTerm;
   }
 
-  /** Returns the last index up to which the log is unchanged. */
+  /** Returns the index up to which the member's log is unchanged since the last check. */
   agreesTo(view: MemberView): LogIndex {
     let index = Math.min(this.lastIndex, view.lastIndex);
     while (index > this.base && view.termAt(index) !== this.#terms[index - this.base - 1]) index--;
@@ -57,7 +57,7 @@ export class MemberShadow {
   /** Drops all entries after `index`, and those that were compacted long ago. */
   keepTo(index: LogIndex, view: MemberView): void {
     const viewBase = view.firstIndex - 1;
-    // Start again if a snapshot has replaced the log, or if a crash has lost a snapshot that replaced it earlier.
+    // Forget all terms if a snapshot has replaced the log, or if such a snapshot was lost in a crash.
     if (viewBase > index || index < this.base) {
       this.base = viewBase;
       this.#baseTerm = view.termAt(viewBase) ?? 0;

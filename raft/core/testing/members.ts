@@ -1,7 +1,7 @@
 import type { NodeId } from '../types.ts';
 import type { MemberView } from './member-view.ts';
 
-/** The members of a group, copied because the sets of a view are live. */
+/** A copy of a Raft group's membership. A `MemberView` cannot be kept instead, because its sets change. */
 export type Members = Pick<MemberView, 'voters' | 'votersOutgoing' | 'learners'>;
 
 const noMembers: ReadonlySet<NodeId> = new Set();

@@ -14,14 +14,12 @@ type Command = (scenario: Scenario, call: Call) => void;
 
 const settleRoundsMax = 200;
 
-/**
- * Drives a group with text commands, and returns the members' actions for each command; see raft/testdata/README.md.
- */
+/** Drives a Raft group with text commands, and returns what the members do; see raft/testdata/README.md. */
 export class Scenario {
   readonly members = new Map<NodeId, TestMember>();
   network: Message[] = [];
   readonly isolated = new Set<NodeId>();
-  /** true if writes wait for the command `write` */
+  /** true if disk writes complete only when the scenario runs the command `write` */
   async = false;
   #out: string[] = [];
 
@@ -128,8 +126,8 @@ function memberConfig(options: Call['options'], randomValue: number): MemberConf
 
 /**
  * Creates the group.
- * With spare members it starts from a snapshot at index 1, because only a snapshot can tell them the initial
- * configuration.
+ * If there are spare members (which join later), it starts from a snapshot at index 1, because they can learn the
+ * initial configuration only from a snapshot.
  */
 function createGroup(scenario: Scenario, { options }: Call): void {
   const voters = list(options.get('voters'));
@@ -182,7 +180,7 @@ const matching = (scenario: Scenario, { options }: Call): Message[] =>
     (['from', 'to', 'type'] as const).every((key) => !options.has(key) || options.get(key) === message[key]),
   );
 
-/** Injects an append that a leader could legally send, which saves a long preparation. */
+/** Adds a hand-made message (by default an append) to the network, so that a scenario needs no long setup for it. */
 function inject(scenario: Scenario, { options }: Call): void {
   const [index = 0, logTerm = 0] = (options.get('after') ?? '').split('@').map(Number);
   const entries = list(options.get('entries')).map((text) => text.split('@').map(Number));

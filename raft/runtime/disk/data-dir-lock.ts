@@ -7,7 +7,7 @@ import { sleep } from '../../../base/clock.ts';
 import { systemRandom } from '../../../base/random.ts';
 import { DiskError } from './disk-error.ts';
 
-/** Another process, or another node of this process, uses the data directory. */
+/** Another process, or another Raft member in this process, uses the data directory. */
 export class DataDirLockedError extends Error {
   override name = 'DataDirLockedError';
   readonly pid: number;
@@ -42,8 +42,8 @@ const backoffMsMax = 60;
 const ownNonces = new Set<string>();
 
 /**
- * Claims the directory with a file, and holds it if no other running process has claimed it.
- * A name is never used twice, so any process may remove the claim of a dead one without a race:
+ * Writes a claim file into the directory, and holds the lock if no other running process has a claim. File names are
+ * never reused, so any process may remove a dead process's claim without a race:
  *
  *     A: claims, lists, sees only itself: holds        B: claims, lists, sees A: removes its own claim, gives up
  *
@@ -75,7 +75,7 @@ async function claim(dir: string): Promise<Claim> {
   try {
     await writeFile(join(dir, name), `process ${process.pid} uses this directory\n`, { flag: 'wx' });
   } catch (error) {
-    await withdraw(dir, mine); // a full disk may have created the file without its content
+    await withdraw(dir, mine); // on a full disk, the write may leave an empty file
     throw error;
   }
   return mine;
@@ -119,7 +119,7 @@ function isAlive({ pid, startTime, nonce }: Claim): boolean {
 }
 
 /**
- * Returns fields 3 and 22 of /proc/<pid>/stat (proc(5)). The start time distinguishes processes that reuse a pid.
+ * Reads the state and start time from /proc/<pid>/stat. The start time distinguishes processes that reuse a pid.
  * Undefined without /proc.
  */
 function statOf(pid: number): { state: string; startTime: string } | undefined {

@@ -4,8 +4,8 @@ import type { LeadershipHost } from './leadership-host.ts';
 type ApplyWatchHost = Pick<LeadershipHost, 'raw' | 'clock' | 'options' | 'applying'>;
 
 /**
- * A leader hands over after its state machine has been stuck for this many election timeouts. The limit is above the
- * delays that a full write buffer causes under load.
+ * A leader transfers leadership after its state machine has been stuck for this many election timeouts. This is longer
+ * than the delays that a full write buffer causes under load.
  */
 const stuckElections = 5;
 

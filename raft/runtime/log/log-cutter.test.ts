@@ -37,7 +37,7 @@ function make(t: Test, parts: Partial<CutterParts> = {}, bytes = 10): { window: 
   return { window, cutter };
 }
 
-void t.test('the log is kept while a snapshot is sent, and cut afterwards', (t) => {
+void t.test('entries that a follower needs after its snapshot are kept, and compacted later', (t) => {
   let needed = 30;
   const { window, cutter } = make(t, { neededFrom: () => needed });
   cutter.stateDurable(80);
@@ -48,7 +48,7 @@ void t.test('the log is kept while a snapshot is sent, and cut afterwards', (t) 
   t.end();
 });
 
-void t.test('nothing is cut while a snapshot is restored', (t) => {
+void t.test('the log is not compacted while a snapshot is being restored', (t) => {
   const { window, cutter } = make(t);
   cutter.pause();
   cutter.pause();

@@ -65,13 +65,13 @@ export class LogWindow implements LogStorage {
     this.#storage.compact(index);
   }
 
-  /** Restarts the log after a snapshot. */
+  /** Resets the log so that it begins after the snapshot. */
   reset(snapshot: SnapshotMeta): void {
     this.#storage.applySnapshot(snapshot);
     this.#bytes = this.#bytesOf(this.firstIndex(), this.lastIndex() + 1);
   }
 
-  /** Returns the index up to which to cut so that at most `bytesMax` remain, clamped to [low, high]. */
+  /** Returns the index up to which to compact so that at most `bytesMax` remain. It is clamped to [low, high]. */
   cutKeeping(bytesMax: number, low: LogIndex, high: LogIndex): LogIndex {
     let cut = this.lastIndex();
     for (let bytes = 0; cut > low; cut--) {

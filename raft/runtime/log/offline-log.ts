@@ -36,7 +36,7 @@ export const readOnlyDisk: Disk = {
     return {
       read: (...of) => handle.read(...of),
       close: () => handle.close(),
-      // report success, because opening a log rewrites its tail to make it durable
+      // writes must appear to succeed, because even opening a log writes: it rewrites the tail to make it durable
       writev: (buffers) => Promise.resolve({ bytesWritten: buffers.reduce((sum, { length }) => sum + length, 0) }),
       appendFile: nothing,
       truncate: nothing,

@@ -19,7 +19,7 @@ export interface Recovered {
   readonly snapshots: SnapshotStore;
   /** the state machine has applied entries up to here */
   readonly applied: LogIndex;
-  /** configuration changes after the log's mark that the machine has applied, but the core must still learn */
+  /** configuration changes after the snapshot mark that the state machine has applied, but the Raft core has not */
   readonly appliedChanges: readonly { index: LogIndex; change: ConfChange }[];
 }
 

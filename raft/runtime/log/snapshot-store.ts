@@ -57,7 +57,7 @@ export class SnapshotStore {
   }
 
   /**
-   * Stores an image; it is durable when the promise resolves. If reading `chunks` fails, it rethrows the error and
+   * Stores a snapshot; it is durable when the promise resolves. If reading `chunks` fails, it rethrows the error and
    * leaves no file behind.
    */
   async save(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<string> {
@@ -97,7 +97,7 @@ export class SnapshotStore {
     return { meta, chunks: (await readImage(this.#disk, file)).chunks };
   }
 
-  /** Deletes the files up to `durable`, because the state machine has their content on its own disk. */
+  /** Deletes the snapshots up to log index `durable`, whose content the state machine has already persisted itself. */
   async prune(durable: LogIndex): Promise<void> {
     for (const index of this.#stored) {
       if (index > durable) continue;

@@ -60,7 +60,7 @@ export class ToyGroup {
 
   async open(id: NodeId, change: Partial<RaftNodeOptions> = {}): Promise<ToyNode> {
     const dataDir = this.dataDir(id);
-    // a fixed port, because another process could take a port chosen by the kernel while the member is down
+    // not an ephemeral port: the kernel could give that to another process while the member is down
     const port = this.#ports.get(id) ?? (await freePort());
     const machine = new ToyMachine(dataDir);
     machine.duringRestore = this.duringRestore && (() => this.duringRestore!(id));
@@ -157,7 +157,7 @@ export class ToyGroup {
   }
 }
 
-/** A group that ends with the test. */
+/** Starts a group, and stops it when the test ends. */
 export async function startGroup(
   t: { teardown(fn: () => unknown): unknown },
   size: number,

@@ -58,7 +58,7 @@ export class ToyMachine implements StateMachine {
       if (index <= this.#state.index) throw new Error(`entry ${index} again, after ${this.#state.index}`);
       this.#state.index = index;
       const value = Buffer.from(data).toString();
-      // A client retries a proposal whose outcome it does not know, so equal values count as the same request.
+      // Skip duplicate values, because a client retries a proposal whose outcome it does not know.
       if (!this.#known.has(value)) this.#state.values.push(value);
       this.#known.add(value);
     }

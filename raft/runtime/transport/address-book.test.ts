@@ -5,7 +5,7 @@ const at = (id: string, ...urls: string[]) => ({ id, urls });
 const shown = (book: AddressBook): string[] =>
   [...book.peers.values()].map(({ id, urls }) => `${id}=${urls.join('+')}`);
 
-void t.test('AddressBook contains listed members and callers, but not this member', (t) => {
+void t.test('AddressBook contains listed members and peers that connected to us, but not this member', (t) => {
   const book = new AddressBook('a');
   book.list([at('a', 'http://a'), at('b', 'http://b')]);
   t.strictSame(shown(book), ['b=http://b']);

@@ -1,7 +1,7 @@
 import type { NodeId } from '../../core/types.ts';
 import type { PeerAddress } from '../types.ts';
 
-/** The limit of members that we know only because they called us. */
+/** The maximum number of members whose addresses we know only from their own connections to us. */
 const unlistedMax = 32;
 
 /**

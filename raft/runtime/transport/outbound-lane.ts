@@ -10,7 +10,7 @@ import { dialUrl } from './dial-url.ts';
 import { answerBytesMax, identityFields, messagesPath } from './peer-protocol.ts';
 import type { Identity, Lane } from './peer-protocol.ts';
 
-/** The limits of queues to a peer. Beyond them we drop messages, which Raft tolerates. */
+/** The maximum size of each send queue to a peer. We drop messages that do not fit, which Raft tolerates. */
 const queueBytesMax: Readonly<Record<Lane, number>> = { urgent: 1024 * 1024, bulk: 64 * 1024 * 1024 };
 const backoffMinMs = 20;
 const backoffMaxMs = 200;
@@ -33,14 +33,14 @@ export interface LaneOptions {
   readonly log: Log;
   readonly onUp: () => void;
   readonly onSent: (bytes: number) => void;
-  /** the peer ended an accepted stream and does not accept a new one; called again at each attempt */
+  /** called when an established stream broke and the peer accepts no new one, and again after each failed attempt */
   readonly onClosed: () => void;
   /** the peer says that this member was removed */
   readonly onRemoved: () => void;
 }
 
 /**
- * One stream to one peer that reconnects whenever it breaks.
+ * An outgoing stream to one peer. It reconnects whenever it breaks.
  * It never blocks: it drops messages that do not fit the queue.
  */
 export class OutboundLane {

@@ -92,7 +92,7 @@ const append = (from: string, to: string, index: number, size: number): Message 
   entries: [{ index: index + 1, term: 1, type: 'normal', data: Buffer.alloc(size, index) }],
 });
 
-void t.test('a member can answer a caller that is not in its list of peers', async (t) => {
+void t.test('a member can answer an incoming connection from outside its peer list', async (t) => {
   const url = `http://127.0.0.1:${await freePort()}`;
   const b = await start(t, 'b');
   const a = await start(t, 'a', { listenUrls: [url], own: { id: 'a', clusterId: 'c', urls: [url] } });
@@ -195,7 +195,7 @@ void t.test('a snapshot is sent to the peer’s reachable URL, even if that is n
   t.equal(b.seen.snapshots[0]?.bytes.toString(), 'image');
 });
 
-void t.test('a silent sender is dropped, so that another can send its snapshot', async (t) => {
+void t.test('a stalled snapshot transfer is aborted, so that another sender can try', async (t) => {
   const a = await start(t, 'a');
   const b = await start(t, 'b');
   const sockets: Socket[] = [];
@@ -227,7 +227,7 @@ void t.test('a silent sender is dropped, so that another can send its snapshot',
 });
 
 void t.test(
-  'a broken connection is reopened silently, and the peer is reported only if it refuses the new connection',
+  'a broken connection is reopened silently, and the peer is reported as closed only if reconnecting fails',
   async (t) => {
     const a = await start(t, 'a');
     const b = await start(t, 'b');

@@ -36,7 +36,7 @@ export interface TransportEvents {
   onPeerUp(peer: NodeId): void;
   /** the peer says that this member has been removed from the cluster */
   onRemoved?(peer: NodeId): void;
-  /** resolves when the image is durable; if it rejects, the error goes to the sending peer */
+  /** resolves when the snapshot is durable; if it rejects, the error goes to the sending peer */
   onSnapshot(offer: Message, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
@@ -52,7 +52,7 @@ export interface TransportOptions {
   readonly dropMessage: DropMessage | undefined;
   /** returns true for a removed member; we refuse its connections */
   readonly isRemoved?: ((id: NodeId) => boolean) | undefined;
-  /** further methods of the peer port */
+  /** additional gRPC methods to serve on the peer port */
   readonly methods?: readonly Method[] | undefined;
 }
 
@@ -96,7 +96,7 @@ export class Transport {
     return transport;
   }
 
-  /** in the order of `listenUrls` */
+  /** the listening ports, in the order of `listenUrls` */
   get ports(): readonly number[] {
     return this.#server?.ports ?? [];
   }
@@ -141,7 +141,7 @@ export class Transport {
     events.onUnreachable(message.to);
   }
 
-  /** Sends an image; resolves when it is durable at the peer. */
+  /** Sends a snapshot; resolves when it is durable at the peer. */
   async sendSnapshot(offer: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const peer = this.#peers.get(offer.to);
     const { own, tls, dropMessage } = this.#options;

@@ -23,7 +23,7 @@ import type { DiskFault, WalOptions } from './wal.ts';
 export interface OpenWalOptions {
   readonly dir: string;
   readonly metadata: WalMetadata;
-  /** the first state of a new log */
+  /** the initial state, used if a new log is created */
   readonly initial: { readonly mark: SnapshotMark; readonly hardState: HardState };
   readonly fsync: boolean;
   readonly segmentBytes?: number;

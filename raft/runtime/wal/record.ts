@@ -8,9 +8,9 @@ import { crc32c, flippedByte } from '../../../base/crypto/crc32c.ts';
  *
  * `check` covers the record's own header, so that a damaged length is not mistaken for a record that was cut off.
  * `unsyncedFrom` is the first offset that was not synced when the record was written: all records
- * before it were acknowledged. It distinguishes damage (a bad record that a later sync had covered) from a torn write
- * (the disk wrote parts of one unsynced batch in another order). `salt` keeps a log that was stored inside a value from
- * being read as records.
+ * before it were acknowledged. It distinguishes corruption (a later record shows that the bad one was synced) from a
+ * torn write (the disk wrote parts of one unsynced batch out of order). `salt` seeds the records' CRCs, so that a WAL
+ * file that a client stored as a value is not mistaken for records.
  */
 
 export const recordType = { metadata: 1, mark: 2, hardState: 3, entries: 4 } as const;

@@ -14,7 +14,7 @@ export interface WalState {
 }
 
 /**
- * Reads records in order and keeps the valid state. An entry replaces all earlier ones from its index on.
+ * Rebuilds the log from its records. An entry overwrites those with the same or a higher index. Example (index@term):
  *
  *     records            entries 1..4@1   mark(cut 2)   entries 4..5@2
  *     result             3@1 4@2 5@2, after logStart 2
@@ -28,8 +28,8 @@ export class WalReplay {
   #base: LogIndex;
 
   /**
-   * `firstIndex` is the first index of the oldest segment. Earlier entries were compacted; `finish` checks that the
-   * log's last mark agrees
+   * `firstIndex` is the first index of the oldest segment. Earlier entries must have been compacted; `finish` checks
+   * that against the last snapshot mark
    */
   constructor(expected: WalMetadata, firstIndex: LogIndex) {
     this.#expected = expected;

@@ -39,7 +39,7 @@ export function scanSegment(
   return { end: at, fault: undefined };
 }
 
-/** The end of the records in a valid last segment, for tests that damage them. */
+/** Returns the offset at which the records of a valid last segment end. Tests use it to damage records. */
 export const recordsEnd = (file: string, bytes: Buffer): number =>
   scanSegment(file, bytes, decodeSegmentHeader(bytes)?.salt ?? 0, true, () => undefined).end;
 
@@ -52,11 +52,11 @@ export const faultText: Readonly<Record<RecordFault, string>> = {
 };
 
 /**
- * Throws unless the bad record at `at` is torn, that is, a crash interrupted its write. Then the file ends inside the
- * record, or one of its sectors was never written and reads as zeros. Later records of the same unsynced write may
- * follow it, because disks reorder writes. A record of a later write cannot follow a torn one, because a write begins
- * only after the previous one was synced. Zeros may also be real data: if a single flipped bit explains the fault, it
- * is not a torn write.
+ * Throws unless the bad record at `at` is torn, that is, a crash interrupted its write. After such a crash, the file
+ * ends inside the record, or one of its sectors was never written and reads as zeros. Later records of the same
+ * unsynced write may follow it, because disks reorder writes. A record of a later write cannot follow a torn one,
+ * because a write begins only after the previous one was synced. Zeros may also be real data: if a single flipped bit
+ * explains the fault, it is not a torn write.
  */
 function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number, fault: RecordFault): void {
   const next = nextRecord(bytes, at + 1, salt);

@@ -1,6 +1,6 @@
 import type { EventQueue } from '../event-queue.ts';
 
-/** Runs events until the promise has settled, for tests of single parts without a simulator. */
+/** Runs the queue's events until the promise settles. For tests of one component, without a whole simulator. */
 export async function settle<T>(queue: EventQueue, promise: Promise<T>): Promise<T> {
   const state = { settled: false };
   const noted = promise.finally(() => (state.settled = true));
@@ -12,7 +12,7 @@ export async function settle<T>(queue: EventQueue, promise: Promise<T>): Promise
   return noted;
 }
 
-/** Runs the action in a macro task, in which promises can be drained: see microtasks.ts. */
+/** Runs the action in a new macrotask, because `drainMicrotasks` does not work inside a promise job. */
 export const inMacroTask = <T>(action: () => T): Promise<T> =>
   new Promise((resolve, reject) => {
     setImmediate(() => {

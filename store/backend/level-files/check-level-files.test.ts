@@ -57,7 +57,7 @@ void t.test(
   },
 );
 
-void t.test('a log that ends inside a record is torn, but damage before intact records is an error', async (t) => {
+void t.test('a cut-off last record counts as a torn write, but damage before intact records is a fault', async (t) => {
   const database = await makeDatabase(t);
   const file = join(
     database,

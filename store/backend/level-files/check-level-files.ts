@@ -14,13 +14,13 @@ export interface LevelFilesReport {
   readonly files: number;
   readonly bytes: number;
   readonly faults: readonly FileFault[];
-  /** logs that end within a record, for example after a crash. LevelDB reads them up to that point */
+  /** logs that end in the middle of a record, for example after a crash. LevelDB reads them up to that point */
   readonly torn: readonly FileFault[];
 }
 
 /**
- * Checks all checksums in the files of a LevelDB database. It does not use LevelDB, because opening changes the files,
- * and LevelDB silently drops damaged records of a log. Reads one file at a time.
+ * Checks all checksums in the files of a LevelDB database. It does not use LevelDB, because opening the database
+ * changes the files, and LevelDB silently drops damaged records of a log. Reads one file at a time.
  */
 export function checkLevelFiles(directory: string): LevelFilesReport {
   const { manifests, tables } = filesInUse(directory);

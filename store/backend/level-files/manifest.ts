@@ -16,7 +16,7 @@ export const tableFile = (database: string, number: number): string =>
 
 /**
  * Finds the manifest and the tables that a closed database uses. A crash can leave other, half-written ones, which
- * LevelDB deletes when it opens. Missing files are left out: LevelDB reports them.
+ * LevelDB deletes when it opens. Missing files are left out, because LevelDB itself reports them.
  */
 export function filesInUse(database: string): { manifests: string[]; tables: string[] } {
   const current = join(database, 'CURRENT');

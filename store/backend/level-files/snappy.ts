@@ -1,5 +1,5 @@
 const bytesMax = 256 * 1024 * 1024;
-/** up to this size, a loop copies bytes faster than a call */
+/** up to this size, a loop copies bytes faster than `Buffer.copy` */
 const loopBytesMax = 32;
 const literal = 0;
 const shortCopy = 1;

@@ -13,7 +13,7 @@ export interface AuthorizerOptions {
   readonly state: () => StoreState;
   readonly tokens: TokenProvider;
   readonly passwords: Passwords;
-  /** callers without a token are identified by their client certificate */
+  /** if true, callers without a token are identified by the common name of their client certificate */
   readonly trustCommonName: boolean;
 }
 
@@ -24,8 +24,8 @@ const gatewayField = 'grpcgateway-accept';
 const bearer = 'Bearer ';
 
 /**
- * Identifies callers and checks their permissions. Use it only while authentication is enabled: read
- * `enabled` first, so that calls cost nothing without authentication.
+ * Identifies callers and checks their permissions. Check `enabled` before calling its methods, so that requests have no
+ * overhead while authentication is off.
  */
 export class Authorizer {
   readonly #options: AuthorizerOptions;
@@ -72,7 +72,7 @@ export class Authorizer {
     else if (who === undefined) throw new AuthError('user-empty');
   }
 
-  /** Adds the caller to a command, because permissions are checked when it is applied. */
+  /** Adds the caller's identity to a command, because permissions are checked when the command is applied. */
   async signed(call: Caller, command: LooseCommand, needs?: 'user'): Promise<LooseCommand> {
     const who = await this.who(call);
     if (who === undefined && needs === 'user') throw new AuthError('user-empty');

@@ -94,8 +94,8 @@ export async function readJwtOptions(given: ReadonlyMap<string, string>, clock: 
 }
 
 /**
- * `--auth-token=jwt,…`: signed tokens with the user, the revision of users and roles, and the expiry. Any member
- * with the key can check them without storing them. Each change of users or roles invalidates all tokens.
+ * `--auth-token=jwt,…`: signed tokens with the user, the auth revision, and the expiry. Any member with the key can
+ * verify a token, so tokens are not stored. Each change of users or roles invalidates all tokens.
  */
 export class JwtTokens implements TokenProvider {
   readonly #options: JwtOptions;

@@ -12,7 +12,7 @@ export interface PasswordHasher {
 export const bcryptCost = { min: 4, max: 31, default: 10 } as const;
 const passwordBytesMax = 72;
 
-/** each hash blocks a thread of the pool for tens of milliseconds, and disk writes need that pool too */
+/** the limit of concurrent hashes: each blocks a libuv thread for tens of ms, and disk writes need those threads too */
 const workingMax = 2;
 const waitingMax = 1024;
 

@@ -22,53 +22,50 @@ async function saveTo(file: string, url: string): Promise<string> {
   return file;
 }
 
-void t.test(
-  'restoring a snapshot of three members into three new ones gives a new cluster with the same content',
-  async (t) => {
-    const cluster = await TestCluster.start(3);
-    const client = new TestClient(cluster.clientUrl(0));
-    t.teardown(async () => {
-      client.close();
-      await cluster.stop();
-    });
-    await fill(client);
-    const { hash, clusterId } = (await cluster.settled())[0]!;
-    const before = await contentOf(client);
-    const file = await saveTo(join(dirname(cluster.optionsOf(0).dataDir), 'backup.db'), cluster.clientUrl(0));
+void t.test('restoring one snapshot into three new members gives a new cluster with the same content', async (t) => {
+  const cluster = await TestCluster.start(3);
+  const client = new TestClient(cluster.clientUrl(0));
+  t.teardown(async () => {
+    client.close();
+    await cluster.stop();
+  });
+  await fill(client);
+  const { hash, clusterId } = (await cluster.settled())[0]!;
+  const before = await contentOf(client);
+  const file = await saveTo(join(dirname(cluster.optionsOf(0).dataDir), 'backup.db'), cluster.clientUrl(0));
 
-    const backup = await BackupFile.open(file);
-    t.hasStrict(backup.status(), { revision: 27, totalKey: 9, version: '3.6.0' });
-    t.equal(backup.compactRevision(), 22);
-    backup.close();
+  const backup = await BackupFile.open(file);
+  t.hasStrict(backup.status(), { revision: 27, totalKey: 9, version: '3.6.0' });
+  t.equal(backup.compactRevision(), 22);
+  backup.close();
 
-    const { options, remove } = await reserveOptions(3);
-    const restored: Restored[] = [];
-    for (const one of options)
-      restored.push(await restoreBackup({ file, dataDir: one.dataDir, bootstrap: bootstrapOf(one) }));
-    t.equal(new Set(restored.map((r) => r.clusterId)).size, 1);
-    t.not(restored[0]!.clusterId, clusterId);
-    t.match(restored[0], { revision: 27, compactRevision: 22, leases: 2 });
-    const members = await Promise.all(options.map((one) => startEtcdMember(one)));
-    const clients = options.map((one) => new TestClient(one.listenClientUrls[0]!));
-    t.teardown(async () => {
-      for (const one of clients) one.close();
-      await Promise.all(members.map((member) => member.stop()));
-      await remove();
-    });
-    for (const one of clients) t.strictSame(await contentOf(one), before);
-    t.strictSame(
-      members.map((member) => member.describe().hash),
-      [hash, hash, hash],
-    );
-    await clients[0]!.call('KV/Put', { key: bytes('after'), value: bytes('1') });
-    t.equal((await rangeAt(clients[2]!)).header?.revision, 28, 'revisions continue from the backup');
-    const watch = clients[1]!.watch();
-    watch.send({ createRequest: { key: zero, rangeEnd: zero, startRevision: 22 } });
-    t.match(await watch.next(), { created: true });
-    t.match((await watch.next()).events[0], { type: 1, kv: { modRevision: 22 } }, 'the history is restored too');
-    watch.cancel();
-  },
-);
+  const { options, remove } = await reserveOptions(3);
+  const restored: Restored[] = [];
+  for (const one of options)
+    restored.push(await restoreBackup({ file, dataDir: one.dataDir, bootstrap: bootstrapOf(one) }));
+  t.equal(new Set(restored.map((r) => r.clusterId)).size, 1);
+  t.not(restored[0]!.clusterId, clusterId);
+  t.match(restored[0], { revision: 27, compactRevision: 22, leases: 2 });
+  const members = await Promise.all(options.map((one) => startEtcdMember(one)));
+  const clients = options.map((one) => new TestClient(one.listenClientUrls[0]!));
+  t.teardown(async () => {
+    for (const one of clients) one.close();
+    await Promise.all(members.map((member) => member.stop()));
+    await remove();
+  });
+  for (const one of clients) t.strictSame(await contentOf(one), before);
+  t.strictSame(
+    members.map((member) => member.describe().hash),
+    [hash, hash, hash],
+  );
+  await clients[0]!.call('KV/Put', { key: bytes('after'), value: bytes('1') });
+  t.equal((await rangeAt(clients[2]!)).header?.revision, 28, 'revisions continue from the backup');
+  const watch = clients[1]!.watch();
+  watch.send({ createRequest: { key: zero, rangeEnd: zero, startRevision: 22 } });
+  t.match(await watch.next(), { created: true });
+  t.match((await watch.next()).events[0], { type: 1, kv: { modRevision: 22 } }, 'the history is restored too');
+  watch.cancel();
+});
 
 void t.test('a restore with bumpRevision raises the revision, and compacts all earlier revisions', async (t) => {
   const cluster = await TestCluster.start(1);
@@ -139,7 +136,7 @@ void t.test('a member stops with a message if all its peers belong to another cl
   );
 });
 
-void t.test('a damaged backup is refused with its name and offset, and leaves nothing behind', async (t) => {
+void t.test('restoring a damaged backup fails with the file name and offset, and leaves no files', async (t) => {
   const cluster = await TestCluster.start(1);
   const client = new TestClient(cluster.clientUrl(0));
   const { options, remove } = await reserveOptions(1);

@@ -25,7 +25,7 @@ void t.test('a member catches up by a snapshot, and serves a watch from the rest
   await writer.call('KV/Compact', { revision: 100 });
   await eventually('both logs are compacted', () => left.every((member) => member.status().snapshotIndex > 250));
   const term = left[0]!.status().term;
-  // the last entry is now a new leader's empty one, which the store never receives
+  // change the leader, so that the log ends with a new leader's empty entry, which is never applied to the store
   await left.find((member) => member.status().role === 'leader')!.transferLeadership();
   await eventually('another member is the leader', () =>
     left.some((member) => {

@@ -63,7 +63,7 @@ export function httpEndpoints(context: MemberContext, gateway?: HttpHandler): Ht
     const moved = redirect(request);
     if (moved !== undefined) return moved;
     const { name, rest, query } = pathOf(request);
-    // /v3beta/ is an older name
+    // /v3beta/ is an older name for /v3/
     if (gateway !== undefined && rest.length > 0 && (name === 'v3' || name === 'v3beta')) {
       return gateway(name === 'v3' ? request : renamed(request, `/v3/${rest.join('/')}`));
     }

@@ -15,7 +15,7 @@ const logTimeoutMs = 5000;
 
 /**
  * Waits for pending log writes.
- * etcd's health checks detect a stuck log, because its reads wait for the log. Our reads do not, so we wait here.
+ * Unlike in etcd, reads do not wait for the Raft log here, so a read alone would not detect a stuck disk.
  */
 async function logWritten({ node, clock }: MemberContext): Promise<void> {
   const deadlineMs = clock.monotonicMs() + logTimeoutMs;

@@ -22,7 +22,7 @@ export class CorruptionCheck {
   readonly #context: MemberContext;
   #checking = false;
   #checkedCompaction = -1;
-  /** the number of passes since the start that compared all members */
+  /** how many checks since this member's start have compared all members */
   #wholePasses = 0;
 
   constructor(context: MemberContext) {

@@ -47,7 +47,7 @@ const alarmsOf = async (client: TestClient): Promise<string[]> =>
     ({ memberID, alarm }) => `${memberID.toString(16).padStart(16, '0')}/${alarm}`,
   );
 
-void t.test('a member with a changed store refuses to start', async (t) => {
+void t.test('a member with corrupted data refuses to start', async (t) => {
   const { cluster } = await startCluster(t, quiet);
   const id = cluster.members[2]!.id;
   await cluster.stopMember(2);

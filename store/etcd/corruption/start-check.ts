@@ -34,8 +34,8 @@ async function ask(callPeer: CallPeer, urls: readonly string[], request: HashReq
 }
 
 /**
- * Before a member serves clients, its data must equal that of its peers at the same revision. Peers that do not answer
- * or cannot compare do not count. A member that differs from some peers starts only if a majority agrees with it.
+ * Before a member serves clients, its data must equal that of its peers at the same revision. Peers that return no
+ * comparable hash are ignored. A member that differs from some peers starts only if a majority agrees with it.
  */
 export async function checkAtStart(parts: StartCheckParts): Promise<void> {
   const { options, memberId, clusterId, state, callPeer } = parts;

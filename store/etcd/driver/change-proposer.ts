@@ -79,7 +79,7 @@ export class ChangeProposer {
     });
   }
 
-  /** Call it for each applied change. Resolves the change if this member proposed it, and retries the pending ones. */
+  /** Call it for each applied change. Resolves its `submit` if this member proposed it, and retries the others. */
   applied({ session, sequence }: Pick<ProposedChange, 'session' | 'sequence'>): void {
     if (session === this.#session) this.#settle(sequence, (pending) => pending.resolve());
     if (this.#pending.size > 0) this.#options.clock.soon(() => this.#repeat());

@@ -107,7 +107,7 @@ void t.test('a lease expires or is renewed, never both', async (t) => {
   t.equal(fixture.revoked.length, 1);
   t.equal(await lessor.renew(1n), undefined, 'a revocation may be in the log, so the renewal must go through the log');
   lessor.started({ ...leases.get(1n)!, renewals: 1 });
-  t.equal(await lessor.renew(1n), 5, 'a renewal in the log preceded the revocation');
+  t.equal(await lessor.renew(1n), 5, 'a renewal was applied before the revocation, so the lease lives on');
 });
 
 void t.test('a new leader resets the TTL of every lease', async (t) => {

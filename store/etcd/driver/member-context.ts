@@ -28,7 +28,7 @@ export interface MemberLimits {
 export interface MemberContext {
   readonly memberId: bigint;
   readonly clusterId: bigint;
-  /** only in a restored cluster: the cluster id that the flags yield. `clusterId` is the id that the restore created */
+  /** only in a restored cluster: the cluster id derived from the flags. `clusterId` is the new id from the restore */
   readonly restoredFor: string | undefined;
   readonly node: RaftNode;
   readonly machine: StoreMachine;
@@ -48,7 +48,7 @@ export interface MemberContext {
   readonly log: Log;
   /** true if this process has raised NOSPACE because of its quota, and has not cleared that alarm yet */
   readonly space: { raisedHere: boolean };
-  /** the space on disk, measured periodically */
+  /** the disk space that the store uses, measured periodically */
   readonly diskBytes: () => number;
 }
 

@@ -8,7 +8,7 @@ import { TestClock } from '../testing/test-clock.ts';
 function make() {
   const clock = new TestClock();
   const proposed: { sequence: number; commands: number }[] = [];
-  /** simulates that the latest proposal of this entry has reached the log */
+  /** identifies the latest proposal with this sequence number, as it would appear in the log */
   const arrived = (sequence: number) => ({ sequence, proposal: numbers.get(sequence) ?? 0 });
   const numbers = new Map<number, number>();
   const node = {
@@ -108,7 +108,7 @@ void t.test('a leader with a slow disk does not retry requests that are in its l
   await waiting;
 });
 
-void t.test('an overtaken request counts as lost and is retried, but a slow one is not', async (t) => {
+void t.test('a request is retried as lost if a later one is applied first, but not if it is just slow', async (t) => {
   const { proposer, proposed, clock, arrived } = make();
   const answers: Promise<string>[] = [];
   for (let i = 0; i < 5; i++) {

@@ -3,7 +3,7 @@ import { type RaftNode, RaftUnavailableError } from '../../../raft/runtime/types
 import { etcdError, toGrpcError } from '../state-machine/errors.ts';
 
 const retryPauseMs = 50;
-/** the time before we retry a request, because it may be lost with its leader */
+/** the timeout of one attempt; we then retry, because the request is lost if the leader fails */
 const attemptMs = 2000;
 
 /** errors after which a read can be retried */
@@ -29,7 +29,7 @@ export class ReadBarrier {
     return this.at(() => {});
   }
 
-  /** Runs `read` at the read point. Reads that share a read point cost only one promise each. */
+  /** Runs `read` at the read point. Not an async method, so that each read allocates only one promise. */
   at<T>(read: () => T | Promise<T>): Promise<T> {
     return this.#node
       .readBarrier(Math.min(attemptMs, this.#timeoutMs))
@@ -37,7 +37,7 @@ export class ReadBarrier {
   }
 
   async #retry(first: unknown): Promise<void> {
-    // estimate the first attempt's duration, so that reads need not check the clock. Only a timeout takes long
+    // reads skip the clock for speed, so estimate the first attempt's duration: `attemptMs` for a timeout, else 0
     const usedMs = first instanceof RaftUnavailableError && first.kind === 'timeout' ? attemptMs : 0;
     const deadlineMs = this.#clock.monotonicMs() + this.#timeoutMs - usedMs;
     for (let error = first; ;) {

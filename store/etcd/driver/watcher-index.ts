@@ -13,7 +13,7 @@ function isPrefix({ start, end, single }: KeyRange): boolean {
   return end === start.slice(0, last) + String.fromCharCode(start.charCodeAt(last) + 1);
 }
 
-/** Packs a prefix's length and last byte into one number, which rules out most keys without a map lookup. */
+/** Packs a prefix's length and last byte into one number. Comparing it rules out most keys without a map lookup. */
 const shapeOf = (name: KeyName, length = name.length): number => length * 256 + name.charCodeAt(length - 1);
 
 function addTo<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
@@ -29,7 +29,7 @@ function deleteFrom<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {
 }
 
 /**
- * Finds the watchers of a key: one lookup for the key itself, and one for each watched prefix that may fit.
+ * Finds the watchers of a key: one lookup for the key itself, and one for each prefix shape that matches.
  * Other ranges are rare, so it scans them linearly.
  */
 export class WatcherIndex<W extends Ranged> {

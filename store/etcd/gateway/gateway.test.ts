@@ -60,7 +60,7 @@ function overHttp2(path: string): Exchange {
   return { request: stream, response: Promise.resolve(stream), destroy: () => session.destroy() };
 }
 
-/** grpc-js does not serve plain HTTP/2 */
+/** Used with the grpc-js server, which serves only gRPC over HTTP/2. */
 function overHttp1(path: string): Exchange {
   const request = httpRequest(`${url}${path}`, { method: 'POST', agent: false });
   request.on('error', () => {});
@@ -100,7 +100,7 @@ class Conversation {
   }
 }
 
-void t.test('a watch stream answers requests between events', async (t) => {
+void t.test('a watch stream accepts further requests while it delivers events', async (t) => {
   const conversation = new Conversation('watch');
   conversation.send({ create_request: { key: base64('w') } });
   t.match(await conversation.next(), { result: { created: true } });
@@ -134,7 +134,7 @@ void t.test('a stream reports a failed request in the HTTP status or in a line o
   conversation.close();
 });
 
-void t.test('a disconnect and grpc-timeout end a call', async (t) => {
+void t.test('a call ends when its client disconnects or its grpc-timeout passes', async (t) => {
   await post('lock/lock', { name: base64('g') });
   const request = httpRequest(`${url}/v3/lock/lock`, { method: 'POST', agent: false });
   request.on('error', () => {});
@@ -155,7 +155,7 @@ void t.test('a disconnect and grpc-timeout end a call', async (t) => {
 
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
-/** the bytes in buffers that are not garbage */
+/** Returns the memory that buffers use after a garbage collection. */
 function externalBytes(): number {
   collect();
   return process.memoryUsage().external;
@@ -237,7 +237,7 @@ void t.test('with --enable-grpc-gateway=false, the gateway’s paths answer 404'
 
 for (const trustCommonName of [true, false]) {
   void t.test(
-    `a certificate does not identify the gateway’s user: --client-cert-auth=${trustCommonName}`,
+    `the gateway does not authenticate users by client certificate: --client-cert-auth=${trustCommonName}`,
     async (t) => {
       const authority = await TestCa.make('CN=a');
       const other = await TestCluster.start(1, {

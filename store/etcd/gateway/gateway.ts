@@ -30,7 +30,7 @@ export interface GatewayOptions {
 const jsonOverhead = 2;
 const headers = { 'content-type': 'application/json', 'grpc-metadata-content-type': 'application/grpc' };
 
-/** A method with JSON messages. */
+/** Wraps a gRPC method, and converts its messages from and to JSON. */
 class Route {
   readonly method: Method;
   readonly #options: GatewayOptions;
@@ -143,7 +143,7 @@ async function* watched(requests: AsyncIterable<unknown>, onFault: () => void): 
 
 /**
  * Writes each message as a line `{"result":…}`.
- * A later error is a line `{"error":…}`; an error before the first message is the whole response.
+ * An error after the first message becomes a line `{"error":…}`. An error before it becomes an HTTP error response.
  */
 async function streamAnswer(
   route: Route,

@@ -1,6 +1,6 @@
 /**
- * The paths of etcd's JSON gateway, all with POST, and their methods, from the `google.api.http` options in etcd's
- * protos. https://etcd.io/docs/latest/dev-guide/api_grpc_gateway/
+ * Maps the POST paths of etcd's JSON gateway to gRPC methods, following the `google.api.http` options in etcd's protos.
+ * https://etcd.io/docs/latest/dev-guide/api_grpc_gateway/
  */
 const kv = {
   range: 'Range',

@@ -14,7 +14,7 @@ export interface AutoCompactorOptions {
 }
 
 const hourMs = 3_600_000;
-/** the number of checks per period, which is the precision of the retention */
+/** how many times the revision is recorded between two compactions; a higher number makes the retention more precise */
 const checksPerPeriod = 10;
 const revisionEveryMs = 5 * 60_000;
 

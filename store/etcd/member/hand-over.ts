@@ -9,14 +9,14 @@ export interface HandOverOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly electionMs: number;
-  /** the number of waiting commands of this member's clients */
+  /** returns the number of commands for which this member's clients still await a response */
   readonly pendingCommands: () => number;
 }
 
 /**
- * Before a leader stops, it tells the best follower to take over, which avoids an election timeout. It keeps running
- * until its own clients have their responses, but for at most half an election timeout. If the transfer fails, for
- * example because all members are stopping, it just stops.
+ * Before a leader stops, it transfers leadership to the most up-to-date follower, which avoids an election timeout. It
+ * keeps running until its own clients have their responses, but for at most half an election timeout. If the transfer
+ * fails, for example because all members are stopping, it just stops.
  */
 export async function handOverBeforeStop(node: RaftNode, options: HandOverOptions): Promise<void> {
   const { clock, log, electionMs, pendingCommands } = options;

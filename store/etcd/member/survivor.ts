@@ -21,12 +21,12 @@ export interface Survivor {
   readonly log: OfflineLog;
   /** the last entry that the member knows to be committed; at most `log.lastIndex` */
   readonly commit: number;
-  /** the store's revision after the entries up to `commit`; `lastRevision` is the one after the whole log */
+  /** the store's revision after applying the log up to `commit`; `lastRevision` is that after applying all of it */
   readonly commitRevision: number;
   readonly lastRevision: number;
-  /** the configuration at the end of the log */
+  /** the Raft membership at the end of the log */
   readonly confState: ConfState;
-  /** the configuration at `commit`, with which the member would start */
+  /** the Raft membership at `commit`, with which the member would start */
   readonly commitConfState: ConfState;
   readonly members: ReadonlyMap<string, MemberRecord>;
   /** ids of former members */
@@ -55,7 +55,7 @@ async function readStore(dataDir: string): Promise<{ identity: Identity; state: 
 }
 
 /**
- * Reads all data of a stopped member. Rejects with the reason if it is damaged, in use or not a member's.
+ * Reads all data of a stopped member. Rejects if the directory is damaged, is in use, or holds no member.
  * It writes nothing, apart from the side effects of opening the store.
  */
 export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor> {
@@ -92,7 +92,7 @@ export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor>
 
 /**
  * Returns the survivor with the latest term and then the longest log.
- * It has everything that any of them knows to be committed.
+ * Its log has every entry that any survivor knows to be committed.
  */
 export function bestSurvivor(survivors: readonly Survivor[]): Survivor | undefined {
   return [...survivors].sort(

@@ -30,7 +30,7 @@ const optionsOf = (place: number, more: Partial<EtcdMemberOptions> = {}): EtcdMe
 });
 
 /**
- * The data directories of three members, as the commands of a local cluster leave them. Members start through the real
+ * Models three members' data directories, and how the `kuorum` commands change them. Members start through the real
  * identifyMember and answer joining members as in a real cluster. There is no Raft log: this class tracks the
  * membership itself.
  */
@@ -108,7 +108,7 @@ class Folders {
     this.#clock.advance(1000); // ids are derived from the time in seconds
     const id = newMemberId([peerUrls[place]!], this.#clock.nowMs());
     applyChange(this.#state, { kind: 'add', id, peerUrls: [peerUrls[place]!] });
-    // if it is killed before it has caught up, the next start joins again with the data of the first start
+    // a member that is killed before it has caught up joins again, with the data that its first start left
     const starts = 1 + this.#random.below(2);
     for (let i = 0; i < starts; i++)
       this.#identities[place] = await this.#start(place, { initialClusterState: 'vacant' });

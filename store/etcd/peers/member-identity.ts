@@ -39,7 +39,7 @@ export interface IdentityParts {
   readonly callPeer: CallPeer | undefined;
   readonly holdPorts?: HoldPorts | undefined;
   readonly clock: Clock;
-  /** without it, peer URLs are equal only if their strings are */
+  /** if absent, peer URLs are compared as plain strings */
   readonly addresses?: PeerAddresses;
 }
 
@@ -85,8 +85,8 @@ export const knownIdsOf = ({ members, removed }: KnownMembers): KnownIds => new 
 /**
  * True if the data belongs to the cluster that the flags describe.
  *
- * Kuorum 0.1.0 did not tell joining members that a cluster was restored. We recognize such a cluster by its members:
- * it knows every member id that the flags yield. No other cluster does, because ids depend on peer URLs and the token.
+ * Kuorum 0.1.0 did not tell joining members that a cluster was restored. We recognize such a cluster because it knows
+ * all member ids derived from the flags. No other cluster does: ids depend on peer URLs and the token.
  */
 export function isOfCluster(
   { clusterId, restoredFor, joined }: Identity,
@@ -123,12 +123,12 @@ async function checkFound(
   }
   throw new Error(
     `${options.dataDir} holds data of cluster ${found.clusterId}, and the flags describe cluster ${bootstrap.clusterId}: ` +
-      'use the data directory of this cluster, an empty one, the initial cluster that it was made with, ' +
+      'use the right data directory or an empty one, the --initial-cluster that the data was created with, ' +
       'or --initial-cluster-state existing if the membership has changed since then',
   );
 }
 
-/** Refuses the data of another member, by the peer URLs in the store. */
+/** Throws if the data directory belongs to another member, judging by the peer URLs in the store. */
 export function checkOwner(
   options: BootstrapOptions & Pick<EtcdMemberOptions, 'dataDir' | 'initialClusterState'>,
   { memberId }: Pick<MemberIdentity, 'memberId'>,

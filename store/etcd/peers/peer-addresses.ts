@@ -23,7 +23,7 @@ type PeerUrls = readonly string[];
 
 const sorted = (urls: PeerUrls): string => [...urls].sort().join();
 
-/** The flags that a member compares with its cluster. */
+/** The flags that a member checks against the cluster's member list. */
 export type DescribedMembers = Pick<EtcdMemberOptions, 'name' | 'initialCluster' | 'initialAdvertisePeerUrls'>;
 
 export class PeerAddresses {

@@ -15,7 +15,7 @@ t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 const secure = (urls: readonly string[]): string[] => urls.map((url) => url.replace('http:', 'https:'));
 
-/** Three members over TLS whose certificates are in one folder. */
+/** Prepares three members with peer TLS. They all read the same certificate files. */
 async function setUp(t: { teardown(fn: () => unknown): unknown }, allowed: TlsAllowed = {}) {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-peer-tls-'));
   const write = async (authority: TestCa, name: string, trusted = authority.cert): Promise<void> => {
@@ -66,11 +66,11 @@ void t.test('running and starting members connect with certificates from a new C
   await start(2);
   await eventually('another write succeeds', () => put('2'));
   // do not write while waiting, because followers would always be one revision behind
-  await eventually('it has joined again', () => revisionOf(2) === revisionOf(0));
+  await eventually('the restarted member has caught up', () => revisionOf(2) === revisionOf(0));
   t.ok(revisionOf(2)! > 2);
 });
 
-void t.test('a peer with another common name in its certificate is refused', async (t) => {
+void t.test('a peer is refused if the common name in its certificate is not allowed', async (t) => {
   const authority = await TestCa.make('CN=ca');
   const { write, start, put, revisionOf } = await setUp(t, { commonNames: ['peer'] });
   await write(authority, 'peer');

@@ -19,8 +19,8 @@ async function clusterAt(urls: readonly string[], callPeer: CallPeer): Promise<s
 }
 
 /**
- * Returns the cluster IDs of the peers that belong to another cluster, if this member and the remaining peers are too
- * few for a quorum. Otherwise the list is empty.
+ * Returns the cluster IDs of the peers that belong to another cluster. Returns an empty list if this member and its
+ * other peers can still form a quorum.
  */
 async function foreignClusterIds(
   { node, machine, clusterId }: MemberContext,
@@ -35,10 +35,10 @@ async function foreignClusterIds(
 }
 
 /**
- * A member's data from before a restore still matches its flags, but the restored peers refuse the member, so it would
- * wait forever for a leader. Until there is a leader, this function asks the peers for their cluster ID. It fails the
- * member if too few of them share its ID to form a quorum. A new member without data keeps waiting, because its peers
- * may be replaced next. Returns a function that stops the checks.
+ * Fails the member if so many peers have another cluster ID that it cannot reach a quorum. That happens if the peers
+ * were restored from a backup and this member was not: it starts normally, but they refuse it, so it would wait
+ * forever. A new member without data keeps waiting, because its peers may be replaced next. The checks repeat until
+ * there is a leader, or until the returned function is called.
  */
 export function failOnClusterIdMismatch(
   context: MemberContext,

@@ -57,7 +57,7 @@ async function inSlices(
     }
     return new EncodedMessage(Buffer.concat(parts));
   } catch (error) {
-    // the revision was compacted, or a snapshot was restored between two slices. If the request names no revision, read
+    // between two slices, the revision was compacted or a snapshot was restored. If the request names no revision, read
     // the whole range again in one step
     if (!(error instanceof MvccError) || request.revision > 0) throw error;
     return withHeader(context, context.machine.state.mvcc.range(request));

@@ -21,7 +21,7 @@ import type { AuthCommand } from '../state-machine/auth-command.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';
 
-/** The maximum number of attempts if users or roles change during an authentication. */
+/** An authentication is retried if users or roles change meanwhile, up to this many attempts. */
 const authenticateTriesMax = 16;
 
 /** Returns the auth revision at which the password was checked. Throws if it is wrong. */

@@ -15,8 +15,8 @@ t.teardown(async () => {
 
 void t.test('every unary method of the protos is served', async (t) => {
   for (const [path, { kind }] of etcd.methods) {
-    // streams and Campaign have their own tests; a Campaign with an empty name would wait for the
-    // Lock with the empty name
+    // streams and Campaign have their own tests. Here Campaign would block on the lock that this loop's Lock call
+    // holds, because both use the empty name
     if (kind !== 'unary' || path.endsWith('/Campaign')) continue;
     const outcome = await client.raw(path).then(
       () => '',
@@ -26,7 +26,7 @@ void t.test('every unary method of the protos is served', async (t) => {
   }
 });
 
-void t.test('Health reports the whole server, and Watch announces a stop', async (t) => {
+void t.test('Health reports only on the server as a whole, and Health.Watch reports a shutdown', async (t) => {
   const check = (service: string): Promise<HealthCheckResponse> =>
     client.call('/grpc.health.v1.Health/Check', { service });
   t.strictSame(await check(''), { status: 1 });
@@ -48,7 +48,7 @@ void t.test('Health reports the whole server, and Watch announces a stop', async
   await stopped;
 });
 
-void t.test('RangeStream sends chunks of one revision, and header, more and count last', async (t) => {
+void t.test('RangeStream sends chunks of one revision; the last has `header`, `more` and `count`', async (t) => {
   const keys = 100;
   for (let i = 0; i < keys; i++) {
     await client.call('KV/Put', { key: bytes(`s/${String(i).padStart(3, '0')}`), value: new Uint8Array(40_000) });

@@ -16,7 +16,7 @@ import { type MemberContext, headerOf } from '../driver/member-context.ts';
 import { unary } from './service.ts';
 import { readUrl } from './urls.ts';
 
-/** A learner can be promoted once it has this share of the leader's log. */
+/** A learner can be promoted once it has this fraction of the leader's log. */
 const readyShare = 0.9;
 const retryPauseMs = 100;
 
@@ -51,8 +51,8 @@ function faultOf({ node, machine, membership }: MemberContext, change: MemberCha
 
 /**
  * Refuses a change that is unsafe in the cluster's newest state. Reading that state needs a quorum. If no quorum
- * answers within half an election timeout, this member's own state is enough to refuse the change, because a refusal is
- * more helpful than a timeout.
+ * answers within half an election timeout, and the change is unsafe in this member's own state, it is refused anyway,
+ * because a refusal is more helpful than a timeout.
  */
 async function checkSafeNow(context: MemberContext, wanted: MemberChange): Promise<void> {
   const fresh = context.barrier.wait();
@@ -89,7 +89,7 @@ function checkReady({ node }: MemberContext, id: string): void {
   if (learner.match < leaderMatch * readyShare) throw etcdError('learner-not-ready');
 }
 
-/** Promotes a learner on the leader. Other members throw 'not-leader'. */
+/** Promotes a learner if this member is the leader. Otherwise it throws 'not-leader'. */
 export async function promoteHere(context: MemberContext, id: string): Promise<void> {
   if (context.node.status().role !== 'leader') throw etcdError('not-leader');
   await context.barrier.wait();
@@ -100,7 +100,7 @@ export async function promoteHere(context: MemberContext, id: string): Promise<v
 const isNotLeader = (error: unknown): boolean =>
   error instanceof GrpcError && error.message === etcdError('not-leader').message;
 
-/** Asks the current leader, because only the leader knows how much log a learner has. */
+/** Promotes a learner through the current leader, because only the leader knows whether the learner has caught up. */
 async function promote(context: MemberContext, id: string): Promise<Member[]> {
   const deadlineMs = context.clock.monotonicMs() + context.membership.options.timeoutMs;
   for (;;) {

@@ -22,7 +22,7 @@ const describeChange = ({ atMs, ...change }: LeaderRecord): LeaderChangeDescript
   at: rfc3339(atMs),
 });
 
-/** A member's own view for `kuorum status`. Ids are 16 hex digits. */
+/** What a member reports about itself for `kuorum status`. Ids are 16 hex digits. */
 export interface MemberDescription {
   readonly id: string;
   readonly name: string;
@@ -50,7 +50,7 @@ export interface MemberDescription {
   readonly fsyncMaxMs: number;
   readonly leaderChanges: number;
   readonly lastLeaderChange: LeaderChangeDescription | null;
-  /** the latest changes, oldest first; `leader` is '' if it was lost */
+  /** the latest changes, oldest first; `leader` is '' in an entry for the loss of a leader */
   readonly recentLeaderChanges: readonly LeaderChangeDescription[];
   /** the number of leader changes by reason */
   readonly leaderChangesByReason: Readonly<Record<string, number>>;
@@ -135,7 +135,7 @@ const jsonCodec = {
   decode: (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString()),
 };
 
-/** The response's message is the JSON text. */
+/** The gRPC method Describe. Its response is encoded as JSON, not protobuf. */
 export const describeMethods = (context: MemberContext): Method[] => [
   {
     path: '/kuorum.Member/Describe',

@@ -21,13 +21,13 @@ async function lock(
     const header = await waitForTurn({ calls, hub: context.hub }, place, expired, call);
     return { header, key: place.key };
   } catch (error) {
-    // delete our key, because others would wait for it
+    // delete our key, or it would block later waiters
     await whileHeld(calls, place, {}, call).catch(() => {});
     throw error;
   }
 }
 
-/** v3lockpb.Lock: the member runs the mutex steps of etcd's client library. */
+/** v3lockpb.Lock: the server runs the mutex algorithm of etcd's client library for the caller. */
 export const lockMethods = (context: MemberContext, calls: LocalCalls): Method[] => [
   unary(context, '/v3lockpb.Lock/Lock', (request: LockRequest, call) => lock(context, calls, request, call)),
   unary(context, '/v3lockpb.Lock/Unlock', async ({ key }: UnlockRequest, call) => {

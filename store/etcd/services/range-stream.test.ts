@@ -10,7 +10,7 @@ const codec = etcd.codec<RangeRequest>('etcdserverpb.RangeRequest');
 const keys = 100;
 
 for (const revision of [0, -1, keys + 1]) {
-  void t.test(`a stream of revision ${revision} does not see writes between its chunks`, async (t) => {
+  void t.test(`a range stream at revision ${revision} does not see writes made between its chunks`, async (t) => {
     const mvcc = new MvccStore(noSink);
     for (let i = 0; i < keys; i++) mvcc.put({ key: bytes(`k${i}`), value: bytes('v') });
     const all = { key: bytes('k'), rangeEnd: bytes('l') };

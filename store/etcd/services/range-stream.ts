@@ -62,7 +62,7 @@ export function* chunksOf(
 
 /**
  * Streams a range in chunks, all read at one revision: the requested one, or else the current one at the start. Only
- * the last chunk has header, `more` and `count`. A slow client costs no memory.
+ * the last chunk has `header`, `more` and `count`. Chunks do not pile up for a slow client.
  */
 export async function rangeStream(
   context: MemberContext,

@@ -4,7 +4,7 @@ import { etcd } from '../state-machine/command.ts';
 import { etcdError, toGrpcError } from '../state-machine/errors.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
-/** True if the client requires a member with a leader. */
+/** True if the client wants the call to fail when this member has no leader. */
 export const needsLeader = (call: { metadata(name: string): string | undefined }): boolean =>
   call.metadata('hasleader') === 'true';
 
@@ -53,8 +53,8 @@ function rethrown(error: unknown): never {
 }
 
 /**
- * Defines a unary method. `complete` post-processes the response of a handler that returns a promise. This avoids an
- * extra promise per call.
+ * Defines a unary method. `complete` post-processes the response of a handler that returns a promise. That saves the
+ * handler an extra `then` per call.
  */
 export function unary<Req, Res>(
   context: MemberContext,

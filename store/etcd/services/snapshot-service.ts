@@ -44,9 +44,9 @@ async function sendBlobs(stream: Stream, blobs: AsyncIterable<Uint8Array>, total
 }
 
 /**
- * Sends a consistent copy of the store as a bbolt file, followed by its SHA-256, like etcd. It reads the content
- * from the backend twice, in small pieces and at the client's pace.
- * So it needs little memory and does not block other work.
+ * Sends a consistent copy of the store as a bbolt file, followed by its SHA-256, like etcd. It reads the backend twice
+ * in small pieces: first to plan the file, then to send it at the client's pace. So it needs little memory and does not
+ * block other work.
  */
 async function sendSnapshot(context: MemberContext, stream: Stream): Promise<void> {
   const { machine, node, log } = context;

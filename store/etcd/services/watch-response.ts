@@ -51,7 +51,7 @@ export class WatchResponseEncoder {
     return new EncodedMessage(all);
   }
 
-  /** Reuses the last encoded header if revision and term are equal, because a member's other fields never change. */
+  /** Reuses the last encoded header if revision and term are equal, because its cluster and member ids never change. */
   #headerBytes(header: ResponseHeader): Uint8Array {
     const { revision, raftTerm } = header;
     const known = this.#header;

@@ -7,7 +7,7 @@ import type { StoreState } from './store-state.ts';
 import type { AuthCommand, Authenticate } from './auth-command.ts';
 import type { AuthEvent } from './apply-context.ts';
 
-/** The result of an applied authentication. */
+/** The result of applying an Authenticate command. */
 export interface Authenticated {
   readonly token: string;
   readonly authRevision: number;
@@ -77,8 +77,8 @@ export function applyAuth(context: ApplyContext, command: AuthCommand): object {
 }
 
 /**
- * Checks if the user in a command still has the permission, because permissions may have changed since the command was
- * proposed. Call it only while authentication is enabled. Commands that members propose themselves have no user.
+ * Throws unless the command's user is still allowed to run it, because permissions may have changed since the command
+ * was proposed. Call it only while authentication is enabled. Commands that members propose themselves have no user.
  */
 export function checkAccess({ auth, mvcc }: StoreState, command: SignedCommand): void {
   const access = new Access(auth, mvcc.leases, { user: command.user, revision: command.authRevision });

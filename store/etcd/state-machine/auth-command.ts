@@ -1,4 +1,4 @@
-/** The log's commands for etcd's Auth service; see command.ts. */
+/** The Raft log commands for etcd's Auth service; see command.ts. */
 import type {
   AuthRoleGrantPermissionRequest,
   AuthRoleRevokePermissionRequest,
@@ -41,8 +41,8 @@ message Authenticate {
 export interface Authenticate {
   name: string;
   /**
-   * a random string from the member that got the request. With the entry's index, it forms the token; '' without simple
-   * tokens
+   * a random string from the member that got the request. A simple token consists of this string and the log entry's
+   * index. '' if simple tokens are not used
    */
   token: string;
   /** the auth revision at which the password was checked. The check is valid only for this revision */

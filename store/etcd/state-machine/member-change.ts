@@ -18,7 +18,7 @@ export interface MemberChange {
   readonly learner?: boolean;
 }
 
-/** A change with an identity, so that a repeated proposal is appended once. */
+/** A change identified by `session` and `sequence`, so that a retried proposal is appended only once. */
 export interface ProposedChange extends MemberChange {
   /** 16 hex digits */
   readonly session: string;
@@ -58,7 +58,7 @@ const votersOf = (state: Members): number => state.members.size - learnersOf(sta
 /** Returns the reason to refuse the change, in etcd's order of checks; undefined if it is allowed. */
 export function changeFault(state: Members, change: MemberChange, maxLearners: number): EtcdErrorName | undefined {
   const { kind, id } = change;
-  // a removed id is never reused; etcd gives the same answer
+  // the id of a removed member cannot be reused; etcd returns the same error
   if (state.removed.has(id)) return 'member-not-found';
   const known = state.members.get(id);
   if (kind === 'add') {
@@ -79,7 +79,7 @@ const newMember = ({ peerUrls = [], learner }: MemberChange): MemberRecord => ({
   ...(learner === true && { learner }),
 });
 
-/** Applies an admitted change. */
+/** Applies a change that `changeFault` has allowed. */
 export function applyChange({ members, removed }: Members, change: MemberChange): void {
   const { kind, id, peerUrls } = change;
   const known = members.get(id);

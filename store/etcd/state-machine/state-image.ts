@@ -2,9 +2,9 @@ import type { BackendEntry } from '../../backend/backend.ts';
 import { indexKey, jsonValue, parseJson } from './records.ts';
 
 /**
- * Sets the applied index in an image (a snapshot's records) to `index`, so that it replaces the log up to there. The
- * image's own index may be lower, if the last entries had no effect on the store (such as a new leader's empty entry).
- * If it is higher, this throws before the image ends, so that nothing is replaced.
+ * Sets the applied index in an image (a snapshot's records) to `index`, so that the image replaces the log up to there.
+ * The image's own index may be lower, if the last entries had no effect on the store (such as a new leader's empty
+ * entry). If it is higher, this throws before the image ends, so the restore fails and the old state remains.
  */
 export async function* imageAsOf(
   index: number,
@@ -19,7 +19,7 @@ export async function* imageAsOf(
   yield [{ key: indexKey, value: jsonValue(index) }];
 }
 
-/** Calls `close` at the end, even if the reader never starts. A generator's `finally` would not run then. */
+/** Calls `close` when the iteration ends. Unlike a generator's `finally`, this works even if no chunk was read. */
 export function closingAfter(image: AsyncIterable<Uint8Array>, close: () => Promise<void>): AsyncIterable<Uint8Array> {
   async function* chunks(): AsyncGenerator<Uint8Array, void, undefined> {
     try {

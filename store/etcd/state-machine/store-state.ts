@@ -14,7 +14,7 @@ export interface StoreState {
   readonly sessions: Sessions;
   /** by id, 16 hex digits */
   readonly members: Map<string, MemberRecord>;
-  /** ids of former members; they never come back */
+  /** ids of removed members, which can never rejoin */
   readonly removed: Set<string>;
   /** `<member id>/<alarm>` */
   readonly alarms: Set<string>;
@@ -27,7 +27,7 @@ export interface MetaRecord {
   readonly compactRevision: number;
 }
 
-/** the key ranges of all records except values. These records are few, and must be loaded before the values */
+/** the backend's ranges for everything except MVCC values. They are small, and must be loaded before the values */
 const smallRanges = [{ lt: recordRange.gte }, { gte: recordRange.lt }];
 
 /** Loads a backend into memory. The backend must not change meanwhile. */
@@ -64,7 +64,7 @@ export async function loadState(backend: Pick<Backend, 'entries' | 'scan'>, sink
   const load: VisitEntry = (key, value) => {
     if (key[0] === recordRange.gte[0]) mvcc.loadRecord(parseRecord(key, value));
   };
-  // nearly all entries are values, and the backend reads everything faster than a range
+  // scan the whole backend: nearly all entries are values, and a full scan is faster than a range read
   await (backend.scan?.(load) ?? visitEntries(backend, load));
   mvcc.endLoad();
   return { mvcc, sessions, members, removed, alarms, auth, appliedIndex: index };

@@ -1,4 +1,4 @@
-/** For tests: members in this process, with their own ports and temporary folders. */
+/** Runs store members in the test's process, with their own ports and temporary folders. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** For tests of the membership. */
+/** Helpers for tests of membership changes. */
 import { eventually } from '../../../testing/eventually.ts';
 import type { Member } from '../../../wire/proto/etcd-types.ts';
 import { idToBigint } from '../options/member-ids.ts';

@@ -28,7 +28,7 @@ export async function* snapshotResponses(url: string, metadata = {}): AsyncGener
   }
 }
 
-/** Returns the whole file after a check of its hash. */
+/** Downloads the whole snapshot file, checks its hash, and returns the file. */
 export async function takeSnapshot(url: string, metadata = {}): Promise<Buffer> {
   const blobs: Uint8Array[] = [];
   for await (const { blob, remainingBytes } of snapshotResponses(url, metadata)) {

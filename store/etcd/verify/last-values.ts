@@ -7,12 +7,12 @@ import type { Write } from './write-effects.ts';
 interface LastValue {
   /** The store must have one of these values, unless the key was deleted or never written. */
   readonly possible: readonly Uint8Array[];
-  /** the entry that definitely wrote the only possible value */
+  /** the index of the log entry that wrote the value, if the value is known for certain */
   readonly certainIndex: number | undefined;
 }
 
 export interface ValueComparison {
-  /** keys whose value comes from the log */
+  /** the keys whose stored value matches a write in the log */
   readonly keys: ReadonlySet<KeyName>;
   readonly faults: readonly string[];
 }

@@ -37,7 +37,7 @@ class Member {
   };
   readonly #state = loadState(this.backend, this.#sink);
 
-  /** `session` is that of the member that received the request */
+  /** Appends and applies a command. `session` identifies the member that received the request. */
   async do(command: LooseCommand, session = 7n): Promise<void> {
     const sequence = this.entries.length + 2;
     const proposal = sequence + (this.#repeats.get(session) ?? 0);
@@ -140,7 +140,7 @@ void t.test('log against store: deletions, ranges, nested transactions and lease
   t.match((await member.compare(6)).faults, [{ what: /^"b", which entry 10 of the log puts, has another value/ }]);
 });
 
-void t.test('log against store: a repeated transaction without an effect is not a fault', async (t) => {
+void t.test('log against store: a repeated transaction that writes nothing is not a fault', async (t) => {
   const member = new Member();
   await member.do(update('a', 'same', 0));
   await member.do({ put: put('b', 'other') });
@@ -198,7 +198,7 @@ async function randomStep(random: Random, member: Member): Promise<void> {
   return member.do({ txn: randomTxn(random, 2) }, session);
 }
 
-void t.test('log against store: random writes pass wherever the log is truncated, and damage is found', async (t) => {
+void t.test('log against store: at any truncation point, intact data passes and damage is found', async (t) => {
   const wrong: string[] = [];
   let damaged = 0;
   let found = 0;
@@ -218,7 +218,7 @@ void t.test('log against store: random writes pass wherever the log is truncated
     else if (isSure) wrong.push(`seed ${seed}, cut ${cut}: the damage was missed`);
   }
   t.strictSame(wrong, []);
-  t.ok(found > damaged * 0.9, `${found} of ${damaged}: the rest had too few entries to compare`);
+  t.ok(found > damaged * 0.9, `damage found in ${found} of ${damaged} runs; the rest had too few entries to compare`);
 });
 
 void t.test(

@@ -25,8 +25,8 @@ function sweep(mvcc: MvccStore): void {
 }
 
 /**
- * True if the log has all entries from the start. This is possible even after a snapshot, because the log keeps entries
- * for slow followers.
+ * True if the log has all entries from index 1 on. This is possible even after a snapshot, because the log keeps
+ * entries for slow followers.
  */
 const isComplete = ({ mark }: OfflineLog, { joined, restoredFor }: Identity): boolean =>
   mark.kind !== 'reset' && mark.logStart.index <= 1 && joined === undefined && restoredFor === undefined;
@@ -71,7 +71,7 @@ async function compareAll(directory: string, stored: StoreState, applied: readon
   };
 }
 
-/** Compares each revision since the compaction, and the remaining older values. */
+/** For an incomplete log: compares each revision since the compaction, and the older values that survived it. */
 function compareSome(directory: string, stored: StoreState, applied: readonly Entry[]): Comparison {
   const faults = new Faults();
   const add = (what: string): void => faults.add({ file: directory, what });
@@ -101,9 +101,9 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
 }
 
 /**
- * Compares the log with the store for the entries in both. If the log is complete, it replays everything; otherwise it
- * checks the effects of the remaining entries. Then it applies the rest of the log to `stored`, in memory. `directory`
- * is the store's directory, for messages.
+ * Checks the store against the log entries that it has applied. If the log is complete, it replays everything;
+ * otherwise it checks the effects of the remaining entries. Then it applies the rest of the log to `stored`, in memory.
+ * `directory` is the store's directory, for messages.
  */
 export async function compareLogAndStore(
   directory: string,

@@ -15,8 +15,8 @@ interface LastValue {
 const printable = (key: Uint8Array): string => JSON.stringify(Buffer.from(key).toString('latin1'));
 
 /**
- * Checks that the records of values are consistent: no gap between revisions since the compaction, each key's
- * versions without gaps, nothing newer than the store's revision, only existing leases.
+ * Checks the store's key-value records. Revisions since the last compaction and each key's versions must have no gaps.
+ * No record may be newer than the store's revision, and each key's lease must exist.
  */
 export class RecordCheck {
   readonly #directory: string;
@@ -36,7 +36,7 @@ export class RecordCheck {
     return this.#records;
   }
 
-  /** Adds a record. Records must come in the order of their keys. */
+  /** Adds a record. Records must come in the order of their backend keys, that is, by revision. */
   add(key: Uint8Array, value: Uint8Array): void {
     this.#records++;
     if (key.length !== keyBytes) {
@@ -76,7 +76,7 @@ export class RecordCheck {
     const { compactRevision } = this.#meta;
     if (modRevision !== revision) this.#fault(`the record of revision ${revision} has mod revision ${modRevision}`);
     if (key.length === 0) this.#fault(`the record of revision ${revision} has no key`);
-    // up to the compaction, only some records remain.
+    // look for gaps only after the compaction revision, because compaction removes earlier records.
     // At the compaction revision itself, etcd may have dropped a deletion
     if (revision > compactRevision) {
       const from = Math.max(this.#revision, compactRevision, 1);
@@ -99,7 +99,7 @@ export class RecordCheck {
     }
     const goesOn = before !== undefined && before.version > 0;
     if (goesOn ? version !== before.version + 1 : modRevision > this.#meta.compactRevision && version !== 1) {
-      fault(`is version ${version}, after ${before?.version ?? 0}`);
+      fault(`has version ${version}, but its previous version is ${before?.version ?? 0}`);
     }
     const created = goesOn ? before.createRevision : version === 1 ? modRevision : createRevision;
     if (createRevision !== created || createRevision > modRevision)

@@ -37,8 +37,8 @@ function linkOrCopy(from: string, to: string, link: boolean): void {
 }
 
 /**
- * Makes a copy of the store that we can open, because opening changes the files.
- * Tables never change, so the copy links them.
+ * Copies the store, because opening a LevelDB database modifies its files. Table files never change, so they are
+ * hard-linked instead of copied.
  */
 export function copyStore(store: string): StoreCopy {
   const directory = makeTempDir(store);

@@ -11,13 +11,13 @@ export interface Write {
   /** the lease that is revoked, which deletes its keys */
   readonly endsLease?: bigint;
   /**
-   * True if the write was definitely applied. The store may have refused other writes for reasons
-   * that are not in the log.
+   * True if the write was definitely applied. If false, the store may have refused it for a reason that the log does
+   * not show.
    */
   readonly certain: boolean;
   /**
-   * True if the entry was certainly not proposed before. Otherwise a copy from before the log's start may have been
-   * applied, and this copy ignored. That is rare, because entries are retried only after the loss of a leader.
+   * True if the entry is certainly not a retry. If false, the store may have applied the original before the log's
+   * start, and ignored this duplicate. That is rare, because entries are retried only after the loss of a leader.
    */
   readonly isFirstCopy: boolean;
 }
@@ -33,7 +33,7 @@ const namesExpected = (expected: readonly Expected[]): string =>
 
 const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
 
-/** Keys deleted by the next revision, if that revision revokes the lease. */
+/** Returns the keys that `revision + 1` deletes, if it only deletes keys of this lease. Otherwise returns none. */
 function attachedTo(mvcc: MvccStore, lease: bigint, revision: number): readonly Expected[] {
   const changes = mvcc.changesAt(revision + 1);
   const all = changes.every(({ type, event }) => {

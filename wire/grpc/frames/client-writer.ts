@@ -5,7 +5,7 @@ import { MessageWriter } from './message-writer.ts';
 
 const noBytes = Buffer.alloc(0);
 
-/** Writes the requests of calls. */
+/** Writes a client's gRPC requests as HTTP/2 frames. */
 export class ClientWriter extends MessageWriter<ClientCall> {
   constructor(socket: Socket, soon: (action: () => void) => void) {
     super(socket, soon);

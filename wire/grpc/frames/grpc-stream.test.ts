@@ -33,7 +33,7 @@ function open(test: Test, url: string) {
   return { stream, seen };
 }
 
-void t.test('messages of all sizes pass in both directions, in order and within the windows', async (t) => {
+void t.test('messages of all sizes pass in both directions, in order and with flow control', async (t) => {
   const url = await serve(t, async (stream) => {
     for await (const message of stream.requests) {
       stream.send(message);

@@ -30,7 +30,7 @@ export interface GrpcStreamEvents {
   onEnd(code: GrpcCode, message: string): void;
 }
 
-/** The client's half of one bidirectional call on its own connection, which it monitors with pings. */
+/** The client side of one bidirectional gRPC call. It has a dedicated connection, and monitors it with pings. */
 export class GrpcStream {
   readonly #events: GrpcStreamEvents;
   readonly #connection: ClientConnection;
@@ -54,12 +54,12 @@ export class GrpcStream {
     this.#stopKeepAlive = systemClock.every(checkEveryMs, () => keepAlive.look(systemClock.monotonicMs()));
   }
 
-  /** the bytes of messages that wait for the peer or the socket */
+  /** the number of unsent bytes, which wait for the peer's flow control window or for the socket */
   get queuedBytes(): number {
     return this.#call.outboundBytes;
   }
 
-  /** Sends a message, whose bytes must not change. If it returns false, wait for `onDrain`. */
+  /** Sends a message. Do not change its bytes afterwards. If this returns false, wait for `onDrain`. */
   send(message: Uint8Array): boolean {
     if (this.#hasEnded) return true;
     this.#connection.send(this.#call, message, false);

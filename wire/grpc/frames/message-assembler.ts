@@ -12,7 +12,7 @@ const decompressors = lookupTable<(bytes: Buffer, options: { maxOutputLength: nu
   deflate: inflateSync,
 });
 
-/** Returns the message if a frame holds exactly one, uncompressed, as most do. */
+/** Returns the message if the frame holds exactly one uncompressed message, as most frames do. */
 export function wholeMessage(data: Buffer): Buffer | undefined {
   const length = data.length - prefixBytes;
   return length >= 0 && data[0] === 0 && data.readUInt32BE(1) === length ? data.subarray(prefixBytes) : undefined;
@@ -20,7 +20,7 @@ export function wholeMessage(data: Buffer): Buffer | undefined {
 
 /** Joins the content of a call's DATA frames into messages. */
 export interface RequestAssembler {
-  /** the bytes of an incomplete message */
+  /** the number of buffered bytes of an incomplete message */
   readonly pendingBytes: number;
   /** Calls `take` for each complete message. Throws GrpcError if one is too large or cannot be decompressed. */
   add(data: Buffer, take: (message: Buffer) => void): void;
@@ -28,7 +28,7 @@ export interface RequestAssembler {
   end(): boolean;
 }
 
-/** For plain HTTP: passes the parts on unchanged. */
+/** For plain HTTP: passes each chunk of the body on unchanged. */
 export class PartsAssembler implements RequestAssembler {
   readonly pendingBytes = 0;
 

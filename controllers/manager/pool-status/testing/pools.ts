@@ -1,4 +1,4 @@
-/** Pools of devices of all kinds, with claims, rules and requests, for tests of the pool status. */
+/** Test data for the pool status: varied device pools, with claims, taint rules and ResourcePoolStatusRequests. */
 import type { Device, DeviceTaintRule, ResourceClaim, ResourceSlice } from '../../../../api/types/resource-v1.ts';
 import type { ResourcePoolStatusRequest } from '../../../../api/types/resource-v1alpha3.ts';
 

@@ -1,6 +1,6 @@
 import { loadProto, type ProtoMethod } from '../../../../wire/proto/load.ts';
 
-/** The node's part of the Container Storage Interface, csi.v1, and the registration of drivers. */
+/** The Node service of the Container Storage Interface (csi.v1), and the kubelet's plugin registration service. */
 const csi = loadProto(`
 syntax = "proto3";
 package csi.v1;
@@ -127,7 +127,7 @@ export interface NodeInfo {
   readonly accessibleTopology?: { readonly segments: StringMap };
 }
 
-/** The requests and answers of methods by name. */
+/** The request and response type of each method. */
 export interface CsiCalls {
   '/csi.v1.Node/NodeStageVolume': [VolumeRequest, Nothing];
   '/csi.v1.Node/NodeUnstageVolume': [{ volumeId: string; stagingTargetPath: string }, Nothing];

@@ -40,8 +40,8 @@ export interface ClaimedVolume {
 }
 
 /**
- * The content of a file beside the mount, from which a restarted kubelet learns how to unmount the volume. The field
- * names are those of Kubernetes.
+ * The content of vol_data.json, which lies beside the mount and tells a restarted kubelet how to unmount the volume.
+ * The field names are those of Kubernetes.
  */
 interface VolumeData {
   readonly driverName: string;
@@ -203,7 +203,7 @@ export class CsiVolumes {
       socket,
       driver,
       capabilities,
-      // these paths are below the kubelet's folders, which drivers that run in pods can see
+      // both paths are inside the kubelet's folders, because a driver that runs in a pod can see those
       targetPath: isBlock
         ? join(devices, 'publish', name, pod.metadata?.uid ?? '')
         : join(podVolumes(podDir), name, 'mount'),
@@ -287,7 +287,7 @@ export class CsiVolumes {
     );
   }
 
-  /** Unmounts all volumes of a pod. Rejects while a driver does not answer, so that no mount is forgotten. */
+  /** Unmounts all volumes of a pod. Rejects if a driver does not answer, so that the caller can retry. */
   async unpublishAll(podDir: string): Promise<void> {
     const folder = podVolumes(podDir);
     for (const name of await readdir(folder).catch(() => [])) {
@@ -306,7 +306,7 @@ export class CsiVolumes {
     const { targetPath = join(folder, 'mount') } = data;
     await csiCall(socket, '/csi.v1.Node/NodeUnpublishVolume', { volumeId, targetPath });
     await rm(join(folder, dataFile));
-    if (dirname(targetPath) !== folder) await rmdir(dirname(targetPath)).catch(() => {}); // other pods may use the device's folder
+    if (dirname(targetPath) !== folder) await rmdir(dirname(targetPath)).catch(() => {}); // fails if other pods use it
     const name = uniqueVolumeName(driverName, volumeId);
     if ((await this.#recorded()).has(name)) return;
     if (stagingTargetPath !== '') {
@@ -321,7 +321,7 @@ export class CsiVolumes {
     this.#inUse.delete(name); // the next heartbeat reports the change
   }
 
-  /** Returns the unique names of the volumes of all pods of this node. */
+  /** Returns the unique names of all volumes that have a vol_data.json in a pod's folder. */
   async #recorded(): Promise<Set<string>> {
     const all = join(this.#options.dataDir, 'pods');
     const names = new Set<string>();
