@@ -1,14 +1,15 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { withSource } from './mount-source.ts';
 
 const unwritable = '/proc/kuorum/modules';
 
-void t.test('withSource creates a missing folder', async (t) => {
-  const folder = t.testdir();
-  const hostPath = join(folder, 'a', 'b');
-  t.equal((await withSource({ hostPath, containerPath: '/x' }, 0, folder)).hostPath, hostPath);
+void t.test('withSource creates a missing folder, and resolves the symlinks in its path', async (t) => {
+  const folder = realpathSync(t.testdir({ real: {}, link: t.fixture('symlink', 'real') }));
+  const mount = { hostPath: join(folder, 'link', 'a', 'b'), containerPath: '/x' };
+  const hostPath = join(folder, 'real', 'a', 'b');
+  t.equal((await withSource(mount, 0, folder)).hostPath, hostPath);
   t.ok(existsSync(hostPath));
 });
 

@@ -16,7 +16,7 @@ export async function withSource(mount: Mount, index: number, folder: string): P
   const found = await realpath(mount.hostPath).catch(async (error: unknown) => {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     const made = await makeFolder(mount.hostPath).catch((cause: unknown) => cause);
-    if (!(made instanceof Error)) return mount.hostPath;
+    if (!(made instanceof Error)) return realpath(mount.hostPath);
     if (mount.readonly !== true) {
       throw new Error(`${mount.hostPath} does not exist, and this node cannot make it: ${messageOf(made)}`, {
         cause: made,
