@@ -33,7 +33,7 @@ void t.test('ChangeGate refuses writes that are based on the state before a rest
   const written = version + 1; // the Lease stands in for the writes of a restore
   t.equal((await admin.request('DELETE', `${changeGatePath}?resourceVersion=${written}`)).status, 200);
   const { value } = await bookmark;
-  t.equal(value?.type, 'BOOKMARK', 'watches without events learn the version, too');
+  t.equal(value?.type, 'BOOKMARK', 'an idle watch gets a bookmark after the restore');
   t.ok(Number(value?.object.metadata?.resourceVersion) >= written);
   t.equal(await create('open'), 201);
   const path = `/api/v1/secrets?watch=true&allowWatchBookmarks=true&resourceVersion=${version - 1}`;
@@ -44,7 +44,7 @@ void t.test('ChangeGate refuses writes that are based on the state before a rest
     if ((await create('late', written - 1)) !== 409) t.fail('a write based on the old state was not refused');
     event = await Promise.race([announced, sleep(20)]);
   } while (event === undefined && Date.now() < untilMs);
-  t.equal(event?.value?.type, 'BOOKMARK', 'a watch that begins after the restore learns the version, too');
+  t.equal(event?.value?.type, 'BOOKMARK', 'a watch that begins after the restore gets a bookmark, too');
   stopped.abort();
   t.equal(await create('current', written), 201);
 

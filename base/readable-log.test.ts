@@ -18,7 +18,7 @@ void t.test('readableLine puts the time, the level, the part and the message fir
   t.end();
 });
 
-void t.test('readableLine passes on lines that are not log records, and escapes terminal codes', (t) => {
+void t.test('readableLine leaves non-log lines unchanged, and escapes terminal codes in log records', (t) => {
   for (const other of ['kuorum: no\n', '12\n', '{"a":1}\n', '']) t.equal(readableLine(other, true), other);
   const hostile = '\u001b[2Jgone\u202e';
   const shown = readableLine(line({ msg: hostile, path: hostile, error: `a\n${hostile}` }), false);

@@ -9,7 +9,7 @@ import type { Check, Entry } from './report/run-result.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { until } from './waits.ts';
 
-/** A load or an expectation. It runs concurrently with the faults, and checks their effect. */
+/** A part of a chaos run: a load or an expectation. It runs concurrently with the faults, and checks their effect. */
 export interface Part {
   afterFault?(record: FaultRecord): Promise<void>;
   /** called when all faults are healed, unless the run was interrupted */

@@ -41,7 +41,7 @@ for (const [name, shape] of Object.entries(shapes)) {
     for (let seed = 1; seed <= 1000 && wrong < 3; seed++) {
       const random = seededRandom(seed);
       let history = randomHistory(random, shape);
-      // drop the times of the revisions, because the linearizability search does not use them
+      // drop the revisions' timestamps, because the linearizability search does not use them
       history = { ...history, revisions: history.revisions?.map(({ revision, events }) => ({ revision, events })) };
       for (let n = 1 + random.below(2); n > 0; n--) history = mutateRandomOperation(random, history);
       const found = checkHistory(history, { searchOperationsMax: 0 }).violations;

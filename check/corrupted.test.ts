@@ -24,7 +24,7 @@ for (const [name, change] of Object.entries(wrongAnswers)) {
       t.fail(`seed ${seed}: operation ${broken.id} was changed, nothing was found`);
     }
     t.ok(corrupted > 20, `${corrupted} histories were changed`);
-    t.equal(named, corrupted, 'the changed operation is named');
+    t.equal(named, corrupted, 'the violation names the changed operation');
     t.end();
   });
 }
@@ -36,7 +36,7 @@ const changedAt = (watch: Watch, i: number, response: Partial<WatchResponse>): W
 });
 
 /**
- * Corruptions of a watch with several responses. The last response stays, so that an omitted one leaves a visible gap.
+ * Ways to corrupt a watch. None omits the last response, because that would leave no visible gap.
  */
 const watchChanges: Readonly<Record<string, (watch: Watch, place: number) => Watch>> = {
   'a response left out': (watch, place) => ({ ...watch, responses: watch.responses.filter((_, i) => i !== place) }),

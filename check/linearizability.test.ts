@@ -9,7 +9,7 @@ interface RegisterOp {
   readonly write?: number;
   readonly read?: number;
 }
-/** Registers that start at 0, several in one state. */
+/** A model whose state holds several registers. Each starts at 0. */
 const registers: Model<ReadonlyMap<Key, number>, RegisterOp> = {
   init: () => new Map(),
   step: (state, { key, write, read }) => {
@@ -113,7 +113,7 @@ void t.test('checkLinearizability agrees with trying every order on 3000 random 
   t.end();
 });
 
-void t.test('checkLinearizability returns the longest order and the operations that cannot follow', (t) => {
+void t.test('checkLinearizability returns the longest valid order and the operations that cannot extend it', (t) => {
   const verdict = checkLinearizability(registers, cases['stale read']!.operations);
   if (verdict.verdict !== 'violation') throw new Error(verdict.verdict);
   t.strictSame(verdict.linearized, [

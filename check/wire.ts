@@ -16,7 +16,7 @@ import type {
 
 /**
  * Converts a history's requests to etcd's messages, and etcd's responses to a history's results. Absent fields are
- * written as undefined, and no field follows a spread. Otherwise Node.js 20 gives each object its own hidden class,
+ * written as undefined, and no field follows a spread. Otherwise Node.js 20 gives each object its own V8 hidden class,
  * which slows down all code that reads them.
  */
 
@@ -219,8 +219,8 @@ export const stateErrorOf = (text: string): StateError | undefined =>
   stateErrors.find(([part]) => text.includes(part))?.[1];
 
 /**
- * Errors of requests that certainly had no effect, because they were refused before the Raft proposal or while applying
- * it.
+ * Errors that prove that a request had no effect: it was refused before it was proposed to Raft, or when its entry was
+ * applied.
  */
 const refusals = [
   'too many requests',

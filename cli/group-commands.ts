@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 
-/** The command list in `kuorum --help`: each command under its task, with a summary that fits one line. */
+/** The command list in `kuorum --help`: the commands grouped by task, each with a one-line summary. */
 const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Run a cluster': {
     up: 'start a cluster',
@@ -27,7 +27,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     shake: 'find bugs by injecting one fault at a time',
     envtest: "let controller-runtime's envtest use Kuorum",
     record: 'save objects, history and logs in one file',
-    replay: 'open such a file as a cluster',
+    replay: 'open a recorded file as a cluster',
   },
   'Work with applications': {
     image: 'load, pull, list and remove images',
@@ -40,7 +40,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     invite: 'print the command for another machine to join',
     join: 'add this machine to a cluster',
     leave: 'take this machine out of its cluster',
-    machine: 'remove or find other machines',
+    machine: 'remove a machine, or find the others again',
   },
   Maintain: {
     doctor: 'find out why a cluster does not start or work',

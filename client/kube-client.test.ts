@@ -96,7 +96,7 @@ void t.test('client gives up on a server that never answers', async (test) => {
   silent.close();
 });
 
-void t.test('watch delivers events and ends at once on its signal', async (test) => {
+void t.test('watch delivers events and ends at once when its signal is aborted', async (test) => {
   const { server, client } = await fake(test);
   const abort = new AbortController();
   const seen: string[] = [];
@@ -185,7 +185,7 @@ void t.test('client notices a paused server, and ends its requests', async (test
   server.close();
 });
 
-void t.test('a scoped client aborts its requests with its signal', async (test) => {
+void t.test('a scoped client aborts its requests when its signal fires', async (test) => {
   const silent = createTcpServer((socket) => void socket.on('error', () => {}));
   await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
   const client = createKubeClient({ servers: [`http://127.0.0.1:${(silent.address() as AddressInfo).port}`] });

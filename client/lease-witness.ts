@@ -18,7 +18,7 @@ export const witnessCheckMs = 1000;
 
 /**
  * Waits until the next renewal, at a multiple of `periodMs`, so that the renewals of several Leases share one write.
- * Returns earlier if the leader is cut off (`true`), or if its process was suspended and may have been replaced.
+ * Returns true early if this leader is cut off. A suspended process also returns early: it may have lost the Lease.
  */
 export async function waitForWitnessedRenewal(
   witness: LeaseWitness,

@@ -66,12 +66,12 @@ void t.test('client sends its certificate, and trusts only its CA', async (test)
     }
   };
   test.equal(await ask({ ca: ca.pem, ...admin }), 'admin');
-  await test.rejects(ask({ ca: foreign.pem, ...admin }), { name: 'ApiError', code: 0 }, 'a server of another CA');
+  await test.rejects(ask({ ca: foreign.pem, ...admin }), { name: 'ApiError', code: 0 }, 'an untrusted server');
   await test.rejects(ask({ ca: ca.pem }), { name: 'ApiError', code: 0 }, 'no client certificate');
   await test.rejects(
     ask({ ca: ca.pem, ...(await foreign.issue('CN=x', '04')) }),
     { code: 0 },
-    'a client of another CA',
+    'a client certificate from another CA',
   );
   listener.closeAllConnections();
   listener.close();

@@ -3,7 +3,7 @@ import type { CredentialSource } from './exec-credential.ts';
 import type { ClientPem } from '../base/crypto/client-pem.ts';
 import type { ListMeta, ObjectMeta, OwnerReference, Status } from '../api/types/meta-v1.ts';
 
-/** The impersonated user. The connection's own user needs the permission to impersonate it. */
+/** The user to impersonate. The authenticated user needs the `impersonate` permission. */
 export interface Impersonation {
   readonly user?: string;
   readonly uid?: string;
@@ -98,7 +98,7 @@ export interface ResourceClient<T extends KubeObject> {
   patch(name: string, type: PatchType, body: unknown, namespace?: string, subresource?: string): Promise<T>;
   delete(name: string, namespace?: string, options?: DeleteOptions): Promise<T | Status>;
   deleteCollection(options: ListOptions, deleteOptions?: DeleteOptions): Promise<void>;
-  /** Ends when the server ends it, or on `signal`. Throws ApiError if it cannot start. */
+  /** Ends when the server closes the watch or `signal` aborts. Throws ApiError if the watch cannot start. */
   watch(options: WatchOptions): AsyncIterable<WatchEvent<T>>;
   /**
    * Registers a function that returns the resource version that an informer has seen (Infinity while it does not
@@ -123,7 +123,7 @@ export interface KubeClient {
   resource<T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, options?: ResourceOptions): ResourceClient<T>;
   /** sends JSON to any path, for example `/version`. `accept` names the wanted formats; default JSON */
   request<R>(method: string, path: string, body?: unknown, signal?: AbortSignal, accept?: string): Promise<R>;
-  /** GETs any path whose response is not JSON, or does not end: a container's log */
+  /** GETs any path whose response is not JSON, or does not end, such as a container's log */
   stream?(path: string, signal?: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** returns a client with the same connections, whose requests end when `signal` aborts. Its `close` does nothing */
   scoped?(signal: AbortSignal): KubeClient;
@@ -142,7 +142,7 @@ export interface ClientConfig extends ClientPem {
   readonly token?: string;
   /** a file with the current token, which replaces `token` */
   readonly tokenFile?: string;
-  /** the credentials of a user who logs in with a program; their token replaces `token` */
+  /** credentials from a kubeconfig's exec plugin; their token replaces `token` */
   readonly credentials?: CredentialSource;
   readonly basic?: { readonly username: string; readonly password: string };
   readonly impersonate?: Impersonation;
@@ -156,7 +156,7 @@ export interface ClientConfig extends ClientPem {
   /** the name in the server's certificate, if it is not the URL's host */
   readonly tlsServerName?: string;
   readonly insecureSkipTlsVerify?: boolean;
-  /** the total timeout of requests except watches; default 60 s */
+  /** the timeout of a whole request, except for watches; default 60 s */
   readonly requestTimeoutMs?: number;
   /**
    * If a server sends nothing for this long during a request, the client probes it. If the probe fails, the client

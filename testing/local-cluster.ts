@@ -25,7 +25,7 @@ export interface Outcome {
 /** Longer timeouts for etcdctl. Its defaults, 2 s to connect and 5 s to answer, are too short for a busy machine. */
 export const etcdctlTimeouts = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
 /**
- * Returns the timeout variables unless flags set a timeout, because etcdctl refuses a flag together with its variable.
+ * Returns the timeout variables unless flags set a timeout, because etcdctl refuses a setting given both ways.
  */
 const timeoutsBeside = (args: readonly string[]): Record<string, string> =>
   args.some((arg) => /--(dial|command)-timeout/.test(arg)) ? {} : etcdctlTimeouts;

@@ -1,9 +1,9 @@
-// Hides Linux-only paths from node:fs, because unmounting /proc would also break ps and Node.js itself. Each Node.js
+// Hides Linux-only paths by patching node:fs. Unmounting /proc instead would break ps and Node.js itself. Each Node.js
 // process of like-macos.mjs loads this file first.
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
 
-// Kuorum looks for programs in the system's folders too, whatever the PATH is
+// also hide the system's bin folders, because Kuorum searches them even if they are not in PATH
 const ofLinux = /^\/(proc|sys|dev\/(full|shm|loop)|(usr\/(local\/)?)?s?bin\/(?!(sh|env|node)$))/;
 const hidden = (path) => (typeof path === 'string' && ofLinux.test(path) ? `/absent-on-macos${path}` : path);
 

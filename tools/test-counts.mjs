@@ -3,7 +3,7 @@
 /** Matches the TAP line of a `t.test` at any depth (it has `# time=`), or of a top-level assertion. */
 const testResult = /^(?: +(?=.* # time=)|)(not )?ok \d+(?!\d|.* # SKIP)/gm;
 
-/** Returns the numbers of passed and failed tests, the names of skipped ones, and the comments `measured: …`. */
+/** Returns the numbers of passed and failed tests, the names of skipped ones, and the `measured: …` comments. */
 export function countsOf(output, exitCode) {
   const results = [...output.matchAll(testResult)];
   const failed = results.filter(([, not]) => not !== undefined).length;
@@ -17,8 +17,8 @@ export function countsOf(output, exitCode) {
 }
 
 /**
- * Removes the output of passed tests, and tap's excerpts of compiled code, so that the cause of a failure is near the
- * file's name.
+ * Removes the output of passed tests, and tap's excerpts of compiled code, so that the cause of a failure is printed
+ * close to the test file's name.
  */
 export const withoutPassed = (output) =>
   output

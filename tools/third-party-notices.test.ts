@@ -9,7 +9,7 @@ const root = mkdtempSync(join(tmpdir(), 'kuorum-notices-'));
 t.teardown(() => rmSync(root, { recursive: true, force: true }));
 writeFileSync(join(root, 'NOTICE'), 'Our notice\n');
 
-/** Returns the path of a file in the new package. */
+/** Creates a fake package in node_modules, and returns the path of a file in it. */
 function install(folder: string, license: unknown, files: Record<string, string> = {}): string {
   const path = join('node_modules', folder);
   const manifest = JSON.stringify({ name: folder.split('node_modules/').at(-1), version: '1.0.0', license });

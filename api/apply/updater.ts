@@ -30,7 +30,7 @@ export interface Versions {
   schemaOf(apiVersion: string): TypedSchema | undefined;
   /** converts an object to another version, or returns it if it already has that version */
   convert(object: Json, apiVersion: string): Json;
-  /** fields that requests of this kind cannot change, by version */
+  /** returns the fields of this version that the request cannot change */
   resetFields(apiVersion: string): FieldSet | undefined;
 }
 
@@ -51,7 +51,7 @@ function compareIn(versions: Versions, left: Json, right: Json, apiVersion: stri
   return { removed: recursiveDifference(removed, reset), changed: recursiveDifference(changed, reset) };
 }
 
-/** Drops sets of versions that no longer exist, and adapts the others to changed schemas. */
+/** Drops the managers whose API version no longer exists, and adapts the others' field sets to changed schemas. */
 function reconcile(versions: Versions, managers: Managers): Managers {
   const result: Managers = new Map();
   for (const [id, versioned] of managers) {
@@ -130,7 +130,7 @@ export interface ApplyStep {
   readonly force: boolean;
 }
 
-/** Throws ApplyConflict, ListItemError. */
+/** Applies a configuration to the live object, and updates the managers. Throws ApplyConflict or ListItemError. */
 export function applyConfig(step: ApplyStep, known: Managers): Applied {
   const { versions, live, config, apiVersion, own, force } = step;
   const schema = schemaFor(versions, apiVersion);

@@ -5,7 +5,7 @@ import type { CelValue } from './values.ts';
 /** The code of a function. Throws an EvaluationError. */
 export type Implementation = (...args: CelValue[]) => CelValue;
 
-/** The cost of a call without its arguments; the default is 1. */
+/** The cost of a call, excluding the cost of evaluating its arguments; the default is 1. */
 export type CallCost = (args: readonly CelValue[], result: CelValue) => number;
 
 export interface Overload {
@@ -47,7 +47,7 @@ export type FunctionEntry = readonly [signature: string, run: Implementation, co
 
 const signaturePattern = /^(.*?)\(([^()]*)\): (.+)$/;
 
-/** Splits at the last dot. Names that contain dots (`ip.isCanonical`) are in backquotes. */
+/** Splits `receiver.name` at the last dot. Function names with dots (`ip.isCanonical`) are in backquotes. */
 const splitName = (head: string): { receiver: string | undefined; name: string } => {
   if (head.startsWith('`')) return { receiver: undefined, name: head.slice(1, -1) };
   const dot = head.lastIndexOf('.');
@@ -134,7 +134,7 @@ export class Environment {
     return undefined;
   }
 
-  /** Returns a type that an expression names, as a value. */
+  /** Resolves a type name that an expression uses as a value, as in `type(x) == kubernetes.URL`. */
   typeNamed(name: string): { readonly type: CelType; readonly value: CelType } | undefined {
     const value = this.#constants.get(name) ?? this.struct(name)?.type;
     return value === undefined ? undefined : { type: typeOf(value), value };

@@ -16,7 +16,7 @@ import {
 } from './protobuf.ts';
 import { nestingMax } from './json-scanner.ts';
 
-/** Made with the serializers of k8s.io/apimachinery 0.36 from `input`. */
+/** A test vector. The serializers of k8s.io/apimachinery 0.36 produced `json` and `hex` from `input`. */
 interface Vector {
   input: string;
   json: Record<string, unknown>;

@@ -57,8 +57,8 @@ function* tokensOf(text: string, lines: LineCounter): Generator<CST.Token, void>
 }
 
 /**
- * True if the text has more than `most` tokens. Counting tokens is much faster than parsing. A short text needs no
- * count, because a character produces at most two tokens.
+ * True if the text has more than `most` tokens. Counting tokens is much faster than parsing. A short text is not even
+ * lexed, because a character produces at most two tokens.
  */
 function hasMoreTokens(text: string, most: number): boolean {
   if (text.length * 2 <= most) return false;
@@ -202,7 +202,7 @@ function* documentsOf(source: string, tokensMax: number, firstLine: number): Gen
   }
 }
 
-/** Reads the body of a request: only its first document. Throws JsonSyntaxError with a `yaml: …` message. */
+/** Reads only the first document of a request body. Throws JsonSyntaxError with a `yaml: …` message. */
 export function parseYaml(text: string): ParsedYaml {
   const [first] = documentsOf(text, bodyTokensMax, 1);
   return first as ParsedYaml;

@@ -40,7 +40,7 @@ void t.test('findByJsonPath finds the values of printer columns, and parseJsonPa
   t.end();
 });
 
-void t.test('compareVersions sorts GA, beta, alpha, and newer versions first', (t) => {
+void t.test('compareVersions sorts GA before beta before alpha, and newer versions first within each', (t) => {
   const order = ['v10', 'v2', 'v1', 'v11beta2', 'v10beta3', 'v3beta1', 'v12alpha1', 'v11alpha2', 'foo1', 'foo10'];
   t.strictSame([...order].reverse().sort(compareVersions), order);
   t.end();

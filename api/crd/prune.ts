@@ -12,7 +12,7 @@ import {
 
 const metaFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 
-/** Changes `object` and returns the sorted paths of dropped fields. Never drops the root's metadata. */
+/** Prunes `object` in place, and returns the sorted paths of dropped fields. Never drops the root's metadata. */
 export function prune(object: Record<string, unknown>, schema: SchemaProps | undefined, isRoot = true): string[] {
   const unknown: string[] = [];
   const root = isRoot && !schema?.[embedded] ? { ...schema, [embedded]: true } : schema;
@@ -48,7 +48,7 @@ function pruneFields(
   }
 }
 
-/** Handles `x-kubernetes-preserve-unknown-fields`: unknown fields stay, but fields with a schema are pruned by it. */
+/** Handles `x-kubernetes-preserve-unknown-fields`: unknown fields stay, but fields with a schema are still pruned. */
 function pruneKept(value: unknown, schema: SchemaProps | undefined, path: string, unknown: string[]): void {
   if (schema === undefined) return;
   if (Array.isArray(value)) {

@@ -28,7 +28,7 @@ const unsupported: readonly (readonly [keyof SchemaProps, string])[] = [
   ['definitions', 'definitions'],
 ];
 
-/** Returns the reason if the schema cannot be read as a structural one; undefined if it can. */
+/** Returns why the schema cannot be converted to a structural schema; undefined if it can. */
 export function structuralObstacle(schema: SchemaProps): string | undefined {
   for (const [field, name] of unsupported) {
     if (schema[field] !== undefined && schema[field] !== '') return `OpenAPIV3Schema '${name}' is not supported`;

@@ -9,7 +9,7 @@ import type { Feature, Features } from '../schema/features.ts';
 import type { HorizontalPodAutoscaler } from '../types/autoscaling-v2.ts';
 import type { Kind } from './kind.ts';
 
-/** Stands for all kinds with pods or templates of pods. */
+/** A placeholder in `dropped` for every kind that contains a pod spec. Its paths start at the pod spec. */
 const podSpec = 'PodSpec';
 
 type Kinded = Pick<Kind, 'info' | 'podSpecOf'>;

@@ -28,7 +28,7 @@ void t.test('selectors match labels', (t) => {
   for (const [selector, labels, matches] of cases) {
     t.equal(parseLabelSelector(selector).matches(labels), matches, `${selector} ${JSON.stringify(labels)}`);
   }
-  t.equal(parseLabelSelector('b notin (z,y),a').toString(), 'a,b notin (y,z)', 'text is sorted');
+  t.equal(parseLabelSelector('b notin (z,y),a').toString(), 'a,b notin (y,z)', 'toString sorts keys and values');
   t.end();
 });
 

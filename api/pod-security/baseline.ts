@@ -138,7 +138,7 @@ export function procMount(pod: CheckedPod): Violation | undefined {
 const seccompPod = 'seccomp.security.alpha.kubernetes.io/pod';
 const seccompContainer = 'container.seccomp.security.alpha.kubernetes.io/';
 
-/** Checks the annotations that set seccomp profiles before Kubernetes 1.19. */
+/** Checks the seccomp annotations, which were the way to set a profile before Kubernetes 1.19. */
 function seccompAnnotations(pod: CheckedPod): Violation | undefined {
   const annotations = pod.metadata?.annotations ?? {};
   const keys = [seccompPod, ...allContainers(pod).map(({ name }) => seccompContainer + name)];

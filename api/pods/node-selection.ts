@@ -40,7 +40,7 @@ const nodeMatchesTerm = (node: Node, term: NodeSelectorTerm): boolean => nodeSel
 export const nodeMatchesSelector = (node: Node, selector: NodeSelector): boolean =>
   selector.nodeSelectorTerms.some((term) => nodeMatchesTerm(node, term));
 
-/** Parses the pod's nodeSelector and required node affinity once for many nodes. */
+/** Parses the pod's nodeSelector and required node affinity once, and returns a function that tests a node. */
 export function nodeSelectionOf({ spec }: Pod): Selects {
   const selector = Object.entries(spec?.nodeSelector ?? {});
   const required = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;

@@ -15,8 +15,8 @@ const signedBy = (certificate: X509Certificate, issuer: X509Certificate): boolea
 
 /**
  * True if one of `authorities` has signed the client's certificate, directly or through certificates that the client
- * has sent. TLS only checks that *some* CA of the port has signed it. We verify each signature, because the client
- * chooses the certificates that it sends.
+ * has sent. TLS only checks that *some* CA that the port trusts has signed it. We verify each signature, because the
+ * client chooses the certificates that it sends.
  */
 export function chainsTo(certificate: DetailedPeerCertificate, authorities: readonly X509Certificate[]): boolean {
   let current: DetailedPeerCertificate | undefined = certificate;

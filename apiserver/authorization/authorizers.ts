@@ -19,13 +19,13 @@ export type AuthorizerSetting = AuthorizationMode | { readonly webhook: Authoriz
 export const authorizersDefault: readonly AuthorizerSetting[] = ['Node', 'RBAC'];
 
 const alwaysAllow: Authorizer = { authorize: (): Decision => ({ allowed: true, reason: '' }) };
-/** This is not a final denial, so later authorizers in the list still decide. */
+/** Despite its name, it gives no opinion, so a later authorizer in the list can still allow the request. */
 const alwaysDeny: Authorizer = {
   authorize: (): Decision => ({ allowed: false, reason: 'Everything is forbidden.' }),
 };
 
 export interface ConfiguredAuthorizerOptions {
-  /** returns the current settings: a new array after a change */
+  /** returns the current settings. It must return a new array whenever they have changed */
   readonly settings: () => readonly AuthorizerSetting[];
   readonly rbac: RbacAuthorizer;
   readonly nodePaths: NodePaths;

@@ -24,7 +24,7 @@ export type GraphKind =
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const idOf = (kind: GraphKind, namespace: string, name: string): string => `${kind}:${namespace}/${name}`;
 
-/** Counts the uses of an object by node. */
+/** Counts, for each object and node, how often the node's pods use the object. */
 class Uses {
   readonly #nodes = new Map<string, Map<string, number>>();
 

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { CacheFollower, type FollowedCache } from '../storage/cache-follower.ts';
 import { NodeGraph, type GraphKind } from './node-graph.ts';
 
-/** Reports whether an object is related to a node. */
+/** Reports whether a node may access an object, such as a Secret that one of its pods uses. */
 export interface NodePaths {
   has(node: string, kind: GraphKind, namespace: string, name: string): Promise<boolean>;
 }
@@ -72,7 +72,7 @@ class Feed {
   }
 }
 
-/** The graph of the objects in this server's watch caches. */
+/** The node authorizer's graph, built from the objects in this server's watch caches. */
 export class CachedNodePaths implements NodePaths {
   readonly #graph = new NodeGraph();
   readonly #sourceOf: (resource: Watched) => GraphSource | undefined;

@@ -33,7 +33,7 @@ interface Outside {
   close(): Promise<void>;
 }
 
-/** Starts an external server. A request fails if its handler returns undefined. */
+/** Starts a fake OpenID issuer or webhook. It responds with 500 if the path's handler returns undefined. */
 async function startOutside(): Promise<Outside> {
   const ca = await TestCa.make('CN=outside');
   const asked: Outside['asked'] = [];
@@ -347,7 +347,7 @@ void t.test('WebhookTokenAuthenticator returns the webhook’s user, and caches 
     kind: 'TokenReview',
     spec: { token: 'good' },
   });
-  t.ok(await tokens.authenticateToken('good', ['api']), 'a response without audiences confirms this server');
+  t.ok(await tokens.authenticateToken('good', ['api']), 'no audiences in the response: valid for this server');
   t.equal(await tokens.authenticateToken('good', ['vault']), undefined);
 });
 

@@ -25,11 +25,11 @@ void t.test('servers behind one address share an endpoint, until the last one le
     t.teardown(() => server.stop());
     return server;
   };
-  // left by a server that was killed before the cluster's nodes got a network
+  // a stale record of a killed server, which advertised loopback because the nodes had no network yet
   const left = recordOf('127.0.0.1', 7443);
   await etcd.client().write({ guards: [], operations: [{ put: left }] });
   const alone = await start({});
-  t.match(await subsetsOf(alone), /127\.0\.0\.1:7443/, 'servers on loopback see each other');
+  t.match(await subsetsOf(alone), /127\.0\.0\.1:7443/, 'a server on loopback also lists other loopback servers');
   await alone.stop();
 
   const shared = { advertiseAddress: '10.95.0.1', advertisePort: 6443 };
@@ -45,7 +45,7 @@ void t.test('servers behind one address share an endpoint, until the last one le
   t.equal(await subsetsOf(second), '10.95.0.1:6443', 'the remaining server keeps the shared endpoint');
 });
 
-void t.test('a server that has written an outdated list corrects it at once', async (t) => {
+void t.test('a server that has written outdated Endpoints corrects them at once', async (t) => {
   const etcd = new MemoryEtcd();
   const client = etcd.client();
   const range = client.range.bind(client);
@@ -60,7 +60,7 @@ void t.test('a server that has written an outdated list corrects it at once', as
   t.equal(await subsetsOf(server), '10.95.0.1:6443,10.95.0.2:6443');
 });
 
-void t.test('the Endpoints include a kube-apiserver, whose key has no port', async (t) => {
+void t.test('the Endpoints include a real kube-apiserver, whose master lease key has no port', async (t) => {
   const etcd = new MemoryEtcd();
   const other = { key: '/registry/masterleases/10.95.0.2', value: new Uint8Array() };
   await etcd.client().write({ guards: [], operations: [{ put: other }] });

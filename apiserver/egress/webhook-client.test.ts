@@ -61,7 +61,7 @@ void t.test('a 429 or 503 with Retry-After in seconds is retried, up to ten time
     t.equal(asked, calls, `${name}: calls`);
   }
   answers.splice(0, answers.length, [503, '60']);
-  await t.rejects(client.send({ url }, '{}', 100), { message: 'context deadline exceeded' }, 'within the timeout');
+  await t.rejects(client.send({ url }, '{}', 100), { message: 'context deadline exceeded' }, 'retries time out');
 });
 
 void t.test('a call does not fail because the server has closed an idle connection', async (t) => {

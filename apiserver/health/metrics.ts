@@ -54,10 +54,10 @@ const readVerbs: ReadonlySet<string> = new Set(['get', 'list', 'watch', 'head'])
 const kindOf = ({ info }: RequestContext): 'readOnly' | 'mutating' =>
   readVerbs.has(info.verb) ? 'readOnly' : 'mutating';
 
-/** The metrics of requests with the same labels. Each one is created on first use. */
+/** The metrics of requests with the same labels. Each metric is created on first use. */
 interface RequestSeries {
   readonly labels: Labels;
-  /** by status code and dry run */
+  /** the response counts, by status code and dry run */
   readonly answers: Map<string, { readonly code: number; readonly dryRun: string; count: number }>;
   /** long-running requests that are open */
   open?: number;
@@ -68,7 +68,7 @@ interface RequestSeries {
 /** All servers of a process share these metrics, which live as long as the process. */
 let ofEventLoop: (() => string) | undefined;
 
-/** Counts and times requests. The server uses it as an observer, and serves its routes. */
+/** Counts and times requests. The server reports each request to it, and serves its /metrics route. */
 export class ApiServerMetrics {
   readonly #options: MetricsOptions;
   readonly #ofEventLoop = (ofEventLoop ??= eventLoopMetrics());
@@ -86,7 +86,7 @@ export class ApiServerMetrics {
     this.#others.push(text);
   }
 
-  /** Returns the request's series, for `ended`. */
+  /** Records the start of a request. Returns its series, which the caller passes to `ended`. */
   began(ctx: RequestContext): RequestSeries {
     const series = this.#seriesOf(ctx);
     if (isLongRunning(ctx.info)) series.open = (series.open ?? 0) + 1;
@@ -140,7 +140,7 @@ export class ApiServerMetrics {
     return series;
   }
 
-  /** Drops the series of resources whose definitions are gone. */
+  /** Drops the series of resources that are no longer served, such as those of a deleted CRD. */
   #prune(): void {
     for (const [key, { labels }] of this.#series) {
       if (labels.resource !== '' && !this.#options.serves(labels)) this.#series.delete(key);

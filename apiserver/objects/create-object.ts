@@ -48,7 +48,7 @@ export async function createObject(
   const { resourceVersion } = object.metadata ?? {};
   const generateName = object.metadata?.name ? '' : (object.metadata?.generateName ?? '');
   for (let attempt = 1; ; attempt++) {
-    // The kind's own rules derive fields from the name (labels of Jobs and namespaces), so each attempt with a new name
+    // Some kinds derive fields from the name (the labels of Jobs and namespaces), so each attempt with a new name
     // starts from a fresh copy of the object.
     const named = generateName === '' ? object : withName(object, generatedName(generateName));
     const { clock, features } = services;

@@ -3,7 +3,7 @@ import { canonicalJson } from '../../api/meta/deep-equal.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ObjectWrite } from './object-write.ts';
 
-/** Keeps the first of identical owner references, as Kubernetes does. Operators may append theirs in each reconcile. */
+/** Removes duplicate owner references, as Kubernetes does. Some operators append the same one in each reconcile. */
 export function dropDuplicateOwners(write: ObjectWrite, object: KubeObject): void {
   const owners = object.metadata?.ownerReferences;
   if (owners === undefined || owners.length < 2) return;

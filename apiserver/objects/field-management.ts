@@ -9,7 +9,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { fieldScopeOf } from './field-scope.ts';
 import type { ObjectWrite } from './object-write.ts';
 
-/** Updates the managers of the fields in `object`, which replaces `live`. `live` is undefined for a new object. */
+/** Updates the managedFields of `object`, which replaces `live`. `live` is undefined for a new object. */
 export function manageFields(
   { entry, subresource, fieldManager }: Pick<ObjectWrite, 'entry' | 'subresource' | 'fieldManager'>,
   live: KubeObject | undefined,

@@ -50,7 +50,7 @@ function zeroOf(entry: ResourceEntry): KubeObject {
 
 /**
  * Returns the schemas of a custom resource by version.
- * Managers keep their fields even in versions that are no longer served.
+ * It includes versions that are no longer served, because field managers can still own fields in them.
  */
 function customSchemas({ spec }: CustomResourceDefinition): Map<string, TypedSchema> {
   return new Map(
@@ -70,7 +70,7 @@ function pathsFor(entry: ResourceEntry, subresource: string): readonly string[] 
   return subresource === 'status' ? ['spec'] : [];
 }
 
-/** Fields that a request to this resource or subresource cannot change, so its manager does not own them. */
+/** Fields that a request to this resource or subresource cannot change, so its field manager never owns them. */
 function resetFieldsOf(entry: ResourceEntry, subresource: string): FieldSet | undefined {
   const paths = pathsFor(entry, subresource);
   return paths.length === 0 ? undefined : setOf(...paths.map(toPath));

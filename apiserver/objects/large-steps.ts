@@ -17,7 +17,7 @@ export interface StepResource {
   readonly group: string;
   readonly version: string;
   readonly resource: string;
-  /** the identity of a custom resource's definition */
+  /** for a custom resource, identifies the current state of its CRD: the uid, the spec's hash and the accepted names */
   readonly definition: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export interface ObjectStep extends StepResource {
 
 export interface CheckedObject {
   readonly object: KubeObject;
-  /** warnings for the client, if admission accepts the object */
+  /** warnings to send to the client, but only if admission accepts the object */
   readonly warnings: readonly string[];
   readonly isUnchanged: boolean;
 }
@@ -64,7 +64,7 @@ export const stepResource = ({ info, custom }: ResourceEntry): StepResource => (
   definition: custom?.identity,
 });
 
-/** Resolves to the object in a step's output. Rejects with the refusal if there is one. */
+/** Resolves to the object in a step's output. Rejects with the step's error if the step refused the object. */
 export async function objectOfStep(entry: ResourceEntry, output: StepOutput): Promise<KubeObject> {
   if (output.object === undefined) throw refusalOf(output);
   await waitForExclusiveTurn();

@@ -31,7 +31,7 @@ export interface Prepared {
   readonly isComplete?: boolean;
 }
 
-/** Checks that the namespaces of the body and the path agree, and sets the namespace in the body. */
+/** Checks that the body and the URL name the same namespace, and sets the namespace in the body. */
 export function settleNamespace(entry: ResourceEntry, object: KubeObject, namespace: string): void {
   const metadata: ObjectMeta = { ...object.metadata };
   if (!entry.info.namespaced) {
@@ -174,7 +174,7 @@ export function checkName(
 }
 
 /**
- * True for no version or "0". kubeadm writes "0" to replace the cluster's DNS Service unconditionally.
+ * True if the resourceVersion is empty or "0". kubeadm writes "0" to replace the cluster's DNS Service unconditionally.
  */
 export const isAnyVersion = (resourceVersion = ''): boolean => Number(resourceVersion) === 0;
 
@@ -192,8 +192,8 @@ export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined
 }
 
 /**
- * Returns the object as Go would serialize it, so that the stored bytes do not depend on the client. Fields that are
- * shared with the `old` version already have this form.
+ * Returns the object as Go would serialize it, so that the stored bytes do not depend on the client. Fields shared with
+ * the `old` version are skipped, because they are already normalized.
  */
 export function normalized(entry: ResourceEntry, object: KubeObject, old?: KubeObject): KubeObject {
   // do not copy managedFields: they are already normalized, and caches look them up by object identity

@@ -2,8 +2,8 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 
 /**
- * Reads and writes for the server itself, without authentication and admission: for RBAC, bootstrap objects and
- * reviews.
+ * The API server's own access to objects, which bypasses authentication and admission. RBAC, bootstrap objects and
+ * reviews use it.
  */
 export interface ObjectStore {
   /**

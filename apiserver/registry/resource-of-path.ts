@@ -12,7 +12,7 @@ const storedPaths: readonly (readonly [path: string, resource: GroupResource])[]
   .sort(([a], [b]) => b.length - a.length);
 
 /**
- * Returns the resource of a key below the store's prefix, such as `secrets/default/x`, or `example.com/widgets/…` for a
+ * Returns a key's resource. `path` omits the store's prefix: `secrets/default/x`, or `example.com/widgets/…` for a
  * custom resource. Undefined for other keys, such as the API servers' internal keys, which are never encrypted.
  */
 export function resourceOfPath(path: string): GroupResource | undefined {

@@ -10,7 +10,7 @@ export interface RequestInfo {
   readonly isResourceRequest: boolean;
   /** a ResourceVerb, or the lower-case HTTP method if `isResourceRequest` is false */
   readonly verb: string;
-  /** the path without the query; it is decoded unless this is a resource request */
+  /** the path without the query; percent-decoded only for non-resource requests */
   readonly path: string;
   /** '' for the core group */
   readonly group: string;

@@ -11,7 +11,7 @@ void t.test('warningHeaders quotes messages and removes line breaks', (t) => {
   t.end();
 });
 
-void t.test('warningHeaders shortens warnings only if they are too long together', (t) => {
+void t.test('warningHeaders shortens warnings only if their total length exceeds the limit', (t) => {
   const long = 'x'.repeat(1000);
   t.strictSame(warningHeaders([long, 'y']), [`299 - "${long}"`, '299 - "y"']);
   const cut = warningHeaders(Array.from({ length: 40 }, (_, i) => `${i}${long}`));

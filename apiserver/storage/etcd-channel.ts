@@ -43,7 +43,7 @@ export class EtcdChannel {
   readonly #connect: () => EtcdTransport;
   /** created with the first call, because most members are never used */
   #transport: EtcdTransport | undefined;
-  /** absent for a member in this process */
+  /** extends the timeouts of calls while bytes arrive; undefined for a member in this process */
   #patient: TransferAwareCalls | undefined;
   #pinging: Promise<boolean> | undefined;
   /** the number of running unary calls */
@@ -78,7 +78,7 @@ export class EtcdChannel {
     return this.#pinging;
   }
 
-  /** Like `ping`, but after a failure it resets the connection, unless that was already replaced during the ping. */
+  /** Like `ping`, but a failure resets the connection, unless the connection was replaced during the ping. */
   async pingOrReset(): Promise<boolean> {
     const asked = this.#connected();
     const alive = await this.ping();
@@ -90,7 +90,7 @@ export class EtcdChannel {
     let cancel = (): void => {};
     try {
       const answer = this.unary(statusMethod, statusRequest.encode({}), pingTimeoutMsMax);
-      // Wait one turn before starting a timer.
+      // Wait one event loop turn before starting a timer.
       // A member in this process responds within that turn, and even a cancelled timer would wake an idle process.
       const turn = new Promise<undefined>((resolve) => systemClock.soon(() => resolve(undefined)));
       let bytes = await Promise.race([answer, turn]);
@@ -120,7 +120,7 @@ export class EtcdChannel {
     }
   }
 
-  /** Closes the connection unless a unary call waits for a response. Its watches then reopen at the member in use. */
+  /** Closes the connection unless a unary call is running. Its watches reopen at the client's current member. */
   leave(): void {
     if (this.#unaryCalls === 0) this.reset();
   }

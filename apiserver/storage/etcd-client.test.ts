@@ -31,7 +31,7 @@ function record(client: EtcdClient, prefix: string, start: number): Seen & { can
   return { ...seen, cancel: () => watch.cancel(), requestProgress: () => watch.requestProgress() };
 }
 
-/** Tests that every EtcdClient must pass. */
+/** Defines the conformance tests, which every EtcdClient must pass. */
 function conformance(name: string, connect: () => Promise<{ client: EtcdClient; stop: () => Promise<void> }>): void {
   void t.test(name, async (t) => {
     const { client, stop } = await connect();

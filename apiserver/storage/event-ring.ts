@@ -9,7 +9,7 @@ export interface CacheEvent {
   readonly previous: CachedObject | undefined;
 }
 
-/** The limit of the total stored size of a ring's objects, because large objects could otherwise fill gigabytes. */
+/** The maximum total stored size of a ring's objects. Without this limit, large objects could fill gigabytes. */
 const ringBytesMax = 32 * 1024 * 1024;
 
 /** The interval at which `EventRing.age` must be called. */
@@ -43,7 +43,7 @@ export class EventRing {
   #completeAfter: number;
   readonly #bytesMax: number;
   #bytes = 0;
-  /** the newest revision at each of the last calls of `age`, oldest first */
+  /** for each recent call of `age`, the ring's newest revision at that time; oldest first */
   readonly #revisionsAtAge: number[] = [];
 
   constructor(capacity: number, startRevision: number, bytesMax = ringBytesMax) {

@@ -9,9 +9,9 @@ const failuresMax = 2;
 
 /**
  * Detects that the store has lost writes, as after a restore of older data. Caches and clients would then keep objects
- * that are gone, and miss new objects that reuse old revisions. It checks that the store's revision is at least the
- * newest one that we saw. Other clients' writes may have raised the revision again, so it also checks that the newest
- * put that we saw still exists.
+ * that are gone, and miss new objects that reuse old revisions. This class checks that the store's revision is at least
+ * the newest one that we saw. Other clients' writes may have raised the revision again, so it also checks that the
+ * newest put that we saw still exists.
  */
 export class HistoryCheck {
   readonly #read: (request: RangeRequest) => Promise<RangeResponse>;
@@ -50,8 +50,8 @@ export class HistoryCheck {
         if (now.revision >= revision && (put === undefined || (await this.#has(put)))) return;
         failures++;
       } catch (error) {
-        // Retry only while the store is unavailable. A compaction makes the check impossible, but it also forces
-        // watches to relist.
+        // Retry only while the store is unavailable. After a compaction the check is impossible but unnecessary,
+        // because the watches must relist anyway.
         if (!(error instanceof EtcdError) || error.kind !== 'unavailable') return;
       }
       await sleep(retryDelayMs);

@@ -7,7 +7,7 @@ export type Latest = { readonly cached: CachedObject | undefined } | { readonly 
 /** A request for the latest version of a key, from one or more callers. */
 interface Lookup {
   readonly key: string;
-  /** returns the cached version at the time of the request to the store */
+  /** returns the cached version. It is called only when the request to the store is sent */
   readonly cached: () => CachedObject | undefined;
   readonly answer: Promise<Latest>;
   readonly settle: (latest: Latest | Promise<Latest>) => void;
@@ -23,9 +23,9 @@ function lookupOf(key: string, cached: Lookup['cached']): Lookup {
 const comparisonsMax = 100;
 
 /**
- * Checks with a quorum whether single cached objects are current, without transferring them. The store compares their
- * revisions with the cached ones, in one transaction for many callers. Callers that arrive during a transaction wait
- * for the next one, because the running one may miss writes that finished just before they arrived.
+ * Checks by a quorum read whether individual cached objects are current, without fetching their values. The store
+ * compares their revisions with the cached ones, in one transaction for many callers. Callers that arrive during a
+ * transaction wait for the next one, because the running one may miss writes that finished just before they arrived.
  */
 export class LatestVersions {
   readonly #client: EtcdClient;

@@ -1,7 +1,7 @@
 import { ComputeThread } from './compute-thread.ts';
 
 /**
- * Returns a thread that runs thread-main.ts, bundled or from source, like the server itself.
+ * Returns a thread that runs thread-main.ts: from the bundle if the server is bundled, otherwise from source.
  */
 export const serverThread = <Input, Output>(): ComputeThread<Input, Output> =>
   new ComputeThread({

@@ -9,7 +9,7 @@ import type { KubeletReading } from './kubelet-reading.ts';
 const answerBytesMax = 16 * 1024 * 1024;
 const timeoutMs = 5_000;
 
-/** Asks a node's kubelet what its containers use. Rejects if it does not respond in time. */
+/** Reads the resource usage of a node's containers from its kubelet. Rejects on a timeout. */
 export async function readKubelet(kubelets: KubeletConnections, node: string, clock: Clock): Promise<KubeletReading> {
   const location = await kubelets.locate(node);
   const { statusCode, body } = await kubelets.ask(location, '/metrics/resource', {

@@ -1,4 +1,4 @@
-/** Returns an uncompressed block (RFC 1951), which holds at most 64 KiB. */
+/** Wraps the bytes in an uncompressed DEFLATE block (RFC 1951), which holds at most 64 KiB. */
 export function storedBlock(bytes: Uint8Array): Buffer {
   const head = Buffer.alloc(5);
   head.writeUInt16LE(bytes.length, 1);

@@ -28,13 +28,13 @@ export const isInstalled = (name: string): boolean => programPaths(name).length 
 export const ociRuntimePaths = (): string[] => ['crun', 'runc'].flatMap(programPaths);
 
 /**
- * Since util-linux 2.39, mount(8) uses fsconfig(2), which takes only 256 bytes for all layers of an overlay. This
+ * Since util-linux 2.39, mount(8) uses fsconfig(2), which limits an overlay's list of layer paths to 256 bytes. This
  * variable makes it use mount(2), which accepts a whole memory page.
  */
 export const mountEnvironment = { LIBMOUNT_FORCE_MOUNT2: 'always' } as const;
 
 /**
- * A shell command that loads the rules from its stdin.
+ * A shell command that loads nft rules from its stdin.
  * Node.js gives child processes a socket as stdin, which nft 1.0.9 refuses, so `cat` turns it into a pipe.
  */
 export const nftFromInput = 'cat | nft -f -';

@@ -35,7 +35,7 @@ export function goDurationText(ms: number): string {
 
 /**
  * Returns the milliseconds of a duration in Kuorum's own flags and keys; undefined if the text is invalid.
- * It accepts Go's durations and leading days (`1d12h`), and ignores spaces and letter case.
+ * It accepts Go's durations, optionally preceded by days (`1d12h`), and ignores spaces and letter case.
  */
 export function ownDurationMs(text: string): number | undefined {
   if (text.length > durationCharactersMax) return undefined;

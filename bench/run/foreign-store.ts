@@ -1,4 +1,4 @@
-/** Measures a store that somebody else runs. The run must not fill its quota, and must remove all our keys. */
+/** Measures a store that we did not start. The run must not fill the store's quota, and must remove all our keys. */
 import { messageOf } from '../../base/message-of.ts';
 import { nameSuffix } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -66,7 +66,7 @@ export function writesPerPhase({ usedBytes, quotaBytes }: Space, phases: number)
   );
 }
 
-/** Repeats the deletion until it finds nothing, because a put that was under way may arrive after it. */
+/** Repeats the deletion until it finds nothing, because an in-flight put may arrive after a deletion. */
 async function deleteKeys(target: StoreTarget): Promise<void> {
   for (let i = 0; i < deletionsMax; i++) {
     const { deleted } = await call<{ deleted: number }>(target, 'KV/DeleteRange', keysBelow(target.prefix));
@@ -77,7 +77,7 @@ async function deleteKeys(target: StoreTarget): Promise<void> {
 
 /**
  * Checks our permissions and the free space at each member, without writing.
- * Returns a function that measures the store below a new prefix, and deletes the keys.
+ * Returns a function that runs the workloads under a new key prefix, and then deletes their keys.
  */
 export async function prepareForeignStore(
   run: BenchRun,

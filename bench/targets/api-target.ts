@@ -32,7 +32,7 @@ export interface Throttle {
   count: number;
 }
 
-/** A request counts as refused if the server asks for a longer pause than this, or for too many pauses. */
+/** A request fails if a 429 asks for a longer pause than this, or if it gets more than `pausesMax` 429s. */
 const pauseSecondsMax = 30;
 const pausesMax = 10;
 const creating = { method: 'POST', contentType: 'application/json' };
@@ -103,7 +103,7 @@ export class ApiCaller {
   }
 }
 
-/** Runs `use` on a new cluster like that of `kuorum up` with simulated containers, and deletes the cluster. */
+/** Starts a cluster as `kuorum up` does, but with simulated containers. Runs `use`, and then deletes the cluster. */
 export async function withTemporaryCluster<T>(
   replicas: number,
   signal: AbortSignal | undefined,
@@ -118,7 +118,7 @@ export async function withTemporaryCluster<T>(
     const layout = layoutOf(plan.wanted.config);
     cluster = new Cluster(layout);
     const starting = cluster.run(plan, { signal });
-    // after an abort, the start fails because its components stop
+    // stop waiting on an abort; the start then fails by itself, because its components are stopped
     const faults = await Promise.race([starting, ...(signal ? [once(signal, 'abort').then(() => [])] : [])]);
     signal?.throwIfAborted();
     if (faults.length > 0) throw new UserError(faults.join('\n'));

@@ -1,6 +1,6 @@
 /**
  * The calls of the store's workloads.
- * Each function prepares its keys, and returns a call that uses the connections in turn.
+ * Each function prepares its keys, and returns a call that uses the connections round-robin.
  */
 import type { RangeResponse, TxnResponse, WatchResponse } from '../../wire/proto/etcd-types.ts';
 import type { Call, Done } from '../load/generate.ts';
@@ -33,7 +33,7 @@ async function write(client: StoreClient, keys: readonly Uint8Array[]): Promise<
   return revisions;
 }
 
-/** Sends the messages in turn. They are encoded once. */
+/** Returns a call that sends the messages round-robin. They are encoded only once. */
 function inTurn(clients: readonly StoreClient[], method: string, messages: readonly object[]): Call {
   const requests = messages.map((message) => Buffer.from(methodOf(method).request.encode(message)));
   let next = 0;

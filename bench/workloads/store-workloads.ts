@@ -13,7 +13,7 @@ import type { StoreCalls } from './store-calls.ts';
 export type StoreWorkload = Workload<StoreTarget>;
 
 const connectionsMax = 8;
-/** A store keeps each revision until a compaction, so a phase writes at most about 70 MB. */
+/** Limits a phase to about 70 MB of writes, because a store keeps each revision until a compaction. */
 const writesMax = 200_000;
 const watchers = 1000;
 const coldCalls = 3000;
@@ -69,7 +69,7 @@ export const furtherWorkloads: readonly StoreWorkload[] = [
  * start would be attributed to the first store.
  */
 export async function warmGenerator(): Promise<void> {
-  // with a small heap, collecting large responses would cost the generator more CPU time than the store uses
+  // with a small heap, garbage-collecting large responses would cost the generator more CPU time than the store uses
   growHeapFast();
   const server = createServer().on('stream', (stream) => {
     stream.on('error', () => {}).resume();

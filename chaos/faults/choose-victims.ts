@@ -1,7 +1,7 @@
 import type { PlannedFault } from './planned-fault.ts';
 import { faultKindOf } from './fault-table.ts';
 
-/** The cluster at the time of a fault. */
+/** The state of the cluster when a fault is about to start. */
 export interface Facts {
   readonly replicas: readonly string[];
   readonly leader: string | undefined;

@@ -36,6 +36,6 @@ export interface FaultDraw {
   readonly strength: number;
   readonly gapMs: number;
   readonly durationMs: number;
-  /** starts after its gap, even if the previous fault has not ended */
+  /** true if the fault starts `gapMs` after the previous fault started, even if that one has not ended */
   readonly overlaps: boolean;
 }

@@ -28,7 +28,7 @@ void t.test('pod-kill succeeds once it has deleted one pod, so that no retry del
   await t.resolves(faultKindOf('pod-kill').inject(context));
 });
 
-void t.test('kubelet-kill compares the containers even if a list fails after the restart', async (t) => {
+void t.test('kubelet-kill detects restarted containers even if listing the pods fails once afterwards', async (t) => {
   const podsAfter = (restartCount: number) => [
     { metadata: { uid: 'u' }, spec: { nodeName: 'a' }, status: { containerStatuses: [{ restartCount }] } },
   ];

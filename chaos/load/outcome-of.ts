@@ -1,6 +1,6 @@
 import type { Outcome, StateError } from '../../check/history.ts';
 
-/** The error messages that reveal the store's state, with their names in a history. */
+/** The error messages that say something about the store's state, mapped to the names that a history uses. */
 const stateErrors: Readonly<Record<string, StateError>> = {
   'etcdserver: mvcc: required revision has been compacted': 'compacted',
   'etcdserver: mvcc: required revision is a future revision': 'future-revision',

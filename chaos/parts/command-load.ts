@@ -7,7 +7,7 @@ export interface CommandLoad extends Part {
   readonly ended: Promise<number>;
 }
 
-/** The user's command as the load. The run lasts as long as it does. */
+/** Runs the user's command as the load. The run ends when the command exits. */
 export function startCommand({ env, signal, tell }: Run, command: readonly string[]): CommandLoad {
   const ended = runProgram(command, { env, signal, input: 'inherit', onLine: (line) => tell('command', line) });
   const finish: Part['finish'] = async () => {

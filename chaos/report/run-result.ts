@@ -72,7 +72,7 @@ export interface ClientFigures {
     readonly kubeIncrements: number;
     readonly kubeEvents: number;
     readonly kubeGaps: number;
-    /** answers that were compared with a user's permissions; absent without authentication */
+    /** the number of responses that were checked against a user's permissions; absent without authentication */
     readonly authAnswers?: number;
     readonly checkMs: number;
   };

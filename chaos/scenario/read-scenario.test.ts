@@ -72,7 +72,7 @@ const mistakes: readonly (readonly [text: string, message: string])[] = [
   ['faults: []\nexpect:\n- run: x\n  ready: a=b', '3: the expectation needs exactly one of'],
 ];
 
-void t.test('parseScenario names file and line of a mistake', async (t) => {
+void t.test('parseScenario reports the file and line of a mistake', async (t) => {
   for (const [wrong, message] of mistakes)
     t.throws(() => parseScenario(wrong, 'my.yaml', '/'), { message: `my.yaml:${message}`, exitCode: 2 }, message);
 });

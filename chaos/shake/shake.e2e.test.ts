@@ -1,4 +1,4 @@
-/** A few plans of `kuorum shake`; shake.slow.test.ts runs all of them for more operators. */
+/** Runs a few fault plans of `kuorum shake`. shake.slow.test.ts runs all plans, and on more operators. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -8,7 +8,7 @@ import { shakeOperator, testingFile } from './testing/shake-operator.ts';
 
 t.setTimeout(900_000); // only catches a hang; busy machines are slow
 
-void t.test('kuorum shake finds a crash between two writes, and keeps its recording', async (t) => {
+void t.test('kuorum shake finds a bug caused by a crash between two writes, and keeps the recording', async (t) => {
   const folder = t.testdir();
   const flags = [
     '--settle',
@@ -38,7 +38,7 @@ void t.test('kuorum shake finds a crash between two writes, and keeps its record
   t.match(history.stdout, /Secret default\/shop created.* --- fault: crash at create secrets\/default\/shop\n/s);
 });
 
-void t.test('shake() finds a deletion after a restart with old state, although the end state is right', async (t) => {
+void t.test('shake() finds a wrong deletion after a restart with old state, despite a correct end state', async (t) => {
   const { findings } = await shakeOperator(t, 'time-travel', { plans: ['old-state:2:shops.example.test:1'] });
   const history = await kuorum(['replay', findings[0]!.recording, '--history'], 200_000);
   t.match(history.stdout, /PersistentVolumeClaim default\/shop-1 \w+ by the operator/);
@@ -66,7 +66,7 @@ spec:
 `;
 
 void t.test(
-  'shake() gives the operator its variables and canned answers, warns of its failures, and ends on time',
+  'shake() gives the operator its env variables and canned answers, warns of its failures, and obeys the time limit',
   { skip: ownNetwork() === undefined && 'needs a network namespace' },
   async (t) => {
     const answers = 'ports: [{port: 8080, pod: db, path: /status, body: up}]';

@@ -10,8 +10,8 @@ import type { Run } from './run.ts';
 const errorCharactersMax = 2000;
 
 /**
- * Returns the command that runs a program in its own network namespace, so that its ports are free.
- * All addresses of `localRanges` belong to that network's loopback. Undefined if this machine cannot create one.
+ * Returns a command prefix that runs a program in its own network namespace, where all ports are free and `localRanges`
+ * are routed to loopback. Undefined if this machine cannot create network namespaces.
  */
 export function ownNetwork(localRanges: readonly string[] = []): string[] | undefined {
   const asUser = process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps'];
@@ -21,7 +21,7 @@ export function ownNetwork(localRanges: readonly string[] = []): string[] | unde
   return spawnSync('unshare', [...args, 'true']).status === 0 ? ['unshare', ...args] : undefined;
 }
 
-/** The processes of the testbeds. An experiment runs on the next free one. */
+/** A pool of testbeds, each a child process with a test cluster. An experiment runs on the next free one. */
 export class TestbedPool {
   readonly #options: TestbedOptions;
   readonly #ends = new Map<ChildProcess, Promise<string>>();

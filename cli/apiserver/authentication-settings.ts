@@ -20,7 +20,7 @@ type Authentication = Pick<
 >;
 
 /**
- * Returns the prefix of user names. `-` means none. By default it is the issuer, unless the names are email addresses.
+ * Returns the prefix for OIDC user names: none if the flag is `-`. The default is the issuer, or none for email names.
  */
 function usernamePrefix(values: FlagValues, issuer: string, claim: string): string {
   const prefix = values.text('oidc-username-prefix');

@@ -21,7 +21,7 @@ void t.test('bench refuses flags that are invalid or would have no effect', (t) 
   t.end();
 });
 
-void t.test('--endpoints starts no cluster, and the report does not get the password', (t) => {
+void t.test('--endpoints starts no cluster, and the reported command omits the password', (t) => {
   const { command, storeSizes, clusterSizes, store } = optionsOf({ endpoints: 'a:1, b:2', user: 'ann:secret' });
   t.strictSame([storeSizes, clusterSizes, store?.urls], [[], [], ['http://a:1', 'http://b:2']]);
   t.strictSame(store?.access.user, { name: 'ann', password: 'secret' });

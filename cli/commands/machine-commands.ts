@@ -17,18 +17,18 @@ const withPlace = (command: Command): Command =>
       (host: string, before?: string[]) => [...(before ?? []), host],
     );
 
-/** The commands of a cluster of several machines. */
+/** Registers the commands for clusters that span several machines. */
 export function registerMachineCommands(program: Command): void {
   const invite = withPlace(program.command('invite'))
-    .description('open a port for other machines, and print the command with which one of them joins')
-    .option('--replica', 'the machine gets a replica besides its nodes; three such machines survive the loss of one')
+    .description('open a port for other machines, and print the command that lets one of them join')
+    .option('--replica', 'the new machine also runs a replica; three such machines survive the loss of one')
     .option('--ttl <duration>', 'how long the token is valid', '1h')
     .action(async (flags: MachineActions.InviteFlags) => (await actions()).invite(dataDirOf(flags), flags));
   examples(invite, 'kuorum invite\nkuorum invite --replica --ttl 10m');
   const join = withPlace(program.command('join <token...>'))
-    .description('make this machine part of the cluster that has invited it, and wait until it is ready')
+    .description('add this machine to the cluster that invited it, and wait until the machine is ready')
     .option('--nodes <n>', 'number of nodes on this machine (default: 1)', wholeNumber('--nodes'))
-    .option('--runtime <runtime>', 'what runs their pods: auto, oci or simulated')
+    .option('--runtime <runtime>', 'container runtime of these nodes: auto, oci or simulated')
     .option('--dry-run', 'print the steps, and change nothing')
     .action(async (token: string[], flags: MachineActions.JoinFlags) => (await actions()).join(token.join(''), flags));
   examples(join, 'kuorum join TOKEN\nkuorum join TOKEN --name rack-2 --nodes 0');
@@ -51,7 +51,7 @@ export function registerMachineCommands(program: Command): void {
   examples(remove, 'kuorum machine remove b');
   const find = withCluster(machine.command('find [address...]'))
     .description(
-      'find the other machines after all addresses have changed, on the local network and at these addresses',
+      'search the local network and the given addresses for the other machines, after all addresses have changed',
     )
     .action(async (addresses: string[], place: ClusterPlace) => (await actions()).find(dataDirOf(place), addresses));
   examples(find, 'kuorum machine find\nkuorum machine find 192.168.1.20');

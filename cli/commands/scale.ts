@@ -25,10 +25,10 @@ export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dr
   await changeCluster(dataDir, async (layout) => {
     const plan = await planFor(layout);
     const wasStopped = runningComponents(layout).length === 0;
-    if (wasStopped) print('The cluster is stopped. It runs for the change, and then stops again');
+    if (wasStopped) print('The cluster is stopped. Starting it for this change, and stopping it again afterwards');
     const options = { progress: printProgress, say: print, drainTimeoutMs: drainTimeout };
     process.once('SIGINT', () => {
-      print('Interrupted: the change may be incomplete. The same command completes it');
+      print('Interrupted: the change may be incomplete. Run the same command again to complete it');
       process.kill(process.pid, 'SIGINT');
     });
     try {

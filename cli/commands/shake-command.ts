@@ -7,7 +7,7 @@ import type { ShakeFlags } from './shake.ts';
 export function registerShakeCommand(program: Command): void {
   const shake = program
     .command('shake <command...>')
-    .description('find bugs of your operator: run it through steps with one fault at a time, and compare the results')
+    .description('find bugs in your operator: run it through steps with one fault at a time, and compare the results')
     .requiredOption(
       '--steps <dir>',
       'folder with manifests such as 00-crd.yaml, 01-apply.yaml, 02-patch.yaml, 03-delete.yaml',
@@ -28,7 +28,7 @@ export function registerShakeCommand(program: Command): void {
       '--controllers <list>',
       "built-in controllers to run, such as '*,-job' if the operator replaces the Job controller",
     )
-    .option('--settle <time>', 'quiet time that ends a step', '4s')
+    .option('--settle <time>', 'a step ends when nothing has changed for this long', '4s')
     .option(
       '--patience <time>',
       'how long a wrong state must last to count as a finding (default: 20s, or 65s after a failed write)',

@@ -28,7 +28,7 @@ export const foreignProxyFlags: readonly ForeignFlag[] = [
     'show-hidden-metrics-for-version',
   ),
   ...withoutEffect('NodePorts never open on loopback addresses', 'boolean', 'iptables-localhost-nodeports'),
-  ...withoutEffect('the bit is always 14', 'number', 'iptables-masquerade-bit'),
+  ...withoutEffect('the masquerade bit is always 14', 'number', 'iptables-masquerade-bit'),
   ...withoutEffect(noIpvs, 'text', 'ipvs-exclude-cidrs', 'ipvs-scheduler'),
   ...withoutEffect(noIpvs, 'boolean', 'ipvs-strict-arp'),
   ...withoutEffect(noIpvs, 'duration', 'ipvs-min-sync-period', 'ipvs-sync-period', 'ipvs-tcp-timeout'),

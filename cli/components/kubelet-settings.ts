@@ -12,7 +12,7 @@ import type { FlagValues } from '../flags/flags.ts';
 
 type SettingName = keyof KubeletSettings;
 
-/** Fields of the file that a flag can override. */
+/** The fields of the --config file that a flag can override, each with its flag. */
 const flagOf: Partial<Record<SettingName, string>> = {
   address: 'address',
   port: 'port',

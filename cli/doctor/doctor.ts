@@ -70,7 +70,7 @@ async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   return findings.length > 0 ? findings : [ok('machines', losses)];
 }
 
-/** Returns the configured or existing cluster, or a finding if neither is readable. */
+/** Returns the layout of the existing cluster, or else of the configured one. Returns a finding if reading fails. */
 function subjectOf(options: UpOptions): { layout: Layout; hasData: boolean } | Finding {
   try {
     const place = folderToStart(options);

@@ -52,8 +52,8 @@ function textOf(key: string, value: unknown, type: string | undefined): string |
 }
 
 /**
- * Reads a configuration file as flags: etcd's names at the top level, and its sections for TLS. Throws a UserError that
- * names the file and the key. Unlike etcd, it also refuses unknown keys.
+ * Converts etcd's configuration file to flags. Top-level keys are flag names; sections, such as for TLS, are flattened.
+ * Throws a UserError that names the file and the key. Unlike etcd, it also refuses unknown keys.
  */
 export function readConfigFile(path: string, typeOf: (name: string) => string | undefined): GivenFlag[] {
   let content: unknown;

@@ -17,7 +17,7 @@ export async function selfSigned(
   names = fileNames,
 ): Promise<{ cert: string; key: string }> {
   const paths = { cert: join(dir, names.cert), key: join(dir, names.key) };
-  // treat empty files as missing, because a power failure may have left them
+  // treat empty files as missing, because a power failure can leave a new file empty
   if (Object.values(paths).every((path) => statSync(path, { throwIfNoEntry: false })?.size)) return paths;
   const { createCa, issueCertificate } = await import('../../cluster/state/pki/certificate.ts');
   const days = years * daysPerYear;

@@ -74,7 +74,7 @@ void t.test('load NAME gets the image from the engine that has it, and keeps the
   });
 });
 
-void t.test('list, remove and prune print names, and keep images in use', async (t) => {
+void t.test('list, remove and prune print image names, and prune keeps the images that are in use', async (t) => {
   const root = setup(t);
   for (const name of ['old', 'used', 'idle']) {
     await writeFile(join(root, `${name}.tar`), archiveOf(`${name}:1`, name));

@@ -14,7 +14,7 @@ async function outcomeOf({ folder, reference, auth }: PullRequest): Promise<Pull
   }
 }
 
-/** Pulls one image on behalf of a node, which cannot use this machine's proxies, logins and registries itself. */
+/** Pulls one image on behalf of a node, which has no access to this machine's proxies, logins and registries. */
 export async function servePull(): Promise<void> {
   const lines = createInterface({ input: process.stdin });
   const [line] = (await once(lines, 'line')) as [string];

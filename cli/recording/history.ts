@@ -7,7 +7,7 @@ import { fieldChanges } from './field-changes.ts';
 /** One write to an object. */
 export interface ObjectChange {
   readonly revision: number;
-  /** the store records no times, so this is the latest timestamp in any object so far; '' before the first */
+  /** the latest timestamp seen in any object so far, because the store records no times; '' if there was none yet */
   readonly time: string;
   readonly verb: 'created' | 'changed' | 'deleted' | 'was there';
   readonly object: KubeObject;
@@ -73,7 +73,7 @@ export function* changesIn(backup: BackupFile): Generator<ObjectChange> {
   }
 }
 
-/** Matches `deployment/web`, `deployments/web` and `shop/deployment/web`. */
+/** True if `target` names the object, as in `deployment/web`, `deployments/web` or `shop/deployment/web`. */
 export function isNamed({ kind = '', metadata }: KubeObject, target: string): boolean {
   const [name = '', what = '', namespace] = target.split('/').reverse();
   const wanted = what.toLowerCase().split('.')[0]!;
@@ -115,8 +115,8 @@ const shownChanges = (before: KubeObject, after: KubeObject): string[] =>
   fieldChanges(withoutNoise(before), withoutNoise(after));
 
 /**
- * `04:37:10  318  Deployment shop/web changed by kubectl: spec.replicas`.
- * With `isDetailed`, the fields and their values follow on the next lines.
+ * Returns a line such as `04:37:10  318  Deployment shop/web changed by kubectl: spec.replicas`. With `isDetailed`, the
+ * fields and their values follow on the next lines.
  */
 export function changeText({ revision, time, verb, object, before, by }: ObjectChange, isDetailed: boolean): string {
   const { kind, metadata } = object;
@@ -138,9 +138,9 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
 }
 
 /**
- * Yields the history of one object with field values, or that of all objects without them. `marks` has two kinds of
- * lines: `318 fault: crash` adds a message after the change at that revision, and `320 by the operator` names the
- * author of a deletion.
+ * Yields the history of `target` with field values or, by default, that of all objects without values. `marks` has two
+ * kinds of lines: `318 fault: crash` adds a message after the change at that revision, and `320 by the operator` names
+ * the author of a deletion.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {
   const waiting = [...marks.matchAll(/^(\d+) (?!by )(.+)$/gm)];

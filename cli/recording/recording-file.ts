@@ -100,7 +100,7 @@ class Unpacker {
 
   entry({ path, size, type }: { readonly path: string; readonly size: number; readonly type: string }): void {
     this.close();
-    if (type !== '0' || !isRecorded(path)) throw new Error(`it contains ${JSON.stringify(path)}`);
+    if (type !== '0' || !isRecorded(path)) throw new Error(`unexpected entry ${JSON.stringify(path)}`);
     this.#bytes += size;
     if (this.#bytes > unpackedBytesMax) throw new Error(`it has more than ${unpackedBytesMax} bytes`);
     const target = join(this.#folder, path);

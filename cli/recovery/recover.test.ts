@@ -16,7 +16,7 @@ import { recover } from './recover.ts';
 t.setTimeout(300_000); // busy machines are slow
 
 void t.test(
-  "recover on members' data directories continues with the most up-to-date one and keeps a copy",
+  "given members' data directories, recover picks the most up-to-date one and keeps a copy of it",
   async (t) => {
     const cluster = await TestCluster.start(5);
     t.teardown(() => cluster.stop());
@@ -39,7 +39,7 @@ void t.test(
 
     await t.rejects(recover([dirname(dirs[0]!)], true), /neither a cluster nor the data of a member/);
     const all = [0, 1, 2, 3, 4].map((i) => cluster.optionsOf(i).dataDir);
-    await t.rejects(recover(all, true), /Nothing was changed/, 'a quorum is left');
+    await t.rejects(recover(all, true), /Nothing was changed/, 'refused while a quorum survives');
     await recover(dirs, true);
 
     const output = said().map(({ args }) => String(args[0]));
@@ -62,7 +62,7 @@ void t.test(
   },
 );
 
-void t.test('recover waits until no other command changes the cluster', async (t) => {
+void t.test('recover waits while another command is changing the cluster', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-recover-'));
   t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
   saveState({ ...parseClusterConfig('', 'cluster.yaml'), dataDir });

@@ -11,7 +11,7 @@ export interface HttpRequest {
 export interface HttpAnswer {
   readonly statusCode: number;
   readonly headers: Readonly<Record<string, string | string[] | number | undefined>>;
-  /** throws if the connection breaks; stopping early cancels the rest */
+  /** iterating throws if the connection breaks; leaving the loop early cancels the rest of the body */
   readonly body: AsyncIterable<Uint8Array>;
 }
 

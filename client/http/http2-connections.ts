@@ -14,7 +14,7 @@ export const connectTimeoutMs = 3_000;
  * therefore stays reachable.
  */
 const connectTimeoutMsMax = 9_000;
-/** the maximum number of times that a closing or overloaded server may refuse one request */
+/** a request fails after a closing or overloaded server has refused it this many times */
 const refusalsMax = 3;
 
 /** TLS connections to one server. A new connection opens only if no open connection can take a request. */

@@ -21,7 +21,7 @@ interface Exchange {
 /**
  * The connections to one API server. A server that is paused or cut off without a reset would keep watches open
  * forever. So if the server is silent for a while during a request, we send a ping (with HTTP/1.1 a request for
- * `/livez`). If the ping gets no answer either, all its requests end with an error.
+ * `/livez`). If the ping gets no answer either, all requests to that server fail.
  */
 export class ServerConnection {
   readonly url: string;
@@ -71,7 +71,7 @@ export class ServerConnection {
     return http1.send(request, isWatch);
   }
 
-  /** Registers a running request, so that we notice silence. Returns a function that unregisters it. */
+  /** Registers a running request, so that a silent server is probed. Returns a function that unregisters it. */
   begin(exchange: Exchange): () => void {
     if (this.#exchanges.size === 0) {
       this.#heardAtMs = this.#clock.monotonicMs();

@@ -20,7 +20,7 @@ async function fill(reader: Reader): Promise<boolean> {
 const headOf = ({ lines, next }: Reader): number => lines[next]?.atMs ?? Infinity;
 
 /**
- * Merges complete logs by time, and never holds more than one chunk of each:
+ * Merges finite logs by time, and keeps at most one chunk of each in memory:
  *
  *     a: 1 2 5
  *     b: 3 4 6   →   1 2 3 4 5 6

@@ -138,7 +138,7 @@ void t.test(
     const quiet = connection();
     while ((await serverOf(quiet)) !== servers[0]) quiet.destroy();
     servers[0].process.kill('SIGSTOP');
-    const cut = t.rejects(ask('/pid', waiting), 'a request that may never be answered');
+    const cut = t.rejects(ask('/pid', waiting), 'a request that waits for the paused server is cut off');
     const places = await Promise.all([0, 1, 2, 3].map(() => serverOf(connection())));
     t.ok(
       places.every((place) => place === servers[1]),

@@ -7,8 +7,8 @@ export interface BackendHealth {
 }
 
 /**
- * Returns the order in which to try the backends for connection number `turn`. Those without failures come first, and
- * among them this machine's. The healthy ones rotate with `turn`, so that connections spread round-robin.
+ * Returns the order in which to try the backends for connection number `turn`. Healthy backends come first, local ones
+ * before remote ones. They rotate with `turn`, so that connections spread round-robin.
  *
  *     failures 0 3 0, turn 1  →  third, first, second
  */

@@ -30,7 +30,7 @@ export class PassedConnection {
   #upstream: Socket | undefined;
   /** API servers that have not been tried yet */
   #untried: readonly Target[] = [];
-  /** the client's hello; undefined if the server has answered, or if the data is too long for a hello */
+  /** the ClientHello, kept for a replay; undefined once the server has answered or the data exceeds `helloBytesMax` */
   #hello: Buffer[] | undefined = [];
   #helloBytes = 0;
   #isWaiting = false;

@@ -8,7 +8,7 @@ import { isAtRest } from './is-at-rest.ts';
 const periodMs = 400;
 const roundsPerReadiness = 5;
 const restingPeriodMs = 2_000;
-/** An idle API server is probed less often, because each request wakes it. */
+/** While idle, check readiness only once in this many periods, because each request wakes the API server. */
 const restingRoundsPerReadiness = 5;
 const readyTimeoutMs = 1000;
 /**
@@ -20,7 +20,7 @@ const pingTimeoutMs = 350;
 const lateMsMax = 10_000;
 /**
  * The probe timeout for an API server on another machine, where a new connection takes four round trips. If that
- * machine goes silent, the link process detects that before this timeout.
+ * machine stops responding, the link process notices before this timeout.
  */
 const remoteTimeoutMs = 3000;
 
@@ -36,10 +36,10 @@ export interface ProberOptions {
 export class Prober {
   readonly #options: ProberOptions;
   readonly #backends: readonly Backend[];
-  /** keeps connections alive, because a handshake for each probe would cost idle servers too much */
+  /** keeps connections alive, because a TLS handshake for each probe would cost idle servers too much CPU */
   readonly #agent: Agent;
   readonly #inFlight = new Set<string>();
-  /** the requests that the servers have not answered, including late ones */
+  /** the requests that the servers have not answered, including those that have timed out */
   readonly #unanswered = new Set<string>();
   readonly #cancel: () => void;
   #cancelRounds: (() => void) | undefined;

@@ -17,7 +17,7 @@ const table = { id: newSecret(), version: 1, machines: [a, worker], removed: [],
 const layoutIn = (dataDir: string, own = a.key) =>
   layoutOf({ ...parseClusterConfig('', dataDir), dataDir, machines: { ...table, own } });
 
-void t.test('wrong, used and expired tokens get no offer (kubernetes#86936)', async (t) => {
+void t.test('a join with a wrong, used or expired token is refused (kubernetes#86936)', async (t) => {
   const layout = layoutIn(t.testdir());
   const host = { link: { table }, layout: () => layout } as unknown as Host;
   const key = newSecret();

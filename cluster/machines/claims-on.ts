@@ -7,7 +7,7 @@ import { adminClient } from '../state/pki/admin-client.ts';
 import { awaitedMachines } from '../processes/other-machines.ts';
 
 /**
- * Returns the claims whose volumes are folders of this machine, as `namespace/name`. None if the API does not answer.
+ * Returns the PVCs whose volumes are folders on `machine`, as `namespace/name`. Returns [] if the API does not answer.
  */
 export async function claimsOn(layout: Layout, machine: string): Promise<string[]> {
   if (layout.config.machines === undefined || awaitedMachines(layout).length > 0) return [];
@@ -25,7 +25,7 @@ export async function claimsOn(layout: Layout, machine: string): Promise<string[
         : [];
     });
   } catch {
-    return []; // the removal itself will report why the API does not respond
+    return []; // the later removal of the machine will report why the API does not respond
   } finally {
     await client.close();
   }

@@ -47,7 +47,7 @@ function copyWarnings(reports: Reports): string[] {
   const copies = [...reports.values()].flatMap((asked) => answerOf(asked)?.facts?.copies ?? []);
   return [...new Map(copies.map((copy) => [`${copy.of} ${copy.host}`, copy])).values()].map(
     ({ of, host, atMs }) =>
-      `A copy of ${of} at ${host} was refused at ${rfc3339(atMs)}. Run \`kuorum reset\` there, if you have not already. This warning ends after a day`,
+      `A copy of machine ${of} connected from ${host} and was refused at ${rfc3339(atMs)}. Run \`kuorum reset\` on the copy, if you have not already. This warning ends after a day`,
   );
 }
 
@@ -59,7 +59,7 @@ const stateNames = {
   'not asked': 'not asked',
 } as const;
 
-/** Returns the status of a cluster of several machines, with the replicas and nodes of all. */
+/** Returns the status of a cluster that spans several machines, including the replicas and nodes of every machine. */
 export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
   const known = layout.config.machines!;
   const addresses = readAddressFile(addressFileOf(layout.dataDir))?.addresses ?? [];

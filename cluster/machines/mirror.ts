@@ -25,7 +25,7 @@ export interface Mirrored {
   readonly at: number | string;
   /**
    * true for the store's ports.
-   * Their streams end as soon as the machine is silent, so that members and their clients fail over to other members
+   * Their connections close as soon as the other machine stops responding, so that members and clients fail over
    */
   readonly isOfStore?: true;
 }

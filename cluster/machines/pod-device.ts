@@ -12,8 +12,8 @@ const port = 4789;
 /** The devices of all machines have this MAC address, so they need no ARP. */
 const hardwareAddress = '02:6b:00:00:00:01';
 /**
- * The offset of the last byte of the source MAC address. It must be changed, because a device drops packets that come
- * from its own address.
+ * The offset of the last byte of a packet's source MAC address. `deliver` overwrites this byte, because a device drops
+ * packets that come from its own address.
  */
 const senderByteAt = 19;
 /** The size of the socket's buffers. The kernel caps them at net.core.rmem_max and wmem_max. */
@@ -21,8 +21,8 @@ const bufferBytes = 4 * 1024 * 1024;
 const sendsMax = 1000;
 
 /**
- * A script that opens a UDP socket in its network namespace and sends it to its parent process.
- * The socket keeps that namespace alive.
+ * A script that opens a UDP socket in its network namespace and passes the socket to its parent process. The socket
+ * keeps that namespace alive.
  */
 const handSocketOver = `const socket = require('node:dgram').createSocket('udp4');
 socket.bind(${port}, () => process.send('', socket, () => socket.close()));
@@ -50,7 +50,7 @@ export const ip = (pid: number, lines: readonly string[]): Promise<void> =>
     child.stdin?.on('error', () => {}).end(lines.join('\n'));
   });
 
-/** Starts a program in a new network namespace. It exits with this process. */
+/** Starts a program in a new network namespace. The program exits when this process does. */
 const inNewNetwork = (outer: number, args: readonly string[], stdio: 'ipc' | 'ignore'): ChildProcess =>
   spawn('nsenter', [...asRootOf(outer), `--net=/proc/${outer}/ns/net`, 'unshare', '--net', ...args], {
     env: env(),

@@ -14,8 +14,8 @@ interface StoreError extends Error {
 }
 
 /**
- * Describes the damage if this error of a member proves that its data is damaged. A full disk, missing permissions, a
- * newer format and the data of another cluster do not count as damage: a new member would not fix their cause.
+ * Describes the damage if a member's error proves that the member's data is damaged. A full disk, missing permissions,
+ * a newer format and the data of another cluster do not count as damage: a new member would not fix their cause.
  * `isInTable` means that the table of machines lists this replica as a member.
  */
 export function damageIn(error: unknown, isInTable = false): string | undefined {
@@ -31,7 +31,7 @@ export function damageIn(error: unknown, isInTable = false): string | undefined 
   return damageIn(cause, isInTable);
 }
 
-/** The last healing of a replica. */
+/** A replica's last healing, in which a new store member replaces its damaged one. */
 export interface Healing {
   /** `joining`: the old member is being removed, or the new one is not a voter yet */
   readonly state: 'joining' | 'healed';
@@ -63,7 +63,7 @@ export const canHeal = (layout: Layout): boolean =>
 export const damageToHeal = (layout: Layout, replica: string): string | undefined =>
   canHeal(layout) && replicaRoles(layout)[replica] === undefined ? notedDamageOf(layout, replica) : undefined;
 
-/** True from the removal of a damaged replica's member until its new member votes. */
+/** True from the removal of a damaged replica's member until its new member is a voter. */
 export const isRejoining = (layout: Layout, replica: string): boolean =>
   replicaRoles(layout)[replica] === 'joins' && healingsOf(layout)[replica]?.state === 'joining';
 

@@ -17,12 +17,12 @@ export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, '
 /** Returns the replicas that have or ever had a log. */
 export function everStarted(layout: Layout): readonly string[] {
   const have = layout.replicas.filter(hasLog).map(({ name }) => name);
-  // an older version created the cluster without this record. If one replica has a log, all had one
+  // clusters of older versions lack the list of started replicas. There, assume that all started if one has a log
   const before = startedReplicas(layout.dataDir) ?? (have.length > 0 ? layout.replicas.map(({ name }) => name) : []);
   return [...new Set([...before, ...have])];
 }
 
-/** Records `everStarted`, and returns it. */
+/** Saves the result of `everStarted` in the cluster's state, and returns it. */
 export function noteStarted(layout: Layout): readonly string[] {
   const started = everStarted(layout);
   if (started.length !== startedReplicas(layout.dataDir)?.length) updateState(layout.dataDir, { started });
@@ -64,10 +64,10 @@ const recoveryAdvice =
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
   if (!costsMajority(lost, voters)) return;
-  // `voters` comes from the table of machines. After an interrupted removal it lists one member too many, so the other
-  // machines may still have a majority
+  // `voters` comes from the table of machines. After an interrupted removal of a machine, the table lists one member
+  // too many, so the other machines may still have a majority
   const ifServing =
-    '. If another machine still serves, remove this one there with `kuorum machine remove`, and join again';
+    '. If the cluster still works on another machine, remove this one there with `kuorum machine remove`, and join again';
   throw new UserError(
     `${lost.join(', ')} of ${voters.length} replicas in ${layout.dataDir} lost their data. The others do not form a ` +
       `majority, so nothing was started. ${recoveryAdvice}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
@@ -84,7 +84,7 @@ export function damagesOf(layout: Layout): Record<string, string> {
 
 const needsRecovery = (layout: Layout): boolean => costsMajority(Object.keys(damagesOf(layout)), votersOf(layout));
 
-/** Returns the command that repairs a damaged replica. Undefined if it heals when it starts. */
+/** Returns the command that repairs a damaged replica. Undefined if the replica heals itself at its next start. */
 export function repairOf(layout: Layout, replica: string): string | undefined {
   if (needsRecovery(layout)) return 'kuorum recover';
   return canHeal(layout) ? undefined : `kuorum replace ${replica}`;

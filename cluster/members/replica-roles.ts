@@ -6,7 +6,7 @@ import type { Layout } from '../state/layout/layout.ts';
 
 /**
  * The special roles of replicas, in <data-dir>/membership.json. `removed`: the replica has left the cluster and never
- * starts. `joins`: it has no data, and `kuorum up` adds it to the running members. `leaves`: it may still be a member,
+ * starts. `joins`: it has no data, and `kuorum up` adds it as a new member. `leaves`: it may still be a member,
  * but runs no API server.
  */
 export type ReplicaRole = 'removed' | 'joins' | 'leaves';
@@ -17,8 +17,8 @@ const fileOf = (layout: Layout): string => join(layout.dataDir, 'membership.json
 export const replicaRoles = (layout: Layout): ReplicaRoles => readStateFile<ReplicaRoles>(fileOf(layout)) ?? {};
 
 /**
- * True if this machine's replica stays a learner for now. The process that connects the machines (the link) promotes
- * it only if the number of voters stays odd.
+ * True if this machine's replica stays a learner for now. The link (the process that connects the machines) promotes it
+ * only if the cluster then has an odd number of voters.
  */
 export const staysLearner = ({ config: { machines } }: Layout): boolean =>
   machines !== undefined && ownMachine(machines)?.isLearner === true;

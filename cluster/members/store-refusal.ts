@@ -3,7 +3,7 @@ const status = 'See `kuorum status`';
 const explanations: readonly (readonly [RegExp, string])[] = [
   [
     /unhealthy cluster|not enough started members/,
-    `too few replicas are healthy for this change. Start the others first. ${status}`,
+    `too few replicas are healthy for this change. Start the other replicas first. ${status}`,
   ],
   [
     /no leader|not leader|leader changed/,
@@ -19,10 +19,10 @@ const explanations: readonly (readonly [RegExp, string])[] = [
     /space exceeded/,
     'the store is full. Compact and defragment it, and disarm its alarm (docs/guides/store-maintenance.md)',
   ],
-  [/corrupt cluster/, `the data of the replicas differs. Replace the one that the alarm names. ${status}`],
+  [/corrupt cluster/, `the replicas have different data. Replace the replica that the alarm names. ${status}`],
   [
     /permission denied|user name is empty|auth/,
-    "the store's authentication refuses the API server's certificate. Give its user the role root",
+    "the store's authentication refuses the API server's certificate. Grant the role root to the certificate's user",
   ],
 ];
 

@@ -59,7 +59,7 @@ void t.test('refusals name the cause and the fix', (t) => {
   t.end();
 });
 
-void t.test('a recovery keeps this machine and the workers, and removes other machines with replicas', (t) => {
+void t.test('a recovery keeps this machine and the workers, and removes the other machines that have replicas', (t) => {
   const { machines, removed } = withOnlyOwnReplicas({ ...tableOf('A B C d -w'), own: 'd' }, 0);
   t.strictSame(
     [machines.map(({ name, isLearner }) => [name, isLearner]), removed],

@@ -16,8 +16,8 @@ import {
 } from '../members/status/shared-settings.ts';
 
 /**
- * Throws if the keys of `layout` are incompatible with those of the other machines.
- * It asks them only if the keys have changed.
+ * Throws if the encryption keys of `layout` are incompatible with those of the other machines. The machines are asked
+ * only if the keys have changed.
  */
 export async function checkKeys(layout: Layout, existing = layout): Promise<KeyHashes | undefined> {
   const others = otherMachines(layout.config.machines).filter(({ replicas }) => replicas.length > 0);
@@ -31,8 +31,8 @@ export async function checkKeys(layout: Layout, existing = layout): Promise<KeyH
 }
 
 /**
- * Checks and records the encryption keys in a replica, before its API server reads them. It checks again because the
- * file may have changed since a command checked it.
+ * Runs in a replica before its API server reads the encryption keys, and checks and records them. The CLI has checked
+ * them already, but the key file may have changed since.
  */
 export async function adoptKeys(layout: Layout): Promise<void> {
   const keys = await checkKeys(layout);
@@ -40,7 +40,7 @@ export async function adoptKeys(layout: Layout): Promise<void> {
   if (keys !== undefined && !isDeepStrictEqual(keys, noted)) noteKeysInUse(layout, keys);
 }
 
-/** How long the lease is kept after a reload: long enough for the machine's other replicas to poll the file twice. */
+/** How long the change lease is held after a reload, so that this machine's other replicas poll the key file twice. */
 const siblingsMs = 10_000;
 /**
  * How long to wait for the lease. The wait is short, because another replica of this machine may accept the keys

@@ -14,7 +14,7 @@ import { runningComponents } from '../processes/processes.ts';
 
 const askTimeoutMs = 10_000;
 const guide = 'docs/guides/standard-parts.md';
-/** The store of every cluster that has ever started contains this key. */
+/** Every cluster writes this key at its first start, so it shows whether an etcd holds a cluster's data. */
 const firstKey = '/registry/namespaces/kube-system';
 const keysOfOwnStore = [
   'healReplicas',
@@ -35,7 +35,7 @@ function checkKeys({ store: { endpoints, caFile, certFile, keyFile } }: ClusterC
     throw new UserError('store.certFile and store.keyFile must be used together');
 }
 
-/** Resolves with true if the etcd has the data of a cluster. Rejects if no endpoint answers, or if it is kine. */
+/** Resolves with true if the etcd has a cluster's data. Rejects if no endpoint answers, or if the server is kine. */
 async function hasClusterData(config: ClusterConfig): Promise<boolean> {
   const tls = externalTls(config);
   const clients: GrpcClient[] = [];

@@ -52,15 +52,15 @@ export interface SchedulingLoopOptions {
   readonly metrics?: SchedulerMetrics;
 }
 
-/** the limit of concurrent requests, for bindings and conditions */
+/** the maximum number of concurrent API requests that bind pods or update their conditions */
 const requestsMax = 32;
 const flushPeriodMs = 30_000;
 /** the number of decisions before the scheduler yields to the event loop */
 const decisionsPerTurn = 16;
 
 /**
- * Chooses nodes for one pod or group at a time, and binds pods in the background. A decision waits for no request,
- * except those to extenders.
+ * Chooses nodes for one pod or group at a time, and binds pods in the background. A scheduling decision never waits for
+ * the API server, only for extenders.
  */
 export class SchedulingLoop {
   readonly #options: SchedulingLoopOptions;
@@ -204,7 +204,7 @@ export class SchedulingLoop {
     const { cache, random, nominations, preemptor } = this.#options;
     const info = podInfoOf(pod);
     const profile = this.#profileOf(pod);
-    // only a pod without a nomination may share a cached refusal with equivalent pods
+    // equivalent pods share a cached "unschedulable" result, except for pods with a nominated node
     const isKnown = nominations.nodeOf(pod) === undefined;
     const state = `${cache.version} ${nominations.version} ${this.#changes}`;
     const known = isKnown ? this.#refusals.find(info, state) : undefined;

@@ -24,7 +24,7 @@ interface Port {
 }
 
 const portText = ({ port, targetPort, nodePort }: Port): string =>
-  `${port ?? ''}${targetPort === undefined || targetPort === port ? '' : ` → ${targetPort}`}${nodePort === undefined ? '' : `, on nodes ${nodePort}`}`;
+  `${port ?? ''}${targetPort === undefined || targetPort === port ? '' : ` → ${targetPort}`}${nodePort === undefined ? '' : `, NodePort ${nodePort}`}`;
 
 const imagesOf = (podSpec: unknown): string =>
   ((record(podSpec)['containers'] ?? []) as readonly { image?: string }[]).map(({ image }) => image ?? '').join(', ');

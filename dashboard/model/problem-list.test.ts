@@ -13,10 +13,10 @@ const listOf = (ids: string, isReady: boolean): ProblemList => ({
 
 const cases = [
   ['the first list', undefined, listOf('ab', false), 'ab'],
-  ['new problems come last while objects arrive', listOf('b', false), listOf('abc', false), 'bac'],
-  ['the last objects to arrive do not reorder the list', listOf('ba', false), listOf('abc', true), 'bac'],
+  ['while objects still load, new problems come last', listOf('b', false), listOf('abc', false), 'bac'],
+  ['the end of loading does not reorder the list', listOf('ba', false), listOf('abc', true), 'bac'],
   ['the same problems keep their places', listOf('ba', true), listOf('ab', true), 'ba'],
-  ['a later problem is inserted in sort order', listOf('ba', true), listOf('nab', true), 'nab'],
+  ['after loading, a new problem re-sorts the list', listOf('ba', true), listOf('nab', true), 'nab'],
 ] as const;
 
 for (const [title, shown, next, wanted] of cases) {

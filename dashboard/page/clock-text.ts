@@ -1,7 +1,7 @@
 const two = (value: number): string => String(value).padStart(2, '0');
 
 /**
- * Returns the local time of an RFC 3339 time as `14:05:09`.
+ * Formats an RFC 3339 timestamp in local time, as `14:05:09`.
  * Avoids `toLocaleTimeString`, whose first call takes a browser 20 ms.
  */
 export function clockText(at: string): string {

@@ -19,7 +19,7 @@ export function fileRefusal(headers: IncomingHttpHeaders, port: number): string 
   return isOwn || isLink ? undefined : 'other sites cannot use the dashboard';
 }
 
-/** Returns why a WebSocket is refused. Browsers let any page open one, and always name the page's origin. */
+/** Returns why a WebSocket is refused. Browsers let any page open one, but always send its Origin header. */
 export function socketRefusal(headers: IncomingHttpHeaders, port: number): string | undefined {
   if (headers.host !== hostOf(port)) return `open the dashboard at ${originOf(port)}`;
   return headers.origin === originOf(port) ? undefined : 'other sites cannot use the dashboard';
@@ -31,8 +31,8 @@ const newSecret = (): string => randomBytes(secretBytes).toString('base64url');
 const digest = (secret: string): Buffer => createHash('sha256').update(secret).digest();
 
 /**
- * Links work once. Each gives its tab a key, which admits the tab again after a lost connection. Both live only in this
- * process, so they stop working when it exits.
+ * Login links work once. The browser tab exchanges the link for a key, with which it can reconnect later. Links and
+ * keys are kept only in memory, so they stop working when this process exits.
  */
 export class Admission {
   #link: Buffer | undefined;

@@ -60,7 +60,7 @@ export function changeList(
   };
 }
 
-/** Sends the last changes, and again when there are new ones. */
+/** Sends the most recent changes to the browser, and resends the list when it changes. */
 export const showChanges = (record: ClusterRecord, feed: FeedState): Handler<'changes'> =>
   sendChanges(record, {
     read: (request) => changeList(record, feed, request, systemClock.nowMs()),

@@ -5,7 +5,7 @@ import { podReadyText, podStateText } from './pod-state.ts';
 import { levelOfWord } from './state-words.ts';
 import type { Level } from './state-words.ts';
 
-/** An object's state in a few words, for lists of different kinds. */
+/** An object's state in a few words, for lists that mix objects of several kinds. */
 export interface Brief {
   readonly text: string;
   readonly level: Level;
@@ -84,7 +84,7 @@ const firstOf = (object: AnyObject, types: readonly string[]): Condition | undef
 /** Returns the condition that reports the object as unhealthy, if any. */
 export function faultyCondition(object: AnyObject): Condition | undefined {
   const healthy = firstOf(object, healthyConditions);
-  // an autoscaler is off while its target is scaled to 0
+  // ScalingDisabled is not a fault: an autoscaler is off while its target is scaled to 0
   if (healthy !== undefined && healthy.status !== 'True' && healthy.reason !== 'ScalingDisabled') return healthy;
   return unhealthyConditions.map((type) => conditionOf(object, type)).find((condition) => condition?.status === 'True');
 }

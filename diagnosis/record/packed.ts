@@ -1,7 +1,7 @@
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 
 /**
- * Compressed strings, kept as strings with one byte per character, which V8 stores most compactly.
+ * Compressed data, kept in a string with one byte per character, which V8 stores most compactly.
  *
  * An older version is compressed with the newer one as zlib's dictionary, so it is about as small as their difference:
  *
@@ -30,7 +30,7 @@ const inflated = (packed: Packed): string => inflateRawSync(Buffer.from(packed, 
 
 export const pack = (text: string): Packed => deflateRawSync(text, { level }).toString('latin1');
 
-/** Compresses JSON strings as one. */
+/** Compresses several JSON strings together as one block. */
 export function packTogether(all: readonly string[]): PackedTogether[] {
   const texts = pack(all.join(separator));
   return all.map((_, index) => ({ texts, index }));

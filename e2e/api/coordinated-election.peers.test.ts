@@ -59,6 +59,6 @@ void t.test(
     await older.stop();
     start();
     await leads('1.37.0');
-    t.ok(schedulers[2]?.isAlive(), 'the last one runs');
+    t.ok(schedulers[2]?.isAlive(), 'the scheduler that started last is running');
   },
 );

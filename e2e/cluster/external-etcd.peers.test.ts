@@ -46,7 +46,7 @@ async function output(command: string): Promise<string> {
   return stdout;
 }
 
-/** Runs a server until the test ends, or the returned function is called. */
+/** Runs a server until the test ends or the returned function is called. */
 function serve(t: Test, command: string): () => Promise<unknown> {
   const child = spawn('sh', ['-c', command], { env, cwd: folder, stdio: 'ignore', detached: true });
   const ended = once(child, 'exit');

@@ -1,6 +1,6 @@
 /**
- * Real containers on several machines: runs the commands of docs/guides/several-machines.md, and checks its other
- * guarantees. The tests build on each other.
+ * Tests real containers on several machines: runs the commands of docs/guides/several-machines.md, and checks the
+ * guide's other promises. The tests build on each other.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -14,7 +14,7 @@ import { machinesSkipReason, startMachines } from '../testing/test-machines.ts';
 const timeout = 3_600_000;
 t.setTimeout(timeout);
 
-/** Answers with the client's address, and at /big with 3 MB. */
+/** A web server that answers /cgi-bin/me with the client's address, and /big with 3 MB. */
 const server = `mkdir -p /www/cgi-bin; head -c 3000000 /dev/zero >/www/big
 printf '#!/bin/sh\\necho; echo $REMOTE_ADDR' >/www/cgi-bin/me; chmod +x /www/cgi-bin/me; echo serving; exec httpd -f -p 0.0.0.0:80 -h /www`;
 
@@ -74,28 +74,25 @@ void t.test('pods work across several machines', { skip: machinesSkipReason(), t
     t.match(await d.until('kuorum image list', /box:1/), /box:1/);
   });
 
-  await step(
-    'pods reach each other with their own addresses, whatever the MTU (flannel#1614, calico#3145)',
-    async (t) => {
-      b.asRoot('ip link set eth0 mtu 1280');
-      await apply(
-        ...['a', 'b', 'c', 'd'].map((name) => pod(name, name)),
-        service('b', { port: 8080, targetPort: 80, nodePort: 30_080 }, 'LoadBalancer'),
-      );
-      await ready('a b c d');
-      for (const [from, to] of ['ab', 'ba', 'bc', 'dc', 'cd']) {
-        const source = await field(`pod/${from}`, '.status.podIP');
-        const target = await field(`pod/${to}`, '.status.podIP');
-        t.equal(await a.until(get(from!, `${target}/cgi-bin/me`), /\d/), source, `${from} to ${to}`);
-        t.equal(await a.ok(`kubectl exec ${from} -- sh -c 'timeout 60 wget -qO- ${target}/big | wc -c'`), '3000000');
-      }
-      t.equal(
-        await c.until(get('a', 'b.default.svc.cluster.local:8080/cgi-bin/me'), /\d/),
-        await field('pod/a', '.status.podIP'),
-        'DNS and a Service',
-      );
-    },
-  );
+  await step('pods reach each other without source NAT, whatever the MTU (flannel#1614, calico#3145)', async (t) => {
+    b.asRoot('ip link set eth0 mtu 1280');
+    await apply(
+      ...['a', 'b', 'c', 'd'].map((name) => pod(name, name)),
+      service('b', { port: 8080, targetPort: 80, nodePort: 30_080 }, 'LoadBalancer'),
+    );
+    await ready('a b c d');
+    for (const [from, to] of ['ab', 'ba', 'bc', 'dc', 'cd']) {
+      const source = await field(`pod/${from}`, '.status.podIP');
+      const target = await field(`pod/${to}`, '.status.podIP');
+      t.equal(await a.until(get(from!, `${target}/cgi-bin/me`), /\d/), source, `${from} to ${to}`);
+      t.equal(await a.ok(`kubectl exec ${from} -- sh -c 'timeout 60 wget -qO- ${target}/big | wc -c'`), '3000000');
+    }
+    t.equal(
+      await c.until(get('a', 'b.default.svc.cluster.local:8080/cgi-bin/me'), /\d/),
+      await field('pod/a', '.status.podIP'),
+      'DNS and a Service',
+    );
+  });
 
   await step('logs, port-forward and top reach other machines', async (t) => {
     t.equal(await d.ok('kubectl logs b'), 'serving');
@@ -106,7 +103,7 @@ void t.test('pods work across several machines', { skip: machinesSkipReason(), t
   });
 
   await step(
-    'NodePorts and load balancers open on each machine, and outside only where cluster.yaml says so',
+    'NodePorts and load balancers work on each machine, and from outside only if cluster.yaml allows it',
     async (t) => {
       const address = await a.until("kubectl get service b -o 'jsonpath={..ingress[0].ip}'", /127/);
       const ask = (place: string) => `timeout 10 busybox wget -qO- ${place}/cgi-bin/me`;
@@ -154,7 +151,7 @@ void t.test('pods work across several machines', { skip: machinesSkipReason(), t
     t.match(await c.until('kubectl create secret generic s --dry-run=server 2>&1', /says the pod/), /denied/);
   });
 
-  await step('a volume stays on its machine, and its next pod is scheduled there', async (t) => {
+  await step('a volume stays on its machine, and the next pod using it is scheduled there', async (t) => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
     const user = (name: string, machine: string) =>
       pod(name, machine, { volumeMounts: [{ name: 'data', mountPath: '/data' }] }, { volumes });

@@ -1,5 +1,5 @@
 /**
- * The README's commands for several machines, with simulated pods.
+ * Runs the README's commands for several machines, with simulated pods.
  * The `machine-*` tests cover faults and real containers.
  */
 import t from 'tap';
@@ -9,7 +9,7 @@ import { machinesSkipReason, startMachines } from '../testing/test-machines.ts';
 t.setTimeout(1_500_000);
 
 void t.test(
-  'three machines survive the loss of the first',
+  'a cluster of three machines survives the loss of the first machine',
   { skip: machinesSkipReason(), timeout: 1_500_000 },
   async (t) => {
     const { machines, stop } = await startMachines('a', 'b', 'c');

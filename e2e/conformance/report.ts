@@ -40,7 +40,7 @@ export interface TestOutcome {
   readonly containers?: true;
   /** the version of Kuorum that it ran on */
   readonly commit?: string;
-  /** the reason for a failure, a skip or an obstacle */
+  /** why the test failed, was skipped, or cannot run here */
   readonly reason?: string;
 }
 
@@ -66,7 +66,7 @@ function reasonOf({ Failure }: SpecReport): string | undefined {
   return `${message.slice(0, reasonCharactersMax)}${at}`;
 }
 
-/** Returns the tests of a report that `isListed` accepts, sorted by name. Throws if the text is not a report. */
+/** Parses a report, and returns the tests that `isListed` accepts, sorted by name. Throws on any other text. */
 export function parseReport(text: string, isListed: (name: string) => boolean): TestOutcome[] {
   const suites = JSON.parse(text) as unknown;
   if (!Array.isArray(suites)) throw new Error('not a report of Ginkgo: an array of suites is expected');
@@ -119,7 +119,7 @@ export function tableOf(outcomes: readonly TestOutcome[], groupOf: (name: string
   ];
 }
 
-/** The summary of a run that the repository keeps: counts, failures, and why tests were left out. */
+/** Returns the summary that is checked into the repository: counts, failures, and why tests were left out. */
 export function summaryOf(outcomes: readonly TestOutcome[]): object {
   const excused = outcomes.filter(({ outcome, reason }) => outcome !== 'failed' && reason !== undefined);
   const reasons = grouped(excused, ({ outcome, reason }) => `${outcome}: ${reason}`);

@@ -14,7 +14,7 @@ export async function registryOf(images: ReadonlyMap<string, MadeImage>): Promis
     response.writeHead(200, headers).end(manifest);
     return true;
   };
-  // repositories may use the same tag for different images
+  // look up manifests by repository and tag, because repositories may use the same tag for different images
   registry.intercept = (request, response) => {
     const [, repository = '', tag = ''] = /^\/v2\/(.+)\/manifests\/([^/?]+)/.exec(request.url ?? '') ?? [];
     const image = images.get(`${repository}:${tag}`);

@@ -1,4 +1,4 @@
-/** The programs of `kuorum envtest --controllers`, started with envtest's flags. */
+/** Tests the etcd, kube-apiserver and kubectl stand-ins of `kuorum envtest --controllers`, with envtest's flags. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -2,7 +2,7 @@ import type { Random } from '../../base/random.ts';
 
 export const pick = <T>(random: Random, values: readonly T[]): T => values[random.below(values.length)] as T;
 
-/** Becomes `__proto__` in a body. As a key in an object literal, `__proto__` would set the prototype. */
+/** A placeholder that becomes `__proto__` in the request body. In an object literal, that key sets the prototype. */
 export const protoKey = '@proto@';
 
 export const hostileNames: readonly string[] = [

@@ -1,7 +1,7 @@
 import type { FuzzRequest } from './requests.ts';
 import type { RawAnswer } from './raw-client.ts';
 
-/** The prefix of unexpected errors. Other answers with status 500 have kube-apiserver's messages. */
+/** The message prefix of unexpected errors. Any other 500 is intended, and copies kube-apiserver's message. */
 const internalErrorPrefix = 'Internal error occurred: ';
 
 const reasonOfCode: Readonly<Record<number, readonly string[]>> = {

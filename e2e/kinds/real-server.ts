@@ -17,7 +17,7 @@ import type { Send } from './play.ts';
 const forAdmission = /\/(limitranges|resourcequotas|\w+classes)\b|\/namespaces\/[^/]+$/;
 const admissionLagMs = 400;
 
-/** Runs the real kube-apiserver with a real etcd and without controllers, which would change objects. */
+/** Runs the real kube-apiserver with a real etcd. No controllers run, because they would change the objects. */
 export async function withRealServer<T>(
   use: (send: Send) => Promise<T>,
   { served, features = [], minor = newestMinor }: Omit<ServerSettings, 'minor'> & { readonly minor?: number } = {},

@@ -4,7 +4,7 @@ import { ownTypes } from './modules.ts';
 const object = (fields: object): { kind: 'object'; fields: never } => ({ kind: 'object', fields: fields as never });
 const name = (version: string, kind: string): string => `io.k8s.api.bakery.${version}.${kind}`;
 
-void t.test('ownTypes keeps the types of a beta version that differ, or refer to a type that differs', (t) => {
+void t.test('ownTypes keeps a beta type only if it, or a type that it refers to, differs from the v1 type', (t) => {
   const types = (version: string, layer: object): Record<string, { kind: 'object'; fields: never }> => ({
     [name(version, 'Cake')]: object({ layers: { type: `[]${name(version, 'Layer')}` } }),
     [name(version, 'Layer')]: object({ ...layer, taste: { type: name(version, 'Taste') } }),

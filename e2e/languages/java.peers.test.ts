@@ -1,4 +1,4 @@
-/** fabric8's client and the official Java client under JUnit. */
+/** Runs JUnit tests of fabric8's client and the official Java client. */
 import t from 'tap';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { copyOf, runsWithCluster } from './run-suite.ts';

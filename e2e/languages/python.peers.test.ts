@@ -1,4 +1,4 @@
-/** An operator with kopf and its webhooks, and the official Python client, under pytest. */
+/** Runs pytest tests of the official Python client, and of a kopf operator with webhooks. */
 import { join } from 'node:path';
 import t from 'tap';
 import { skipUnlessInstalled } from '../../testing/peers.ts';

@@ -7,7 +7,7 @@ import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
 
 const timeoutMs = 1_700_000;
 
-/** Copies the folder of a language, because the language's tools write into it. The copy is deleted after the test. */
+/** Copies a language's test project, because its build tools write into it. The copy is deleted after the test. */
 export function copyOf(t: Test, language: string): string {
   const folder = mkdtempSync(join(tmpdir(), `kuorum-${language}-`));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
@@ -15,14 +15,14 @@ export function copyOf(t: Test, language: string): string {
   return folder;
 }
 
-/** Runs a program, and fails the test with its output if it fails. Resolves with its standard output. */
+/** Runs a program, and resolves with its stdout. A non-zero exit code fails the test and prints the output. */
 export async function runs(t: Test, cwd: string, command: string, args: readonly string[], env = {}): Promise<string> {
   const { code, stdout, stderr } = await execute(command, args, { cwd, env, timeoutMs });
   if (!t.equal(code, 0, [command, ...args].join(' '))) t.comment(`${stdout}\n${stderr}`);
   return stdout;
 }
 
-/** Runs tests as their developers do: `kuorum run -- COMMAND`. */
+/** Runs a test suite as a user of Kuorum would: `kuorum run -- COMMAND`. */
 export function runsWithCluster(t: Test, cwd: string, command: readonly string[]): Promise<string> {
   const { command: program, args, env } = kuorumProgram(['run', '--', ...command]);
   return runs(t, cwd, program, args, env);

@@ -17,7 +17,7 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout: 300_000 };
 
-/** Uses a new connection, because open connections survive the closing of their port. */
+/** True if the port answers with 200. Uses a new connection, because old ones still work after the port closes. */
 const answers = (port: number, host = '127.0.0.1'): Promise<boolean> =>
   new Promise((resolve) => {
     const request = get({ host, port, agent: false, timeout: 5000 }, (response) => {
@@ -27,7 +27,7 @@ const answers = (port: number, host = '127.0.0.1'): Promise<boolean> =>
     request.on('error', () => resolve(false)).on('timeout', () => request.destroy());
   });
 
-/** Runs in a pod, with a host and a port: prints the first word of the answer. */
+/** A script for a pod. It sends a GET to the host and port in its arguments, and prints the response's first word. */
 const askFromPod = `
 const [host, port] = process.argv.slice(1);
 const request = require('node:http').get({ host, port, timeout: 20000 }, (response) => {
@@ -122,7 +122,7 @@ else {
     await kubectl('delete service first');
     t.notOk(await answers(port, first), 'a port closes before its Service is gone');
     await cluster.kubectl(['patch', 'service', 'second', '-p', '{"spec":{"type":"ClusterIP"}}']);
-    await eventually('a port closes with its load balancer', async () => !(await answers(port, second)));
+    await eventually('the port closes with its load balancer', async () => !(await answers(port, second)));
     await eventually(
       'the address is removed, too',
       async () => (await kubectl('get service second -o jsonpath={.status.loadBalancer}')) === '{}',

@@ -20,7 +20,7 @@ export class Secured {
     this.session = session;
   }
 
-  /** Returns the metadata for that user's calls. The password is `pw`. */
+  /** Logs in as `user` with the password `pw`, and returns the gRPC metadata that holds the token. */
   async token(user: string): Promise<Fields> {
     const known = this.#tokens.get(user);
     if (known !== undefined) return known;
@@ -33,7 +33,7 @@ export class Secured {
     return fields;
   }
 
-  /** Makes a call and records it with its answer in one line. */
+  /** Makes a call as `user`, and records the call and its answer as one line. */
   async as(user: string, method: string, request: object): Promise<object | undefined> {
     return this.session.call(method, request, await this.token(user), ` as ${user}`);
   }
@@ -90,7 +90,7 @@ export const secured =
     }
   };
 
-/** Runs a case without authentication, and removes its users and roles. */
+/** Runs a case without authentication, and afterwards removes the users and roles that it created. */
 export const unsecured =
   (run: ParityCase['run']): ParityCase['run'] =>
   async (session) => {

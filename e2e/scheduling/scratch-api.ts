@@ -10,7 +10,7 @@ import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts'
 import { startTestServer } from '../../testing/api-server.ts';
 import { StoredObjects } from '../../controllers/scheduler/testing/stored-objects.ts';
 
-/** Plugins that need controllers, or that change the objects. */
+/** Admission plugins to disable, because they need controllers or change the objects. */
 const withoutPlugins = ['ServiceAccount', 'StorageObjectInUseProtection', 'RuntimeClass', 'DefaultStorageClass'];
 
 interface Made {
@@ -18,7 +18,7 @@ interface Made {
   readonly object: KubeObject;
 }
 
-/** An API server without controllers and nodes, whose objects are replaced for each test cluster. */
+/** An API server without controllers or kubelets. Its objects are replaced for each test cluster. */
 export class ScratchApi {
   readonly folder: string;
   readonly kubeconfig: string;

@@ -80,7 +80,7 @@ const jobState = ({ status, spec }: Job): object => ({
 });
 
 /**
- * Pods of StatefulSets keep their names; other pods are only counted. Pods that no controller replaces are left out:
+ * Counts pods by state; only StatefulSet pods are listed by name. Pods that no controller replaces are left out:
  * whether a drain has removed them depends on their nodes, which the schedulers choose at random.
  */
 function podStates(all: readonly Pod[]): Record<string, number> {
@@ -121,7 +121,7 @@ export async function settledState(client: KubeClient, namespace: string): Promi
   const reasons = new Set(
     told
       .filter(({ involvedObject }) => !['Pod', 'ReplicaSet', 'Node'].includes(involvedObject.kind ?? ''))
-      .filter(({ reason }) => reason !== 'NoPods') // whether a new budget finds pods depends on timing
+      .filter(({ reason }) => reason !== 'NoPods') // whether a new PDB finds pods depends on timing
       .map(({ involvedObject: { kind, name }, type, reason }) => `${kind}/${name}: ${type} ${reason}`),
   );
   return sortedObject([

@@ -20,7 +20,7 @@ function unlessGone<T>(read: () => T[]): T[] {
 
 /**
  * Returns the bytes on disk of each file and folder.
- * Nodes keep the logs of deleted pods for an hour, so these do not count.
+ * Skips the logs of deleted pods, because nodes keep them for an hour on purpose.
  */
 const sizesIn = (folder: string): number[] =>
   unlessGone(() => readdirSync(folder, { withFileTypes: true })).flatMap((entry) => {
@@ -45,7 +45,7 @@ async function seriesAt(rest: RestClient, of: string, path: string): Promise<Fig
 }
 
 /**
- * Takes one sample. Of the replicas' processes, it measures only `survivor`: the others are killed, which hides leaks.
+ * Takes one sample. The only replica process measured is `survivor`: the test restarts the others, which hides leaks.
  */
 export async function measure(cluster: LocalCluster, survivor: string): Promise<Figure[]> {
   const { front, boundary, replicas, nodes } = await cluster.status();

@@ -5,10 +5,10 @@ export interface Suite {
   readonly folder: string;
   /** the files of the tests to run */
   readonly files: RegExp;
-  /** true if its tests take the folder with `etcd` as a flag; others search PATH */
+  /** true if its tests need a flag that names the folder of the `etcd` binary; others search PATH */
   readonly takesBinDir: boolean;
   readonly env?: Readonly<Record<string, string>>;
-  /** a `NAME=value` that our wrapper `etcd` sets, because etcd's tests do not pass their environment to members */
+  /** a `NAME=value` that our `etcd` wrapper sets, because etcd's tests do not pass their environment to members */
   readonly memberEnv?: string;
   /** tests that cannot pass; docs/internals/store-suites.md gives the reasons */
   readonly known: readonly string[];

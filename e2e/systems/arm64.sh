@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # arm64.sh [FOLDER]: installs the package with Debian's Node.js for arm64, which qemu emulates, and kills the leader of
-# three replicas. All other programs are those of this machine. Needs root and Linux 6.7, whose user namespaces can
-# have emulators of their own.
+# three replicas. Only Node.js is emulated. Needs root and Linux 6.7 or later, where a user namespace can have its own
+# binfmt_misc.
 set -euo pipefail
 checkout=$(cd "$(dirname "$0")/../.." && pwd)
 folder=${1:-$HOME/.cache/kuorum/machines}
@@ -18,7 +18,7 @@ if [ -z "${QEMU_LD_PREFIX:-}" ]; then
     ln -s usr/lib "$system.part/lib"
     mv "$system.part" "$system"
   fi
-  # qemu's default CPU authenticates pointers, which is very slow to emulate
+  # qemu's default CPU uses pointer authentication, which is very slow to emulate
   QEMU_CPU=cortex-a72 QEMU_LD_PREFIX=$system exec unshare --map-root-user --mount bash "$0" "$folder"
 fi
 

@@ -10,7 +10,7 @@ import { readCluster } from '../../diagnosis/read-cluster.ts';
 import type { FoundTarget } from './find-target.ts';
 import { objectLines } from './report.ts';
 
-/** The maximum number of pods whose logs are shown, so that a test's output stays readable. */
+/** Logs are shown for at most this many pods, so that a test's output stays readable. */
 const podsMax = 3;
 
 const eventsOf = (record: ClusterRecord, objects: readonly Recorded[]) =>

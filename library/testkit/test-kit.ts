@@ -17,7 +17,7 @@ import type {
 } from './types.ts';
 
 const timeoutMsDefault = 30_000;
-/** How often a condition is checked while the object is unchanged, because a user's function may read other state. */
+/** A condition is rechecked this often even if the object is unchanged, because it may read other state. */
 const recheckMs = 500;
 const pollMs = 50;
 /** How long a user's function may run past the deadline, so that the last check can still give its result. */

@@ -91,7 +91,7 @@ async function listenTcp({ host, port }: Target, answer: AnswerQuery): Promise<D
   return { stop };
 }
 
-/** Starts a nameserver on all given addresses, for UDP and TCP. The error names the address that is in use. */
+/** Starts a nameserver on all given addresses, for UDP and TCP. If it cannot listen, the error names the address. */
 export async function startDnsServer(targets: readonly Target[], answer: AnswerQuery): Promise<DnsServer> {
   const servers: DnsServer[] = [];
   const stop = async (): Promise<void> => void (await Promise.all(servers.map((server) => server.stop())));

@@ -91,7 +91,7 @@ const cases: { name: string; pod: Pod; atS: number; phase: string; state: object
     },
   ];
 
-void t.test('podAt computes a simulated pod’s state from its definition and start', (t) => {
+void t.test('podAt computes a simulated pod’s state from its spec and start time', (t) => {
   for (const { name, pod, atS, phase, state, restarts, nextS } of cases) {
     const moment = podAt(pod, 0, atS * 1000, ['10.0.0.2']);
     const status = statusOf(pod, moment, atS * 1000);

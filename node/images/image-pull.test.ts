@@ -102,7 +102,7 @@ void t.test('a download continues after a broken connection', async (t) => {
     return true;
   };
   await store.pull(`${registry.host}/app`);
-  // a slow client may lose the last bytes that were sent
+  // the exact offsets vary, because a slow client may lose the last bytes before the connection breaks
   const offsets = ranges.map((range) => Number(/\d+/.exec(range)?.[0] ?? 0));
   t.equal(offsets.length, 4);
   t.strictSame(
@@ -113,7 +113,7 @@ void t.test('a download continues after a broken connection', async (t) => {
   t.equal((await loadedIn(store)).length, 1);
 });
 
-void t.test('a later pull continues an aborted download', async (t) => {
+void t.test('a later pull resumes an aborted download', async (t) => {
   const { registry, store, root } = await setup(t);
   const image = makeImage([[{ path: 'big', content: randomBytes(100_000).toString('hex') }]]);
   registry.putImage('latest', image);
@@ -155,7 +155,7 @@ void t.test('content with a wrong digest or size is refused', async (t) => {
   await store.pull(`${registry.host}/app`);
 });
 
-void t.test('pull gets a token with its credentials, which no other host sees', async (t) => {
+void t.test('pull exchanges its credentials for a token, and sends neither to another host', async (t) => {
   const { registry, store } = await setup(t);
   const storage = await startRegistry();
   t.teardown(() => storage.close());
@@ -264,7 +264,7 @@ void t.test('plain HTTP is used only for this machine and for configured registr
   ]);
 });
 
-void t.test('a pull records that a registry answered, even without the image', async (t) => {
+void t.test('a pull records that a registry answered, even if the image was not found', async (t) => {
   const { registry, store, root } = await setup(t);
   const folder = join(root, 'store');
   registry.intercept = (_request, response) => {

@@ -5,13 +5,13 @@ import type { LayerRules } from './layer-entries.ts';
 export type UnpackRights = Pick<LayerRules, 'keepsOwnership' | 'overlayAttributes' | 'asRoot'>;
 
 /**
- * Unpacked files keep their owners only if this many ids are mapped. It is the usual number of subordinate ids, and
- * images rarely need more.
+ * Unpacked files keep their owners only if at least this many uids are mapped. It is the usual number of subordinate
+ * ids, and images rarely need more.
  */
 const mappedIdsMin = 65_536;
 
 /**
- * Finds out whether a process may change the owners of files, and which attributes it may set.
+ * Finds out whether a process may change the owners of files, and which overlayfs xattrs it may set.
  * Both depend on its user and its user namespace.
  */
 export function rightsOf(

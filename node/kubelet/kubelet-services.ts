@@ -35,7 +35,7 @@ export interface ServiceParts {
 
 export interface KubeletServices {
   readonly staticPods: StaticPods;
-  /** undefined if the kubelet has no port */
+  /** undefined if the kubelet does not listen on a port */
   readonly server: KubeletServer | undefined;
   /** undefined if the node simulates its pods */
   readonly housekeeping: Housekeeping | undefined;

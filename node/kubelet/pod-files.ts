@@ -84,7 +84,7 @@ export class PodFiles {
     return [...mounts, { containerPath: '/etc/hosts', hostPath: hosts }];
   }
 
-  /** Returns the messages of ended containers by id. They share a limit, so that the pod's status stays small. */
+  /** Returns the termination messages by container id. They share a size limit, so that the pod status stays small. */
   async terminationMessages(pod: Pod, ended: readonly ContainerStatus[]): Promise<Map<string, string>> {
     const all = allContainers(pod);
     const messages = new Map<string, string>();
@@ -118,7 +118,7 @@ export class PodFiles {
     }
   }
 
-  /** Returns the end of a container's log, which replaces a missing termination message. */
+  /** Returns the end of a container's log, for use if the container wrote no termination message. */
   async exitMessage(pod: Pod, container: string, attempt: number): Promise<string> {
     const path = join(this.logDir(pod), logPathOf(container, attempt));
     const source = { path, clock: systemClock, signal: new AbortController().signal, isRunning: async () => false };
@@ -132,7 +132,7 @@ export class PodFiles {
     return Buffer.concat(lines).subarray(-exitMessageBytesMax).toString();
   }
 
-  /** Removes the emptyDir volumes of a pod that has ended, so that they do not fill the disk until it is deleted. */
+  /** Removes the emptyDir volumes of a pod that has ended. Otherwise they would use disk space until it is deleted. */
   async removeEmptyDirs(uid: string, pod: Pod | undefined): Promise<void> {
     for (const { name, emptyDir } of pod?.spec?.volumes ?? []) {
       if (emptyDir === undefined) continue;

@@ -17,7 +17,7 @@ const enterCgroups = readFileSync(new URL('./enter-cgroups.sh', import.meta.url)
  *     version 1: /sys/fs/cgroup/memory/kubepods      is /sys/fs/cgroup/memory/kuorum-1f2e/node-1/kubepods of the machine
  *     version 2: processes of the node are in …/kuorum-1f2e/node-1/kuorum-agents, and its pods in a sibling cgroup
  *
- * Ordinary users may have no cgroups. Then there are no limits.
+ * An ordinary user may be unable to create cgroups. In that case, no resource limits apply.
  */
 export const ownCgroups = (cluster: string, node: string): string =>
   withArguments(enterCgroups, [cluster, node, agentsCgroup, nodesContainer]);

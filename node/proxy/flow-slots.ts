@@ -1,5 +1,5 @@
 /**
- * Spreads UDP flows over endpoints without storing them: the hash of a flow's source chooses a slot, and each slot
+ * Spreads UDP flows over endpoints without per-flow state: the hash of a flow's source chooses a slot, and each slot
  * belongs to one endpoint. If an endpoint disappears, only its slots change, so all other flows keep their endpoints:
  *
  *     slot       0  1  2  3  4  5
@@ -14,14 +14,14 @@ const slotsMax = 4096;
  */
 const slotsEach = 16;
 
-/** Turns similar numbers into very different ones, like the last step of MurmurHash3. */
+/** MurmurHash3's finalizer, which turns similar numbers into very different ones. */
 function mixed(number: number): number {
   let hash = Math.imul(number ^ (number >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return (hash ^ (hash >>> 16)) >>> 0;
 }
 
-/** FNV-1a, mixed */
+/** FNV-1a, followed by `mixed` */
 export function hashOf(text: string): number {
   let hash = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);

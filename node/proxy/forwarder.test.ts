@@ -20,7 +20,7 @@ const expected = {
   'a Service without endpoints refuses TCP': 'ECONNREFUSED',
 };
 
-void t.test('Services answer without nftables', { skip, timeout: 300_000 }, async (t) => {
+void t.test('Services are reachable without nftables', { skip, timeout: 300_000 }, async (t) => {
   const seen = (await play('play-forwarder.ts')) as Record<string, string>;
   for (const [name, wanted] of Object.entries(expected)) t.equal(seen[name], wanted, name);
 });

@@ -31,7 +31,7 @@ for (const { name, port, ...socket } of cases) {
   });
 }
 
-void t.test('routesToListener do not cover the cluster’s ranges', (t) => {
+void t.test('routesToListener excludes the cluster’s IP ranges', (t) => {
   const routes = routesToListener(['10.244.0.0/16', '127.0.0.0/8']);
   t.ok(routes.includes('route replace throw 10.244.0.0/16 table local'));
   t.notOk(routes.some((route) => route.includes('127.0.0.0/8')));

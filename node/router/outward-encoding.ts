@@ -101,7 +101,7 @@ table ${nftNames[family].table} kuorum-outward {
 const lowByte = { IPv4: '0>>22&0x3C@0&0xFF', IPv6: '40&0xFF' } as const;
 
 /**
- * Returns the same rules for `iptables-restore --noflush` or `ip6tables-restore --noflush`, if nft is not installed.
+ * Returns the same rules for `iptables-restore --noflush` or `ip6tables-restore --noflush`, for nodes without nft.
  */
 export function iptablesRules(family: IpFamily, inside: readonly string[]): string {
   const tcp = (rest: string): string => `-p tcp ${rest}`;
@@ -128,7 +128,7 @@ export function iptablesRules(family: IpFamily, inside: readonly string[]): stri
 }
 
 /**
- * Returns the input for `ip -4 -batch` or `ip -6 -batch` that delivers TCP connections to outside addresses locally.
+ * Returns the input for `ip -4 -batch` or `ip -6 -batch` that routes outbound TCP connections to the local listeners.
  * The kernel replies only from addresses in the routing table `local`, so the catch-all route has to be in that table.
  * The node's routes to pods take precedence, and traffic to other nodes uses the default route of the table `main`.
  */

@@ -32,7 +32,7 @@ function listen(server: Server, { host, port }: RelayAddress): Promise<void> {
 
 /**
  * Listens on addresses of this process' network namespace, and passes each connection to a unix socket of the host. If
- * no process listens there, it resets connections, so clients fail at once.
+ * no process listens on that socket, the relay resets connections, so clients fail at once.
  */
 export async function startRelay({ addresses, socket }: RelayOptions): Promise<Relay> {
   const open = new Set<{ destroy(): void }>();

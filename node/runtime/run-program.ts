@@ -32,8 +32,8 @@ interface Waiting {
 }
 
 /**
- * Starts programs through a shell that keeps running.
- * A small process forks much faster than a large one, and each pod needs a dozen programs.
+ * Starts programs through a long-lived shell, which forks much faster than this large process. That matters because
+ * each pod needs a dozen programs.
  */
 class ProgramStarter {
   readonly #waiting = new Map<number, Waiting>();

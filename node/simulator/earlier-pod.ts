@@ -4,7 +4,7 @@ import type { ContainerConfig, PodSandboxConfig } from '../cri/types.ts';
 import type { ContainerRecord, SandboxRecord } from './records.ts';
 import type { ImageStore } from './image-store.ts';
 
-/** A pod whose containers ran in a simulated runtime that no longer has records of them. */
+/** A pod whose containers ran earlier in a simulated runtime. The runtime has since lost its records of them. */
 export interface EarlierPod {
   readonly config: PodSandboxConfig;
   readonly runtimeHandler: string;

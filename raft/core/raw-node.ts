@@ -202,7 +202,7 @@ export class RawNode implements RawNodeApi {
     this.#lastHardState = hardState;
     this.#lastSoftState = softState;
     const changesConfiguration = committed.some((entry) => entry.type === 'conf-change');
-    // always the same shape, because conditional spreads are slow here
+    // always set every property, because conditional spreads are slow on this hot path
     return {
       softState: softStateChanged ? softState : undefined,
       hardState: sameHardState(hardState, before) ? undefined : hardState,

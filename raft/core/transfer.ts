@@ -4,11 +4,11 @@ import type { Message, NodeId, Refusal } from './types.ts';
 
 /**
  * Leadership transfer (thesis, section 3.10): bring the target up to date, then tell it to campaign at once. Proposals
- * are refused meanwhile. It ends when the target's higher term arrives, or after an election timeout. It does not need
- * our own disk, so a leader can hand over because its disk is stuck.
+ * are refused meanwhile. The transfer ends when we see the target's higher term, or after an election timeout. It needs
+ * no write to our own disk, so even a leader with a stuck disk can hand over.
  */
 export function handleTransferAsLeader(raft: Raft, message: Message): Refusal | undefined {
-  // the target and, after a space, the reason
+  // the context holds the target's id and, after a space, the reason
   const [, to = '', reason = ''] = /^(\S*) ?(.*)$/s.exec(message.context ?? '') ?? [];
   const progress = raft.tracker.progress.get(to);
   if (!progress || !raft.tracker.isVoter(to)) return 'not-a-voter';

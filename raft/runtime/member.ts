@@ -171,7 +171,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     return this.#raw;
   }
 
-  /** Proposes data and runs a turn at once, since the caller has already batched it. */
+  /** Proposes data and runs a turn at once, since the caller has already batched its writes. */
   propose(data: Uint8Array): void {
     this.#request('a proposal', () => this.#raw.propose(data));
     this.#turns.now();
@@ -278,7 +278,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     this.#wakeIfReady();
   }
 
-  /** Requests a turn only if there is work. Most ticks and heartbeats create none, so an idle member sleeps. */
+  /** Requests a turn only if there is work. Most ticks and heartbeats create no work, so an idle member sleeps. */
   #wakeIfReady(): void {
     if (this.#stopping) return;
     this.#leadership.countFiner();
@@ -302,7 +302,7 @@ export class RaftMember implements RaftNode, TransportEvents {
     this.#commit.afterTurn();
   }
 
-  /** See `Ready` for the order. */
+  /** Does the work of a Ready. `Ready` documents the required order of the steps. */
   #handle(ready: Ready): void {
     for (const message of ready.messages) this.#send(message);
     this.#persister.persist(ready);

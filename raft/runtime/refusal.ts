@@ -3,7 +3,7 @@ import { RaftUnavailableError } from './types.ts';
 
 type Kind = RaftUnavailableError['kind'];
 
-/** The core's refusals as error kinds for clients, with a message. None of these requests was proposed. */
+/** Maps each refusal of the Raft core to an error kind and a message. A refused request was never proposed. */
 const refusals: Readonly<Record<Refusal, [kind: Kind, why: string]>> = {
   'no-leader': ['no-leader', 'there is no leader now'],
   'not-leader': ['no-leader', 'this member is not the leader, and does not forward proposals'],
@@ -14,10 +14,7 @@ const refusals: Readonly<Record<Refusal, [kind: Kind, why: string]>> = {
     'too many proposals are uncommitted, because the disks of a majority cannot keep up',
   ],
   'change-pending': ['too-many', 'an earlier configuration change is not applied yet'],
-  'unsafe-change': [
-    'too-many',
-    'it would leave the cluster without voters, or must pass through a joint configuration',
-  ],
+  'unsafe-change': ['too-many', 'it would leave the cluster without voters, or needs a joint configuration'],
   'not-a-voter': ['no-leader', 'leadership can be handed to voters only'],
   'too-many-reads': ['too-many', 'too many reads are already waiting'],
   'refused-to-forget': ['no-leader', 'only a follower can forget its leader'],

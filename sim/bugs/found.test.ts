@@ -2,7 +2,7 @@ import t from 'tap';
 import { allBugs } from './all-bugs.ts';
 import { huntBug } from './hunt-bug.ts';
 
-/** Bugs that the first seeds find with any workload. Hunting all bugs takes an hour: `npm run sim:bugs`. */
+/** Deliberate bugs that any workload exposes within a few seeds. `npm run sim:bugs` tries all, and takes an hour. */
 const quick: Readonly<Record<string, RegExp>> = {
   'ack-before-fsync': /invariant/,
   'pre-vote-binds': /invariant: one vote a term/,

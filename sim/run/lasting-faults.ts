@@ -6,10 +6,10 @@ import { checkMembersRespond } from './liveness.ts';
 import type { LivenessParts } from './liveness.ts';
 import type { RunConfig } from './run-config.ts';
 
-/** The possible durations of one sync on the disks of the majority. Half of the choices add no delay. */
+/** The possible durations of one disk sync for a member of the majority. Half of the choices add no delay. */
 const syncTimesMs = [0, 0, 0, 0, 0, 0, 30, 150, 400, 400, 1000, 2000];
 /**
- * With small segments, almost every write starts a new segment and takes three syncs. A request may wait for two
+ * With small WAL segments, almost every write starts a new segment and takes three syncs. A request may wait for two
  * writes, and it times out after a little more than 5 s. So six syncs must fit into 5 s.
  */
 const syncMsMaxWithSmallSegments = 800;
@@ -38,7 +38,7 @@ const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(fro
 export const progressBoundMs = (electionMs: number, slowestSyncMs: number): number =>
   10 * electionMs + 5000 + 20 * slowestSyncMs;
 
-/** Splits the voters into a minority that may fail, which usually includes the leader, and a majority. */
+/** Splits the voters into a majority and a minority that may fail. The minority usually includes the leader. */
 function divide({ sim, env }: LivenessParts, random: Random): { minority: SimMember[]; majority: SimMember[] } {
   const leader = env.leader(0);
   const voters = leader?.status?.confState.voters ?? [];
@@ -52,7 +52,7 @@ function divide({ sim, env }: LivenessParts, random: Random): { minority: SimMem
 
 /**
  * Gives each disk a random speed, and makes a minority of members unavailable for the whole check. Each member of the
- * majority must answer reads and writes within the bound, in each of two rounds. Returns false at a violation.
+ * majority must answer reads and writes within `progressBoundMs`, in each of two rounds. Returns false at a violation.
  */
 export function checkLastingFaults(parts: LivenessParts, { electionMs, segmentBytes }: RunConfig): boolean {
   const { sim, env } = parts;

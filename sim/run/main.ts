@@ -32,7 +32,7 @@ function reportFailure(result: RunResult, options: RunOptions): void {
     print(`  ${kind} at ${(timeMs / 1000).toFixed(6)} s:`);
     for (const line of text.split('\n').slice(0, textLinesMax)) print(`    ${line}`);
   }
-  print(`  faults: ${happened.length}${happened.length > 20 ? ', of which the last 20 are' : ''}`);
+  print(`  faults: ${happened.length}${happened.length > 20 ? '; the last 20 are:' : ''}`);
   for (const fault of happened.slice(-20)) print(`    ${describeFault(fault)}`);
   print(`  replay: ${replayCommand(seed, options)}`);
 }

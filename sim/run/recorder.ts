@@ -24,7 +24,7 @@ export type OpenWatch = Open<Omit<Watch, 'responses'>> & { responses: WatchRespo
 
 /**
  * A history's times are microseconds of virtual time.
- * If two events fall in the same microsecond, the second gets the next one.
+ * If two events fall in the same microsecond, the later event is moved to the next microsecond.
  */
 export const timeUnitsPerSecond = 1_000_000;
 
@@ -51,7 +51,7 @@ export class Recorder {
     this.#onDivergence = onDivergence;
   }
 
-  /** Returns a new time, greater than all before. */
+  /** Returns a timestamp that is greater than all earlier ones. */
   time(): Time {
     this.#last = Math.max(this.#last + 1, Math.floor(this.#nowUs()));
     return this.#last;
@@ -163,7 +163,7 @@ function hashOf(events: readonly StoreEvent[]): number {
   return hash;
 }
 
-/** Returns a map from revisions to the leases whose revocation created them. */
+/** Hooks `leaseRevoke`. Returns a live map from each revision that a revocation creates to the revoked lease. */
 function noteLeaseEnds(store: MvccStore): Map<number, bigint> {
   const ends = new Map<number, bigint>();
   const revoke = store.leaseRevoke.bind(store);

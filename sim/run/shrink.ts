@@ -15,8 +15,8 @@ export interface Shrunk {
 }
 
 /**
- * Searches for a smaller run whose first violation is of the same kind, with less time, fewer faults
- * (delta debugging after Zeller) and fewer clients. A fault that remains does not necessarily cause the failure: it may
+ * Searches for a smaller run whose first violation is of the same kind. Smaller means a shorter time, fewer faults
+ * (Zeller's delta debugging) and fewer clients. A fault that remains does not necessarily cause the failure: it may
  * only affect the timing.
  */
 export function shrink(failed: RunResult, options: RunOptions, { runsMax, run }: ShrinkOptions): Shrunk {

@@ -21,7 +21,7 @@ interface WireWatchResponse {
 /** The state of a watch across all its streams. */
 interface Subscription {
   readonly request: HistoryWatch;
-  /** the subscription's last watch in the history */
+  /** the history's record of this watch on its latest stream */
   record: OpenWatch | undefined;
   /** the first revision whose events have not all arrived; 0 if unknown */
   next: number;
@@ -110,8 +110,8 @@ export class WatcherClient {
   }
 
   /**
-   * Returns where a watch begins: now, in the past, or at a future revision, like a client that has just read from a
-   * member that is further ahead.
+   * Returns a watch's start revision: 0 for now, a past one, or a future one. Real clients ask for a future revision
+   * after reading from a member that is further ahead.
    */
   #start(revision: number): number {
     const drawn = this.#random.next();
@@ -201,7 +201,7 @@ export class WatcherClient {
     const time = this.#parts.recorder.time();
     const { fragment, header } = response;
     of.record!.responses.push({ time, kind: 'events', revision: header?.revision ?? 0, events, fragment });
-    // the next fragment may continue the revision
+    // do not advance after a fragment: the next one may have more events of the same revision
     if (!response.fragment) of.next = Math.max(of.next, events.at(-1)!.kv.modRevision + 1);
   }
 

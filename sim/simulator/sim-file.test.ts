@@ -86,7 +86,7 @@ void t.test('a successful sync does not make the writes of a failed sync durable
   t.end();
 });
 
-void t.test('a synced write makes earlier writes durable only if they are in its page', (t) => {
+void t.test('a synced write makes earlier writes durable only if they are in the same page', (t) => {
   const make = (at: number): SimFile => {
     const file = new SimFile();
     file.write(0, b('before'));
@@ -134,7 +134,7 @@ void t.test('an unsynced truncation may be undone, and gaps read as zeros', (t) 
   t.end();
 });
 
-void t.test('after any power failure, every byte is a written one or zero', (t) => {
+void t.test('after any power failure, every byte is either zero or a value that was written there', (t) => {
   for (let seed = 0; seed < 200; seed++) {
     const random = seededRandom(seed);
     const file = new SimFile();

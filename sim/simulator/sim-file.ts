@@ -26,7 +26,7 @@ class Extent {
     this.size = Math.max(this.size, end);
   }
 
-  /** Changes the size. If it grows again later, the new bytes are zeros. */
+  /** Changes the size. Bytes that are cut off read as zeros if the array grows again. */
   truncate(size: number): void {
     if (size < this.size) this.#bytes.fill(0, size, this.size);
     else if (size > this.size) this.write(this.size, Buffer.alloc(size - this.size));
@@ -39,7 +39,7 @@ class Extent {
   }
 }
 
-/** A write. `number` counts a file's changes, and `size` is the file's size after the write. */
+/** A write. `number` is its sequence number among the file's changes, and `size` is the file's size after the write. */
 interface Write {
   readonly kind: 'write';
   readonly number: number;
@@ -56,7 +56,7 @@ function apply(extent: Extent, change: Change): void {
 
 /**
  * One file: the content that processes see, the durable content, and the changes between the two, in
- * order. A sync makes all changes before its start durable.
+ * order. A sync makes durable all changes that were made before the sync began.
  */
 export class SimFile {
   readonly #seen = new Extent();

@@ -124,7 +124,7 @@ export class SimTransport implements PeerTransport {
     return Promise.resolve();
   }
 
-  /** Ends all connections, as if the process ended. `silently` means that the whole machine is gone. */
+  /** Ends all connections, as if the process ended. With `silently`, peers are not told, as if the machine had died. */
   ended(silently: boolean): void {
     if (this.#closed) return;
     this.#closed = true;
@@ -148,7 +148,7 @@ export class SimTransport implements PeerTransport {
     return target.id === id && target.#clusterId === this.#clusterId && !target.#closed;
   }
 
-  /** Returns true if this member knows that the other one was removed. */
+  /** Returns true if this member knows that member `id` was removed from the cluster. */
   hasRemoved(id: NodeId): boolean {
     return this.#isRemoved?.(id) === true;
   }

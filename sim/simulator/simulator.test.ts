@@ -39,7 +39,7 @@ const read = (sim: Simulator, place: number): string | undefined => {
   return found.value === undefined ? found.error?.message : Buffer.from(found.value.kvs[0]?.value ?? []).toString();
 };
 
-void t.test('three members serve writes and a watch, and keep writes after a power failure of all', async (t) => {
+void t.test('three members serve writes and a watch, and keep the writes after all lose power', async (t) => {
   await inMacroTask(() => {
     const sim = started(1);
     const client = sim.client('c');
@@ -87,7 +87,7 @@ void t.test('the cluster keeps working after its leader is killed, and that memb
   });
 });
 
-void t.test('a paused leader is replaced, and follows when it resumes', async (t) => {
+void t.test('a paused leader is replaced, and becomes a follower when it resumes', async (t) => {
   await inMacroTask(() => {
     const sim = started(3);
     const { cluster } = sim;

@@ -30,7 +30,7 @@ export interface TxnBase extends Readable {
   readonly revision: number;
   readonly compactRevision: number;
   hasLease(id: bigint): boolean;
-  /** Copies a record; `id` is the key's id in the index. Also moves the key from its previous lease to the record's. */
+  /** Stores a copy of the record, and moves the key from `leaseBefore` to its new lease. `id` is the key's index id. */
   add(name: KeyName, id: KeyId, record: StoredValue, leaseBefore: bigint): void;
 }
 
@@ -106,7 +106,7 @@ export class WriteTxn {
     this.#base.add(name, id, record, log.lease(before));
   }
 
-  /** Checks everything that can fail before it changes anything. */
+  /** Runs all checks before the first change, so a failed transaction changes nothing. */
   txn(t: TxnRequest): TxnResult {
     const plan = this.#plan(t);
     this.#check(plan);

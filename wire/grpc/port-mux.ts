@@ -21,7 +21,7 @@ export const handshakeMs = 10_000;
 export type TakeHttp2 = (socket: Socket, first: Buffer) => void;
 
 /**
- * The ports of a server with gRPC and plain HTTP/1.1. It listens on the URLs, terminates TLS with renewable
+ * Serves gRPC and plain HTTP/1.1 on the same ports. It listens on the URLs, terminates TLS with renewable
  * certificates, checks clients' certificates, and detects the protocol by the first bytes.
  *
  *     socket ── TLS? ──┬── "GET /health"  → Http1

@@ -38,7 +38,7 @@ export class GrpcError extends Error {
 }
 
 export interface CallContext {
-  /** request metadata, lower-case names, first value */
+  /** returns the first value of a request metadata entry; `name` must be in lower case */
   metadata(name: string): string | undefined;
   /** aborted when the client cancels, its deadline passes, or the connection closes */
   readonly signal: AbortSignal;
@@ -76,18 +76,18 @@ export interface UnaryMethod<Req, Res> extends MethodBase<Req, Res> {
   readonly handle: UnaryHandler<Req, Res>;
 }
 export interface StreamMethod<Req, Res> extends MethodBase<Req, Res> {
-  /** handlers see all kinds of streaming in the same way */
+  /** the handler has the same signature for all three kinds */
   readonly kind: 'server-stream' | 'client-stream' | 'bidi-stream';
   readonly handle: StreamHandler<Req, Res>;
 }
 export type Method = UnaryMethod<any, any> | StreamMethod<any, any>;
 
-/** A request of plain HTTP on the same port: health, metrics, the JSON gateway. */
+/** A non-gRPC HTTP request on the gRPC port, for health, metrics or the JSON gateway. */
 export interface HttpRequest {
   readonly method: string;
   /** the path with the query */
   readonly path: string;
-  /** lower-case names, first value */
+  /** returns the first value of a header; `name` must be in lower case */
   header(name: string): string | undefined;
   /** the parts of the body as they arrive. The client can send more only when you read them */
   readonly parts: AsyncIterable<Uint8Array>;
@@ -102,8 +102,8 @@ export interface HttpAnswer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /**
-   * The bytes of the body, or its parts, which are sent at the client's pace. Parts must end when
-   * the request's signal is aborted.
+   * The whole body, or an iterable of chunks, which are sent with backpressure. The iterable must end when the
+   * request's signal is aborted.
    */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>;
 }
@@ -115,7 +115,7 @@ export interface ConnectionLimits {
   readonly maxConcurrentCalls?: number;
   /** the server pings a client after this time of silence; 0 for never; default 2 h */
   readonly keepAliveMs?: number;
-  /** the time to answer a ping; then the server disconnects the client; default 20 s */
+  /** the server disconnects a client that does not answer a ping within this time; default 20 s */
   readonly keepAliveAnswerMs?: number;
 }
 
@@ -127,7 +127,7 @@ export interface GrpcServerOptions {
   readonly tls?: TlsSettings;
   /** called for connections with a refused certificate or a failed handshake */
   readonly onRefused?: (remote: string, reason: string) => void;
-  /** If set, the server refuses connections while the process is short of file descriptors, and reports that here. */
+  /** If set, the server refuses connections while file descriptors are scarce, and reports that to this callback. */
   readonly onOverload?: (reason: string) => void;
   readonly limits?: ConnectionLimits;
   /** the maximum size of a request; a larger one gets ResourceExhausted; default 4 MiB */

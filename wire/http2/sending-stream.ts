@@ -4,8 +4,8 @@ import { WaitingWriters } from './waiting-writers.ts';
 const highBytes = 256 * 1024;
 
 /**
- * The sending half of a stream: its flow-control window, the data queued for that window, and the writers that wait
- * for the queue to drain.
+ * The sending half of a stream: its flow-control window, the data that waits for the window to open, and the writers
+ * that wait for the queue to drain.
  */
 export class SendingStream {
   readonly id: number;

@@ -60,7 +60,7 @@ void t.test('encode and decode agree with protobufjs', (t) => {
   t.end();
 });
 
-void t.test('decode fills in defaults, and leaves absent members undefined', (t) => {
+void t.test('decode fills in defaults, and leaves absent oneof, optional and message fields undefined', (t) => {
   const empty = all.decode(new Uint8Array(0));
   t.match(empty, { i32: 0, text: '', big: 0n, number: 0, flag: false });
   t.strictSame([empty['packed'], empty['labels']], [[], {}]);

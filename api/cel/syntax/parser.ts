@@ -131,7 +131,7 @@ class Parser {
     });
   }
 
-  /** After a syntax error, continues at the next token in `resumes`, so that one run finds all errors. */
+  /** Calls `read`. After a syntax error, skips to the next token in `resumes`, so that one pass finds all errors. */
   #attempt(resumes: readonly string[], read: () => Expr): Expr {
     const { offset } = this.#tokens.peek();
     const depth = this.#depth;
@@ -329,7 +329,7 @@ class Parser {
   }
 }
 
-/** Returns the tree of an expression with expanded macros; undefined if it has added errors to `issues`. */
+/** Returns the syntax tree with its macros expanded. On errors, adds them to `issues` and returns undefined. */
 export const parse = (source: Source, issues: Issue[], hasBindings = false): Expr | undefined => {
   if (source.points.length > expressionLengthMax) {
     const message = `expression code point size exceeds limit: size: ${source.points.length}, limit ${expressionLengthMax}`;

@@ -2,7 +2,7 @@ import { invalid, notSupported, type FieldError } from '../../meta/field-error.t
 import { isQualifiedName } from '../../meta/names.ts';
 
 /**
- * This strategy elects the candidate with the oldest emulated version, so all replicas can read the leader's writes.
+ * This strategy elects the candidate with the oldest emulated version, so that all candidates can read its writes.
  */
 export const oldestEmulationVersion = 'OldestEmulationVersion';
 

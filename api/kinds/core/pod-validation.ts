@@ -30,7 +30,7 @@ export function validatePod(pod: Pod): FieldError[] {
   ];
 }
 
-/** Refuses token projections in a pod without a service account. Admission has already set the default account. */
+/** Refuses token projections in a pod without a service account. Admission runs earlier, and sets the default one. */
 const tokensWithoutAccount = (spec: PodSpec): FieldError[] =>
   each(spec.volumes, 'spec.volumes', (volume, at) =>
     each(volume.projected?.sources, `${at}.projected.sources`, (source, sourceAt) =>
@@ -61,7 +61,7 @@ export function validatePodCreate(pod: Pod): FieldError[] {
   ];
 }
 
-/** Drops metadata errors, which `validateObjectMetaUpdate` reports in an update. Errors of single annotations stay. */
+/** Drops metadata errors, because `validateObjectMetaUpdate` reports them. Keeps errors of individual annotations. */
 const withoutMetadata = (errors: readonly FieldError[]): FieldError[] =>
   errors.filter(({ field }) => !/^metadata\.(?!annotations\[)/.test(field));
 

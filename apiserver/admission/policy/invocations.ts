@@ -10,7 +10,7 @@ import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
 import { matchResources, namespaceOf } from '../matching.ts';
 
-/** The common fields of both kinds of policies. */
+/** The fields that validating and mutating admission policies share. */
 export interface Policy extends KubeObject {
   spec?: {
     paramKind?: ParamKind;
@@ -35,7 +35,7 @@ export interface Invocation<P extends Policy, B extends Binding> {
   readonly params: readonly (KubeObject | undefined)[];
 }
 
-/** A policy that cannot run: `failed to configure binding: …` */
+/** A policy that cannot run, with a message such as `failed to configure binding: …` */
 export interface Misconfiguration<P extends Policy, B extends Binding> {
   readonly policy: P;
   readonly binding: B | undefined;

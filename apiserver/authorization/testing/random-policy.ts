@@ -44,7 +44,7 @@ export class Dice {
     return values[this.#random.below(values.length)] as T;
   }
 
-  /** Returns from one to `countMax` results. */
+  /** Calls `make` between 1 and `countMax` times, and returns the results. */
   several<T>(countMax: number, make: () => T): T[] {
     return Array.from({ length: 1 + this.#random.below(countMax) }, make);
   }
@@ -110,7 +110,7 @@ function randomSubject(dice: Dice, isClusterWide: boolean): Subject {
 
 /**
  * An aggregation rule that selects no role.
- * Otherwise the verdicts would differ: Kuorum aggregates rules itself, but kube-apiserver needs a controller for that.
+ * With a match, the two servers would disagree: Kuorum aggregates rules itself, but kube-apiserver needs a controller.
  */
 export const aggregationRule = { clusterRoleSelectors: [{ matchLabels: { nobody: 'has-this' } }] };
 

@@ -50,7 +50,7 @@ void t.test('generateName sets the name before other fields are derived from it'
     t.strictSame(spec.selector?.matchLabels, { 'batch.kubernetes.io/controller-uid': metadata.uid });
   });
 
-  await t.test('a Namespace gets the label with its name', async (t) => {
+  await t.test('a Namespace gets a name label with its generated name', async (t) => {
     const made = await admin.request('POST', '/api/v1/namespaces', { body: { metadata: { generateName: 'team-' } } });
     const { name, labels } = made.json.metadata as { name: string; labels: object };
     t.match(name, /^team-/);
@@ -97,7 +97,7 @@ void t.test('POST refuses a resourceVersion, except in a dry run', async (t) => 
   };
   const message = 'resourceVersion should not be set on objects to be created';
   t.match(await create('7'), { status: 500, json: { message } });
-  t.equal((await create('7', '?dryRun=All')).status, 201, 'not in a dry run');
+  t.equal((await create('7', '?dryRun=All')).status, 201, 'a dry run accepts it');
   t.equal((await create('7', '', 'A b')).status, 422, 'validation errors come first');
   t.equal((await create('0')).status, 201, '0 counts as unset');
 });

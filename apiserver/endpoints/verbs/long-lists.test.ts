@@ -18,7 +18,7 @@ for (const name of names) {
   await etcd.write({ guards: [], operations: [{ put: { key: `/registry/configmaps/default/${name}`, value } }] });
 }
 
-void t.test('lists that are sent while they are encoded arrive whole', async (t) => {
+void t.test('long lists, which are streamed during encoding, arrive complete', async (t) => {
   const server = await startTestServer({ etcdClient: etcd });
   t.teardown(() => server.stop());
   const config = loadKubeconfig(await server.kubeconfig());

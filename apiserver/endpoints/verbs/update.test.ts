@@ -42,7 +42,7 @@ void t.test('PUT of an object that does not exist', async (t) => {
   });
 });
 
-void t.test('PUT with the resource version "0" replaces any version', async (t) => {
+void t.test('PUT with the resource version "0" updates unconditionally', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;

@@ -24,7 +24,7 @@ void t.test('node ports are allocated as by kube-apiserver', async (t) => {
   const requested = await create('requested', 30001);
   t.strictSame(nodePortsOf(requested).slice(0, 2), [30001, 30001], 'TCP takes the node port that UDP has requested');
   const [tcp, udp, other] = nodePortsOf(await create('free'));
-  t.strictSame([tcp === udp, tcp === other], [true, false], 'only the protocols of one port share a node port');
+  t.strictSame([tcp === udp, tcp === other], [true, false], 'only entries with the same port share a node port');
 
   const labelled = { ...requested, metadata: { ...requested.metadata, labels: { a: 'b' } } };
   const kept = await narrow.admin.request('PUT', `${services}/requested`, { body: labelled });
@@ -34,7 +34,7 @@ void t.test('node ports are allocated as by kube-apiserver', async (t) => {
   t.equal((await narrow.admin.request('PUT', `${services}/requested`, { body: changed })).status, 422);
 });
 
-void t.test('the lowest node ports stay free for Services that name them', async (t) => {
+void t.test('the lowest node ports stay free for Services that request a specific port', async (t) => {
   const etcdClient = new MemoryEtcd().client();
   const server = await startTestServer({ etcdClient, serviceNodePorts: { first: 31000, last: 31031 } });
   t.teardown(() => server.stop());

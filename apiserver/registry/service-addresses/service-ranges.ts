@@ -5,7 +5,7 @@ import type { IpFamily } from '../../../base/net/ip-block.ts';
 const sizeMax = 2 ** 32;
 const prefixes = { IPv4: { min: 8, max: 30 }, IPv6: { min: 64, max: 126 } } as const;
 
-/** The addresses of one family for Services. */
+/** A range of cluster IPs for Services, in one IP family. */
 export class ServiceRange {
   readonly cidr: string;
   readonly family: IpFamily;
@@ -82,7 +82,7 @@ export class ServiceRanges {
     return this.#all.find((range) => range.family === family);
   }
 
-  /** Returns the ranges from which Services get addresses of the family, in the order of their use. */
+  /** Returns the ranges from which Services get addresses of the family, in allocation order. */
   allOf(family: IpFamily): ServiceRange[] {
     return [...this.#all, ...this.#added()].filter((range) => range.family === family);
   }

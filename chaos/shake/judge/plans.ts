@@ -12,19 +12,19 @@ export interface Plan {
   readonly fault: Fault;
   /** its priority among the plans of its type. A lower rank is more likely to find a bug, and runs sooner */
   readonly rank: number;
-  /** the fault's target, such as `Secret shop`. Plans with one subject tend to reach the same code */
+  /** the fault's target, such as `Secret shop`. Plans with the same subject tend to reach the same code */
   readonly subject: string;
 }
 
 /**
- * The maximum number of repetitions of one write that get plans. Without this limit, an operator that keeps a counter
- * in its status would produce endless plans.
+ * If a write is repeated, only this many of its occurrences get plans. Without this limit, an operator that keeps a
+ * counter in its status would produce endless plans.
  */
 const occurrencesMax = 4;
-/** How many steps an API server may lag behind. */
+/** How many scenario steps an API server may lag behind. */
 const lagStepsMax = 3;
 
-/** Returns an id for a write that is the same in all runs. */
+/** Returns the id of a write. The id is the same in all runs. */
 export const writeId = (write: Omit<Write, 'kind' | 'isConditional' | 'paths'>, naming: Naming): string =>
   `${write.step}:${write.verb}:${[write.resource, write.namespace, nameIn(naming, write.name), write.subresource].filter(Boolean).join('/')}`;
 
@@ -77,8 +77,8 @@ const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined 
 function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);
   return changed.flatMap(({ resource, kind }): Plan[] => {
-    // Lag from the step's start only if the step also has objects of another kind. If it has none, the operator would
-    // never see the step, so the lag begins at the operator's first write instead.
+    // Let the cache lag from the step's start only if the step also has objects of another kind. Otherwise the operator
+    // would never notice the step, so the lag begins at the operator's first write instead.
     const isFromStart = objects.some((object) => object.kind !== kind);
     const text = `after its ${kind} cache lags behind`;
     const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
@@ -91,7 +91,7 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
 /**
  * Ranks a restart after which the operator's cache shows the state at `moment`. Old state is dangerous if it makes the
  * operator delete an object that is needed now. So the best moments lie in a step in which the operator deleted such an
- * object, or just before that step. Restarts after later steps run sooner, because more objects can be lost.
+ * object, or just before that step. A plan with a later restart runs sooner, because more objects can be lost by then.
  */
 function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | undefined, naming: Naming): number {
   const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];
@@ -99,7 +99,7 @@ function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | u
   const deletesNeeded = (during: number): boolean =>
     run.acts.some((act) => act.step === during && act.what === 'deleted' && needed.has(idOf(act, naming)));
   const stepsLeft = run.steps.length - 1 - step;
-  // rank a state without objects of the kind last, because the operator would have nothing to reconcile
+  // rank a state last if it has no objects of this kind, because the operator would have nothing to reconcile
   const isEmpty =
     moment.turn === undefined && of !== undefined && !objectsAfter(moment.step).some(({ kind }) => kind === of.kind);
   if (isEmpty) return 4 + stepsLeft / 2;
@@ -158,7 +158,7 @@ function missedPlans(run: Run, step: number, steps: readonly Step[]): Plan[] {
     });
 }
 
-/** Returns a plan for each fault that Kubernetes may cause in these clean runs, sorted by rank. */
+/** Derives plans from fault-free ("clean") runs: one for each fault that Kubernetes could cause, sorted by rank. */
 export function plansOf(runs: readonly Run[], steps: readonly Step[], naming: Naming): Plan[] {
   const all = runs.flatMap((run) => [
     ...writePlans(run, naming),

@@ -104,7 +104,7 @@ export class Testbed {
         objects: () => testbed.history.objects,
         answer: (one) => testbed.answerRequest(one),
       });
-    // wait for quiet first, because on a busy machine `snapshot` may stop waiting before the setup's pods run
+    // first wait until nothing changes: on a busy machine, `snapshot` may give up waiting before the setup's pods run
     const quiet = new QuietTimer(testbed.history, new Traffic(testbed.history), () => testbed.isBusy(true));
     while (quiet.quietMs < setupQuietMs && quiet.totalMs < setupMsMax) await quiet.tick();
     testbed.#prepared = await cluster.snapshot();
@@ -118,7 +118,7 @@ export class Testbed {
     );
   }
 
-  /** Returns the cluster to its setup. The operator must have exited. */
+  /** Restores the cluster to its state right after the setup. The operator must have exited. */
   async reset(): Promise<void> {
     await this.#cluster.restore(this.#prepared!);
     await this.history.catchUp();

@@ -9,12 +9,12 @@ import type { Answer, Request } from './proxy.ts';
 
 /** A write whose effect is not known yet. */
 export type Attempt = Omit<Write, 'kind' | 'paths'> & {
-  /** the key of its object in the store, if that exists */
+  /** the store key of the written object; undefined if the object does not exist */
   readonly key: string | undefined;
 };
 
 const writingVerbs = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
-/** Resources whose objects are not stored, or not compared. */
+/** Resources whose objects are not stored, or are not compared between runs. */
 const sideResources = /^(events(\.events\.k8s\.io)?|.*\.(authentication|authorization)\.k8s\.io|.*kopfpeerings\..*)$/;
 /** The maximum number of distinct requests that are remembered. */
 const requestsMax = 10_000;
@@ -78,7 +78,7 @@ export class Traffic {
   lastRequest: string | undefined;
   readonly #history: History;
   /**
-   * the error message of each refused request; undefined for a read that was refused only once, which may be a probe
+   * the error message of each refused request; undefined for a read refused only once, which may just test access
    */
   readonly #refusals = new Map<string, string | undefined>();
   readonly #seen = new Set<string>();
@@ -108,7 +108,7 @@ export class Traffic {
     );
   }
 
-  /** Returns who has deleted each object, by revision. */
+  /** Maps the revision of each deletion to who deleted the object. */
   deleters(steps: readonly Step[]): Map<number, string> {
     const changes = this.#starts.flatMap((_, step) =>
       this.changesOf(step).map((change) => ({ ...change, isOperators: this.#own.has(change), step: steps[step - 1] })),
@@ -125,7 +125,7 @@ export class Traffic {
     return this.#history.changes.flatMap(({ before, after }) => (before === undefined ? [namedOf(after!)] : []));
   }
 
-  /** True if the operator has asked for objects since `forgetRequests`. */
+  /** True if the operator has sent a resource request since `forgetRequests`. */
   get hasAsked(): boolean {
     return this.#seen.has('objects');
   }
@@ -165,7 +165,7 @@ export class Traffic {
     }
   }
 
-  /** Describes a write at which a fault can be injected. Returns undefined for reads and for other writes. */
+  /** Describes a write at which a fault can be injected. Returns undefined for any other request. */
   attemptOf(request: Request): Attempt | undefined {
     const { info, resource, url, body } = request;
     const { verb, subresource } = info;
@@ -200,7 +200,7 @@ export class Traffic {
     return { answer, hasChanged: true };
   }
 
-  /** True for events, reviews and leader election, which never stop. */
+  /** True for requests that continue even while the operator is idle: events, reviews and leader election. */
   #isBackground({ info, resource, body }: Request): boolean {
     if (sideResources.test(resource)) return true;
     if (!['leases', 'configmaps', 'endpoints'].includes(info.resource)) return false;

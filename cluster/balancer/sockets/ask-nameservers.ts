@@ -52,7 +52,7 @@ const byTcp: Ask = (query, server) =>
     socket.write(framed(query));
   });
 
-/** Returns a function that reads this machine's current nameservers, which change with its networks. */
+/** Returns a function that reads this machine's current nameservers. They change when it joins another network. */
 export function nameserversIn(path: string): () => readonly string[] {
   let servers: readonly string[] = [];
   let stamp: string = '';

@@ -9,7 +9,7 @@ export type NodeKind = 'real' | 'simulated' | 'external';
 
 export interface ClusterNode {
   readonly name: string;
-  /** one for each family */
+  /** one for each IP family */
   readonly addresses: readonly string[];
   /** a range for each family, with a comma between them */
   readonly podCidr: string;

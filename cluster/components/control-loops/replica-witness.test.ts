@@ -31,7 +31,7 @@ for (const { name, holder, gone, ...known } of cases) {
   });
 }
 
-void t.test('a replica counts as cut off after two checks without a leader', (t) => {
+void t.test('a replica counts as cut off after two consecutive checks find no store leader', (t) => {
   let leader = '';
   const own = witness({}, () => leader);
   const looks = ['a', '', 'b', '', '', 'b'].map((now) => {

@@ -5,7 +5,7 @@ import { isAlreadyExists } from '../../../client/api-errors.ts';
 import { storageClasses } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 
-/** The class has the same name and behaviour as kind's. */
+/** It has the same name and behaviour as the default storage class of kind (Kubernetes in Docker). */
 const standard: StorageClass = {
   metadata: { name: 'standard', annotations: { [defaultStorageClassAnnotation]: 'true' } },
   provisioner: localProvisioner,
@@ -14,7 +14,7 @@ const standard: StorageClass = {
   allowVolumeExpansion: true,
 };
 
-/** Creates a default storage class if the cluster has none. */
+/** Creates a default storage class if the cluster has no storage class at all. */
 export async function ensureDefaultStorageClass(client: KubeClient): Promise<void> {
   const classes = client.resource(storageClasses);
   const { items } = await classes.list();

@@ -94,10 +94,10 @@ export class ModelJoins {
     }
     const table = new ModelCommand(world, inviter, () => []).changeTable((now) => admission(now).table);
     if (clockMs > 0 || (invitation.usedBy ?? key) !== key || world.now >= invitation.untilMs) {
-      throw new Violation(2, `${key} has entered the table, although its clock or its token is wrong`);
+      throw new Violation(2, `${key} was added to the table, although its clock or its token is wrong`);
     }
     const taken = table.machines.flatMap(({ name, replicas }) => [name, ...replicas]);
-    if (new Set(taken).size < taken.length) throw new Violation(1, `${key} has a name or a replica of another machine`);
+    if (new Set(taken).size < taken.length) throw new Violation(1, `${key} reuses another machine's name or replica`);
     this.#invitations.set(inviter, offer.used);
     const host = hostIn(table);
     world.hosts.push(host);

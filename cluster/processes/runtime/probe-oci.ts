@@ -16,7 +16,7 @@ export type OciProbe =
       /** such as `crun 1.21` */
       readonly runtime: string;
       readonly lacks: readonly MissingFeature[];
-      /** the programs that nodes must not use for firewall rules */
+      /** the firewall programs (nft, iptables) whose rules were refused in the trial; nodes must not use them */
       readonly refusedRules: readonly string[];
     };
 
@@ -34,7 +34,7 @@ async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> 
   return JSON.parse(report) as TrialReport;
 }
 
-/** The trials by IP families. All nodes that this process starts share one trial. */
+/** Caches the trial for each list of IP families, so that all nodes that this process starts share one trial. */
 const trials = new Map<string, Promise<TrialReport>>();
 function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   const trial = trials.get(families.join()) ?? trialInNode(families);

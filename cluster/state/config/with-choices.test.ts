@@ -10,7 +10,7 @@ const networkOf = (source: string, choices: Choices): ClusterConfig['network'] =
 const v4 = 'network: {serviceCidr: 10.96.0.0/16, podCidr: 10.244.0.0/16}';
 const dual = '10.1.0.0/16,fd01::/56';
 
-void t.test('ranges in flags override those of cluster.yaml, and the other ranges get the same IP families', (t) => {
+void t.test('CIDRs in flags override those of cluster.yaml, and the other CIDRs get the same IP families', (t) => {
   t.hasStrict(networkOf(v4, { clusterCidr: dual }), {
     podCidr: dual,
     serviceCidr: '10.96.0.0/16,fd00:10:96::/112',
@@ -26,14 +26,14 @@ void t.test('ranges in flags override those of cluster.yaml, and the other range
   t.end();
 });
 
-void t.test('without flags, the ranges of cluster.yaml are kept, and refused if their IP families differ', (t) => {
+void t.test('without flags, the CIDRs of cluster.yaml are kept, and refused if their IP families differ', (t) => {
   const network = networkOf(`network: {serviceCidr: 10.96.0.0/16, podCidr: "${dual}"}`, {});
   t.equal(network.serviceCidr, '10.96.0.0/16');
   t.throws(() => checkNetworks({ network, nodes: { count: 1 } }), { message: /network\.serviceCidr .* for IPv4/ });
   t.end();
 });
 
-void t.test('the error for an invalid range names its flag', (t) => {
+void t.test('the error for an invalid CIDR names its flag', (t) => {
   const flags = { clusterCidr: '--cluster-cidr', serviceClusterIpRange: '--service-cluster-ip-range' };
   for (const [name, flag] of Object.entries(flags)) {
     t.throws(() => networkOf('', { [name]: 'fd00::/129' }), { message: new RegExp(`^${flag} must be an IPv4 range`) });

@@ -1,7 +1,7 @@
 import { Scalar, isMap, isScalar, isSeq, parse, parseDocument } from 'yaml';
 import type { Document, YAMLMap, YAMLSeq } from 'yaml';
 
-/** A cluster in a kubeconfig, with one entry in each of the three lists. */
+/** A cluster in a kubeconfig. It has one item in each of `clusters`, `users` and `contexts`. */
 export interface KubeconfigEntry {
   /** the name of the context and the cluster; the user is `<name>-admin` */
   readonly name: string;
@@ -59,7 +59,7 @@ const textAt = (entry: YAMLMap | undefined, ...path: string[]): string | undefin
   return typeof value === 'string' ? value : undefined;
 };
 
-/** Returns a scalar, with quotes if kubectl, which reads YAML 1.1, would misread it, as with `no` or `123`. */
+/** Returns a YAML scalar. Quotes strings such as `no` or `123`, which kubectl would misread, as it uses YAML 1.1. */
 function scalar(text: string): Scalar {
   const node = new Scalar(text);
   if (parse(text, { version: '1.1' }) !== text) node.type = 'QUOTE_DOUBLE';
@@ -91,8 +91,8 @@ function write(document: Document, source: string): string {
 }
 
 /**
- * Describes the other cluster's entry that a merge would overwrite.
- * Undefined if the names are free or belong to this cluster.
+ * If a merge would overwrite an entry of another cluster, returns a description of that entry. Undefined if the names
+ * are free or belong to this cluster.
  */
 export function takenBy(
   source: string,

@@ -106,7 +106,7 @@ function renewMerged(layout: Layout): void {
   }
 }
 
-/** Removes a deleted cluster from the users' kubeconfigs. Resolves with the failures. */
+/** Removes a deleted cluster from the users' kubeconfigs. Resolves with a message for each failure. */
 export async function removeMerged(layout: Layout): Promise<string[]> {
   const problems: string[] = [];
   for (const { file, name } of mergedInto(layout)) {
@@ -115,7 +115,7 @@ export async function removeMerged(layout: Layout): Promise<string[]> {
       const { authority } = entryOf(layout, name);
       await changeWhenUnlocked(file, (source) => removeEntry(source, { name, authority }));
     } catch (error) {
-      problems.push(`the context ${name} stays in ${file}: ${messageOf(error)}`);
+      problems.push(`cannot remove the context ${name} from ${file}: ${messageOf(error)}`);
     }
   }
   return problems;

@@ -3,7 +3,7 @@ import { nodeAddress } from './addresses.ts';
 import { LocalBalancers } from './local-balancers.ts';
 import type { LocalBalancersOptions } from './local-balancers.ts';
 
-/** Nodes are processes of this machine. A stopped one may start again, so its Node is never deleted. */
+/** Each node is a process on this machine. A stopped node may start again, so its Node object is never deleted. */
 const localInstances = ({ apiPort, clusterName }: LocalBalancersOptions): Instances => ({
   exists: () => Promise.resolve(true),
   isShutDown: () => Promise.resolve(false),

@@ -46,7 +46,7 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
   for (const nodeName of ['n1', 'n2']) {
     create(pods, { metadata: { name: nodeName }, spec: { volumes, nodeName }, status: { phase: 'Succeeded' } });
   }
-  await eventually('an ended pod keeps a volume that is still mounted', () => attachments().length > 0);
+  await eventually('a finished pod’s volume is attached while it is still mounted', () => attachments().length > 0);
   t.strictSame(
     attachments().map(({ spec }) => spec.nodeName),
     ['n2'],

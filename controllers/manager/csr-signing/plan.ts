@@ -13,7 +13,7 @@ export const signers = {
 
 const nodeGroup = 'system:nodes';
 const nodePrefix = 'system:node:';
-/** shorter lifetimes are useless, because clocks differ */
+/** the shortest certificate lifetime; clock skew would make shorter ones useless */
 const secondsMin = 600;
 
 const has = ({ status }: CertificateSigningRequest, type: string): boolean =>
@@ -24,7 +24,7 @@ export const isDecided = (request: CertificateSigningRequest): boolean =>
 const isFailed = ({ status }: CertificateSigningRequest): boolean =>
   status?.conditions?.some(({ type, status: value }) => type === 'Failed' && value === 'True') ?? false;
 
-/** True if the request is approved, for one of our signers, and neither signed nor failed. */
+/** True if the request is approved, names one of our signers, and is neither signed nor failed. */
 export const needsSigning = (request: CertificateSigningRequest): boolean =>
   isApproved(request) &&
   !isFailed(request) &&

@@ -221,7 +221,7 @@ class Rollouts {
       await this.#deploymentClient.updateStatus({ ...deployment, status });
       return undefined;
     }
-    // If nothing changes there are no events, so check again after the deadline.
+    // A stuck rollout causes no watch events, so check again after its progress deadline.
     const waitMs = untilTimeoutMs(deployment, now);
     return waitMs === undefined ? undefined : { requeueAfterMs: Math.max(0, waitMs) + 1_000 };
   }

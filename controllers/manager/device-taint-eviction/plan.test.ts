@@ -50,7 +50,7 @@ const viewOf = (
   evictedPods,
 });
 
-void t.test('evictionOf returns when a pod must leave because its device is tainted', (t) => {
+void t.test('evictionOf returns the time at which a pod is evicted because its device is tainted', (t) => {
   const exists = (more: DeviceToleration = {}): DeviceToleration => ({ operator: 'Exists', ...more });
   const healthy = [sliceOf([])];
   const broken = [sliceOf([taint()])];

@@ -47,7 +47,7 @@ export function selects({ spec }: DeviceTaintRule, { driver, pool, device }: Nam
 
 /**
  * Returns the devices of a pool.
- * A driver that changes a pool publishes new slices first; the highest generation wins.
+ * Only slices of the highest generation count, because old slices remain for a while after a driver changes the pool.
  */
 export function devicesOf(slices: readonly ResourceSlice[]): Device[] {
   const generation = Math.max(...slices.map(({ spec }) => spec.pool.generation));

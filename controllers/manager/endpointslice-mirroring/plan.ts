@@ -34,8 +34,8 @@ const endpointOf = ({ ip, hostname, nodeName, targetRef }: EndpointAddress, read
 });
 
 /**
- * Converts a subset's addresses. Drops forbidden addresses and those beyond the limit. Ready ones come first, so that
- * the limit drops them last.
+ * Converts a subset's addresses. Drops addresses that EndpointSlices do not allow, and those beyond the limit. Ready
+ * addresses come first, so that the limit drops them last.
  */
 const endpointsOf = ({ addresses = [], notReadyAddresses = [] }: EndpointSubset): Endpoint[] =>
   [

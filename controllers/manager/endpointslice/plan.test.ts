@@ -96,7 +96,7 @@ void t.test('planSlices derives the conditions of an endpoint from the state of 
   test.end();
 });
 
-void t.test('planSlices gives hints for trafficDistribution to ready endpoints', (test) => {
+void t.test('planSlices adds trafficDistribution hints to ready endpoints only', (test) => {
   const hintsWith = (trafficDistribution: string | undefined, ready = true): unknown =>
     plan(service({ trafficDistribution }), [pod(1, { ready })]).create[0]?.endpoints?.[0]?.hints;
   const forZones = [{ name: 'z1' }];
@@ -109,12 +109,12 @@ void t.test('planSlices gives hints for trafficDistribution to ready endpoints',
   test.match(
     plan(service(), [pod(1)], near).update,
     [{ endpoints: [{ hints: undefined }] }],
-    'hints are removed with trafficDistribution',
+    'hints are removed when trafficDistribution is removed',
   );
   test.end();
 });
 
-void t.test('planSlices labels and owns the slices that it creates', (test) => {
+void t.test('planSlices sets labels and an owner reference on new slices', (test) => {
   const [slice] = plan(service({ clusterIP: 'None' }), [pod(1)]).create;
   test.hasStrict(slice?.metadata, {
     generateName: 's-',
@@ -129,7 +129,7 @@ void t.test('planSlices labels and owns the slices that it creates', (test) => {
   test.end();
 });
 
-void t.test('planSlices fills slices to 100, groups by ports, and changes as little as it can', (test) => {
+void t.test('planSlices puts up to 100 endpoints in a slice, groups them by ports, and changes few slices', (test) => {
   const pods = Array.from({ length: 250 }, (_, i) => pod(i));
   const first = plan(service(), pods);
   test.strictSame(
@@ -195,7 +195,7 @@ void t.test('desiredEndpoints separates ready from unready pods, in one subset f
     Array.from({ length: 1200 }, (_, i) => pod(i, { ready: i >= 100 })),
     undefined,
   );
-  test.equal(many.subsets?.[0]?.addresses?.length, 1000, 'ready ones first');
+  test.equal(many.subsets?.[0]?.addresses?.length, 1000, 'truncation keeps ready addresses first');
   test.equal(many.metadata?.annotations?.['endpoints.kubernetes.io/over-capacity'], 'truncated');
   test.equal(
     desiredEndpoints(service(), [pod(1, { port: 1 }), pod(2, { port: 2 })], undefined).subsets?.length,

@@ -20,8 +20,8 @@ const workers = 10;
 /** the size of the cache of missing owners' uids; a uid is never reused, so entries stay valid */
 const absentOwnersMax = 1_000;
 /**
- * The longest time that deletions wait for the first lists of all kinds, as in kube-controller-manager. The wait needs
- * a limit, because the list of a kind may never succeed.
+ * The longest time that deletions wait for the informers of all kinds to sync, as in kube-controller-manager. The wait
+ * needs a limit, because listing some kind may never succeed.
  */
 const syncMsMax = 30_000;
 const retryUnsynced = { requeueAfterMs: 200 };
@@ -131,7 +131,7 @@ class GarbageCollector {
     const node = this.#graph.get(uid);
     if (!node) return;
     if (node.isBeingDeleted && !node.isDeletingDependents) return;
-    // Foreground deletion needs all lists first, because an object of any kind may be a dependent.
+    // Foreground deletion must wait until all informers have synced, because a dependent can be of any kind.
     const { isSynced } = this.#monitors;
     if (node.isDeletingDependents && !isSynced) return retryUnsynced;
     const isVirtual = node.ref === undefined;
@@ -181,7 +181,7 @@ class GarbageCollector {
   }
 
   async #classify(reference: OwnerReference, namespace: string | undefined): Promise<ClassifiedOwner> {
-    // Without a namespace, we cannot look up a namespaced owner. Kubernetes never deletes such dependents.
+    // A cluster-scoped dependent has no namespace in which to find a namespaced owner. Kubernetes never deletes it.
     if (!namespace && this.#monitors.refOf(reference.apiVersion, reference.kind)?.namespaced)
       return { reference, state: 'solid' };
     const isKnownAbsent = this.#absent.has(reference.uid) && !this.#graph.get(reference.uid)?.ref;
@@ -194,7 +194,7 @@ class GarbageCollector {
     return ownerState(reference, await this.#read(ref, namespace, reference.name));
   }
 
-  /** Throws for an unknown kind, which may be undiscovered yet. The sync is then retried, and nothing is deleted. */
+  /** Throws for an unknown kind, which discovery may find later. The sync is then retried, and nothing is deleted. */
   #resolve(apiVersion: string, kind: string): ResourceRef {
     const ref = this.#monitors.refOf(apiVersion, kind);
     if (ref) return ref;
@@ -206,9 +206,9 @@ class GarbageCollector {
     try {
       return (await this.#clientOf(ref).get(name, ref.namespaced ? namespace : '')).metadata;
     } catch (error) {
-      // If we know the kind but this API server has no path for it yet, a 404 does not prove that the owner is gone.
+      // If we know the kind but this API server does not serve it yet, a 404 does not prove that the owner is gone.
       const isKnown = this.#monitors.refOf(apiVersionOf(ref), ref.kind) !== undefined;
-      // A namespaced owner of a cluster-scoped dependent has no known namespace, so no server has a path for it.
+      // A namespaced owner of a cluster-scoped dependent has no known namespace, so its URL exists on no server.
       const hasPath = !ref.namespaced || namespace !== '';
       if (isNotFound(error) && !(isKnown && hasPath && isPathNotFound(error))) return undefined;
       throw error;

@@ -13,9 +13,9 @@ export interface Tolerances {
 /** The target's pods, and the settings for all calculations. */
 export interface PodsView extends ReadinessSettings {
   readonly pods: readonly Pod[];
-  /** the number of replicas that the target's scale asks for */
+  /** `spec.replicas` of the target's Scale */
   readonly wanted: number;
-  /** the number of replicas that the target reports */
+  /** `status.replicas` of the target's Scale */
   readonly present: number;
   readonly tolerances: Tolerances;
   readonly nowMs: number;
@@ -23,7 +23,7 @@ export interface PodsView extends ReadinessSettings {
 
 export interface Proposal {
   readonly replicas: number;
-  /** the average of the pods, or the value of the whole metric */
+  /** the average usage per pod, or the metric's total for a target of type `Value` */
   readonly usage: bigint;
   /** in percent of the request */
   readonly utilization?: number;
@@ -51,7 +51,7 @@ const isWithin = ({ down, up }: Tolerances, ratio: number): boolean => 1 - down 
 const noPods = 'no pods returned by selector while calculating replica count';
 
 /**
- * Compares the average of the pods with the target.
+ * Compares the pods' average usage with the target.
  * Pods without metrics get a conservative value, and never reverse the direction of scaling:
  *
  *     4 pods, target 100m   |  samples               |  assumed     |  ratio  |  proposal

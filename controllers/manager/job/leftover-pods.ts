@@ -19,7 +19,7 @@ export async function releasePod(client: ResourceClient<Pod>, pod: Pod): Promise
 
 const isOver = (job: Job | undefined): boolean => job === undefined || isJobFinished(job);
 
-/** Releases pods that no Job will count: their Job has ended or is gone, or they have none. */
+/** Removes the tracking finalizer from pods that no Job will count: they have no Job, or it has ended or is gone. */
 export function leftoverPodController(context: ControllerContext, owned: OwnedPods<Job>): Controller {
   const { lister } = context.informers.informer(pods);
   const client = context.client.resource(pods);

@@ -1,8 +1,8 @@
 import type { ValidatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
 
 /**
- * The maximum number of kinds to check for each rule of a policy. More would be slow, and a policy that matches so many
- * kinds rarely uses kind-specific fields.
+ * The maximum number of kinds to type-check for each rule of a policy. More would be slow, and a policy that matches so
+ * many kinds rarely uses kind-specific fields.
  */
 const kindsMax = 10;
 
@@ -15,8 +15,8 @@ export interface MatchedResource {
 const isExact = (name: string): boolean => !name.includes('*');
 
 /**
- * Returns the resources that a policy names, sorted within each rule. Leaves out subresources, and wildcards, which
- * match unknown kinds.
+ * Returns the resources that a policy names, sorted within each rule. Leaves out subresources. Also leaves out
+ * wildcards, because the kinds that they match are not known.
  */
 export function matchedResources({ spec }: ValidatingAdmissionPolicy): MatchedResource[] {
   const found = new Map<string, MatchedResource>();

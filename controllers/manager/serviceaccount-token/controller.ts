@@ -13,7 +13,7 @@ import { accountOf, legacyClaims, planToken, tokenSecrets } from './plan.ts';
 
 const isStale = (error: unknown): boolean => isNotFound(error) || isConflict(error);
 
-/** Adds tokens to Secrets that request one, and deletes these Secrets together with their account. */
+/** Adds tokens to Secrets that request one, and deletes these Secrets when their service account is deleted. */
 export function serviceAccountTokenController(context: ControllerContext): Controller {
   const { serviceAccountKey } = context.settings;
   if (serviceAccountKey === undefined) return idleController;
@@ -89,7 +89,7 @@ class AccountTokens {
     return signToken(this.#key, legacyClaims(account, secret));
   }
 
-  /** Removes a deleted Secret from its account. */
+  /** Removes a deleted Secret from the `secrets` list of its service account. */
   async forget(namespace: string, secretName: string, accountName: string): Promise<void> {
     const account = accountName === '' ? undefined : this.#accounts.get(accountName, namespace);
     if (!account?.secrets?.some(({ name }) => name === secretName)) return;

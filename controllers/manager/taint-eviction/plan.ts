@@ -7,10 +7,10 @@ export const noExecuteTaints = (node: Node | undefined): Taint[] =>
   (node?.spec?.taints ?? []).filter((taint) => taint.effect === 'NoExecute');
 
 /**
- * The time (ms since 1970) at which the pod must be evicted; undefined if it may stay. `seenMs` replaces a missing
- * `timeAdded`. A pod without a toleration is evicted now. Otherwise the first toleration that matches a taint decides.
- * Its `tolerationSeconds` start when the taint was added or when the pod was scheduled, whichever is later, so that
- * replacements are not evicted at once.
+ * The time (ms since 1970) at which the pod must be evicted; undefined if it may stay. `seenMs` is used if a taint has
+ * no `timeAdded`. A pod without a toleration is evicted now. Otherwise the first toleration that matches a taint
+ * decides. Its `tolerationSeconds` start when the taint was added or when the pod was scheduled, whichever is later, so
+ * that replacement pods are not evicted at once.
  */
 export function evictionTimeMs(
   pod: Pod,

@@ -30,8 +30,8 @@ export class ConstraintCheck {
   }
 
   /**
-   * `names` are those of the request: `gpu`, and for an alternative also `gpu/large`.
-   * Returns false if the device violates the constraint.
+   * Adds a chosen device, or returns false if it violates the constraint. `names` holds the name of the request (`gpu`)
+   * and, for a subrequest, its full name too (`gpu/large`).
    */
   add(names: readonly string[], device: OfferedDevice): boolean {
     if (!this.#concerns(names)) return true;

@@ -87,7 +87,7 @@ export function podDevices(pod: Pod, requests: Amounts, devices: ClusterDevices)
   }
 }
 
-/** Returns the allocated claims whose devices the node cannot use, or that could not be prepared. */
+/** Returns the allocated claims whose devices are not available on this node, or whose binding has failed. */
 export const unavailableOn = (
   node: Node,
   { allocated }: PodDevices,

@@ -19,9 +19,9 @@ const whole: PodGroup = {
 };
 
 interface Case {
-  /** `name priority node group` */
+  /** the pods that already run, each as [name, priority, node, group] */
   readonly placed: readonly (readonly [string, number, string, string?])[];
-  /** the group fits if at most this many other pods remain */
+  /** the incoming group fits if at most this many other pods remain */
   readonly room: number;
   readonly expected: string;
 }

@@ -11,7 +11,7 @@ import { podTopologySpreadScore } from './pod-topology-spread.ts';
 
 const names = ['n1', 'n2', 'n3'];
 
-/** Returns the nodes that a pod may get, over many random runs. */
+/** Schedules the pod with many random seeds, and returns all nodes that were chosen. */
 function choicesFor(spec: Partial<PodSpec>, add: (stored: StoredObjects) => void): string[] {
   const stored = new StoredObjects();
   add(stored);
@@ -78,7 +78,7 @@ void t.test('a pod prefers the node that satisfies the first subrequest of its c
   t.end();
 });
 
-void t.test('nodes without a zone count as one more zone in the weight of default spreading', (t) => {
+void t.test('the weight of default topology spreading counts nodes without a zone as one more zone', (t) => {
   const stored = new StoredObjects();
   stored.add(refs.services, {
     metadata: { name: 's', namespace: 'd' },
@@ -95,7 +95,7 @@ void t.test('nodes without a zone count as one more zone in the weight of defaul
   for (let i = 0; i < 10; i++) cache.setPod(podOf(`p${i}`, 'b'));
   const plugin = podTopologySpreadScore();
   const state = plugin.prepareScore(podInfoOf(podOf('new')), cache, cache.nodes)!;
-  // 10 pods in one of 3 zones: 10 · ln(3 + 2) + 4, and 2 for the host
+  // zone: 10 pods · ln(3 zones + 2) + (maxSkew 5 - 1); host: no pods + (maxSkew 3 - 1)
   t.equal(plugin.score(state, cache.nodeNamed('a')!), 22);
   t.end();
 });

@@ -25,7 +25,7 @@ const others = [
   refs.podGroups,
 ];
 
-/** Starts a scheduler for some nodes. */
+/** Starts a scheduler, and a fake API server that has these nodes. */
 export async function scheduledCluster(
   test: Test,
   nodeNames: readonly string[],

@@ -15,7 +15,7 @@ export interface Source {
 export interface Suspect {
   readonly pod: Pod;
   readonly container: Container;
-  /** `spec.containers.0` */
+  /** the container's field path in the pod, such as `spec.containers.0` */
   readonly path: string;
   /** the end of its log, or the runtime's message if it did not start; without values of Secrets */
   readonly lines: readonly string[];
@@ -28,11 +28,11 @@ export interface Suspect {
 export interface Mistake {
   readonly why: string;
   readonly advice: string;
-  /** a path in the pod */
+  /** the path of the wrong field in the Pod object */
   readonly field?: string;
 }
 
-/** A variable or a mounted file. */
+/** An environment variable or a mounted file. */
 export interface Setting {
   /** the variable's name, or the file's path */
   readonly name: string;
@@ -52,11 +52,11 @@ const settingIn = (source: Source | undefined, key: string, name: string, field:
   from: source && { source, key },
 });
 
-/** ` (key password of the Secret db)`, or nothing */
+/** Returns a suffix such as ` (key password of the Secret db)`, or '' if no ConfigMap or Secret is the source. */
 export const originOf = ({ from }: Setting): string =>
   from === undefined ? '' : ` (key ${from.key} of the ${from.source.kind} ${from.source.name})`;
 
-/** Returns the variables that the pod sets. If two have the same name, the later one wins. */
+/** Returns the container's environment variables. If two have the same name, the later one wins. */
 export function variablesOf(suspect: Suspect): Setting[] {
   const { container, path } = suspect;
   const taken = (container.envFrom ?? []).flatMap(({ configMapRef, secretRef, prefix = '' }, i) => {
@@ -112,7 +112,7 @@ export const mountsOf = (suspect: Suspect): Mount[] =>
     return { mount: { ...mount, mountPath }, field, title, volume, files: filesOf(suspect, volume, field) };
   });
 
-/** Returns the files of ConfigMaps and Secrets, by their paths in the container. */
+/** Returns the files mounted from ConfigMaps and Secrets, each named by its path in the container. */
 export const mountedFilesOf = (suspect: Suspect): Setting[] =>
   mountsOf(suspect).flatMap(({ mount: { mountPath, subPath }, files = [] }) =>
     subPath

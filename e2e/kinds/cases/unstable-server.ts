@@ -1,2 +1,2 @@
-/** Settings for an API server with all beta and alpha versions. The groups of cases that use them share one server. */
+/** Settings for an API server with all beta and alpha versions. Case groups with these settings share one server. */
 export const unstableServer = { served: 'api/all' };

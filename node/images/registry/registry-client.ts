@@ -41,9 +41,9 @@ export class RegistryClient {
   readonly #http: Http;
   readonly #answered: () => Promise<void>;
   #isAnswered = false;
-  /** by origin, because a registry may redirect to another one */
+  /** the Authorization header for each origin, because a registry may redirect to another origin */
   readonly #authorizations = new Map<string, string | undefined>();
-  /** The requests for tokens, which simultaneous downloads share. */
+  /** The token requests in progress, by origin. Simultaneous downloads share them. */
   readonly #renewals = new Map<string, Promise<void>>();
 
   /** Calls `answered` once, at the first response with a status below 500. */
@@ -142,7 +142,7 @@ export class RegistryClient {
     if (digest !== wanted)
       throw new ImageError(
         'invalid',
-        `${this.#endpoint.base.host} sends a manifest with digest ${digest} for ${wanted}`,
+        `${this.#endpoint.base.host} sends a manifest with digest ${digest} instead of ${wanted}`,
       );
     return { bytes, digest };
   }

@@ -45,7 +45,7 @@ export class RotatingCertificate {
     return new RotatingCertificate(options, valid);
   }
 
-  /** The current pair, or undefined. It is the same object until the next renewal. */
+  /** The current certificate and key, or undefined. It is the same object until the next renewal. */
   get pair(): CertificatePair | undefined {
     return this.#pair;
   }

@@ -7,7 +7,7 @@ export interface RingSize {
  * The last values of a series, one for each period. Periods without a value hold NaN. With 4 slots of 10 s:
  *
  *     set(21 s, a)    . . a .        slot 2
- *     set(45 s, b)    b . a .        slot 4 replaces 0; slot 3 has no value
+ *     set(45 s, b)    b . a .        slot 4 wraps around to index 0; slot 3 has no value
  *     read(49 s)      . a . b        the oldest first
  */
 export class UsageRing {

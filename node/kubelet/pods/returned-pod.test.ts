@@ -6,7 +6,7 @@ import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startNode } from '../testing/node.ts';
 
-void t.test('a simulated pod that comes back from a snapshot continues with its old containers', async (t) => {
+void t.test('a deleted simulated pod that a snapshot restore brings back keeps its old containers', async (t) => {
   const { server, create, get, condition, reasons, dataDir } = await startNode(t);
   const readinessProbe = { httpGet: { port: 80 }, periodSeconds: 1 };
   create('a', { containers: [{ name: 'c', image: 'app', readinessProbe }] });
@@ -21,7 +21,7 @@ void t.test('a simulated pod that comes back from a snapshot continues with its 
   await eventually('it has a log', async () => (await logFile()) !== undefined);
   const firstLog = await logFile();
   const told = reasons().length;
-  // the kubelet sees both events before it has ended the containers
+  // the kubelet sees the deletion and the re-creation before it has stopped the containers
   server.store.delete(pods, 'default', 'a', { gracePeriodSeconds: 0 });
   server.store.create(pods, 'default', before);
   await eventually('it has a new log', async () => ![undefined, firstLog].includes(await logFile()));

@@ -29,7 +29,7 @@ export interface HttpActionOptions {
 const redirectsMax = 10;
 const redirects = new Set([301, 302, 303, 307, 308]);
 
-/** Go's size limit for response headers, and the kubelet's for the body. */
+/** Size limits of a response: Go's limit for the headers, and the kubelet's limit for the body. */
 const headerBytesMax = 10 * 1024 * 1024;
 const bodyBytesMax = 10 * 1024;
 

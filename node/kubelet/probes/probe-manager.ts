@@ -10,7 +10,7 @@ import type { ProbeKind, ProbeState } from './probe-state.ts';
 export interface ProbeManagerOptions {
   readonly clock: Clock;
   readonly run: ProbeRunner;
-  /** called when a container's results have changed */
+  /** called when a container's probe results have changed */
   readonly changed: (podUid: string) => void;
   /** called for a failure or a warning */
   readonly failed: (target: ProbeTarget, kind: ProbeKind, outcome: ProbeOutcome) => void;
@@ -24,7 +24,7 @@ interface Worker {
 }
 interface Watched {
   target: ProbeTarget;
-  /** by the monotonic clock, like all times here */
+  /** when the container started, by the monotonic clock like all times here */
   readonly startedMs: number;
   readonly workers: Partial<Record<ProbeKind, Worker>>;
 }
@@ -46,7 +46,7 @@ const slackMs = 50;
 const periodMsOf = ({ periodSeconds = 10 }: Probe): number => periodSeconds * 1000;
 
 /**
- * Returns the time from which a failed probe counts: after the initial delay, or else after one period.
+ * Returns the time from which probe failures count: after the initial delay or, without one, after one period.
  * Kubernetes gives a container about as long, because its probe timers start with the pod, not with the container.
  */
 const failuresCountFromMs = (probe: Probe, startedMs: number): number =>
@@ -64,7 +64,7 @@ export class ProbeManager {
     this.#options = options;
   }
 
-  /** Returns a container's probe results. A probe that its spec does not define counts as successful. */
+  /** Returns a container's probe results. A probe that the container does not define counts as successful. */
   results(containerId: string): ProbeResults {
     const workers = this.#watched.get(containerId)?.workers;
     if (workers === undefined) return { started: false, ready: false, live: true };
@@ -129,7 +129,7 @@ export class ProbeManager {
     const { kind, probe } = worker;
     // only readiness matters for a terminating pod
     if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
-    // Until the startup probe succeeds, no other probe runs. Its success schedules them, and it does not run again.
+    // Only the startup probe runs until it succeeds. It then schedules the other probes, and never runs again.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
     const beganMs = clock.monotonicMs();
     await this.#probe(watched, worker, beganMs);

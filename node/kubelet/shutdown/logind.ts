@@ -1,4 +1,4 @@
-/** Delays shutdowns with systemd-logind, which announces them and waits for processes that hold a lock. */
+/** Delays the machine's shutdown. systemd-logind announces it, and waits for processes that hold an inhibitor lock. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';

@@ -35,7 +35,7 @@ void t.test('planShutdown gives critical pods the last part of the grace period'
   t.end();
 });
 
-void t.test('NodeShutdown ends one group after the other, and refuses new pods', async (t) => {
+void t.test('NodeShutdown stops pods one priority group at a time, and refuses new pods', async (t) => {
   const ended: string[] = [];
   const shutdown = new NodeShutdown({
     clock: systemClock,

@@ -13,11 +13,11 @@ import { startKubelet } from '../kubelet.ts';
 
 export interface RealRuntime {
   readonly endpoint: `unix://${string}`;
-  /** the name in versions such as `containerd://1.7` */
+  /** the runtime's name, as in the version string `containerd://1.7` */
   readonly name: string;
   /** a pattern for its pods' addresses */
   readonly podIp: RegExp;
-  /** true if volumes can be images */
+  /** true if the runtime supports image volumes */
   readonly mountsImages?: boolean;
 }
 

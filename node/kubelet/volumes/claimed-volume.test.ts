@@ -60,11 +60,11 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
   t.equal(await claimedPath(sources, pod, 'v', 'new', place), made);
   t.equal((await stat(made)).mode & 0o777, 0o777, 'the folder is writable by any user');
   t.equal(await claimedPath(sources, pod, 'v', 'local', place), folder);
-  t.strictSame([...place.groups], [1234], 'the containers get the group of the annotation');
+  t.strictSame([...place.groups], [1234], 'the containers get the group ID from the annotation');
   if (process.getuid?.() === 0) {
     const grouped = { ...pod, spec: { containers: [], securityContext: { fsGroup: 2000 } } };
     await claimedPath(sources, grouped, 'v', 'new', place);
-    t.equal((await stat(made)).gid, 2000, "it belongs to the pod's group");
+    t.equal((await stat(made)).gid, 2000, "the folder belongs to the pod's fsGroup");
     await mkdir(join(folder, 'target'));
     await symlink('target', join(folder, 'link'));
     await claimedPath(sources, grouped, 'v', 'link', place);
@@ -85,7 +85,7 @@ void t.test('a volume is found by its name, and made only once', async (t) => {
   t.teardown(() => rm(top, { recursive: true }));
   const open = (cluster: string) => LocalVolumes.open(join(top, cluster, 'node'), join(top, cluster, 'shared'));
   const [first, second] = await Promise.all([open('first'), open('first')]);
-  t.equal(first.id, second.id, 'nodes that share the folder get the same ID');
+  t.equal(first.id, second.id, 'nodes that share a volumes folder get the same volumes ID');
   const path = join(first.folder, 'of-db');
   const db = volume('db', { hostPath: { path } }, { [volumesIdAnnotation]: first.id });
   t.equal(await first.folderOf(db), path);
@@ -105,7 +105,7 @@ void t.test('a volume is found by its name, and made only once', async (t) => {
   await t.rejects(second.folderOf(db), { message: /is missing. Copy it to/ });
 });
 
-void t.test('the node removes the volume folders that its annotations list, and marks them as removed', async (t) => {
+void t.test('the node removes the volume folders listed in its annotations, and marks them as removed', async (t) => {
   const dataDir = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
   const server = new FakeApiServer([nodes]);
   const client = createKubeClient({ servers: [await server.listen()] });

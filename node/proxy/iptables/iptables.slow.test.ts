@@ -7,7 +7,7 @@ import { play, namespacesMissing } from '../testing/play-in-namespaces.ts';
 t.setTimeout(400_000); // only catches a hang; busy machines are slow
 
 /**
- * The results that differ from nft, whose rules track a UDP flow's endpoint and detect pods without a route.
+ * The results that differ with iptables. Only the nft rules track a UDP flow's endpoint and detect unroutable pods.
  * Undefined means that the result varies.
  */
 const differences: Readonly<Record<string, string | undefined>> = {

@@ -1,6 +1,6 @@
 /**
- * Acts as the machine, the node or the pod of `networks.sh`, as the argument says.
- * The pod's answers go to standard output.
+ * Plays one role in the networks that `networks.sh` sets up. The argument selects it: machine, node or pod. The pod
+ * prints the responses that it gets.
  */
 import { Resolver } from 'node:dns/promises';
 import { existsSync, writeFileSync } from 'node:fs';
@@ -68,7 +68,7 @@ const roles: Readonly<Record<string, () => Promise<void>>> = {
   node: async () => {
     await untilThere('machine-is-there');
     await startNodeRouter({ runDir, name: 'node-1', apiPort: 6443 });
-    // in a cluster, this router runs in the network around all nodes
+    // in a real cluster, this router runs in the network namespace that encloses all nodes
     await startClusterRouter({
       runDir,
       apiAddresses: ['10.95.0.1', 'fd00:10:95::1'],

@@ -16,7 +16,7 @@ const ordinary = (
   .split(' ')
   .map((name) => `CAP_${name}`);
 
-/** `mask`: hexadecimal, as `CapBnd` in /proc/self/status */
+/** Returns the capabilities in a hexadecimal bit mask, such as `CapBnd` in /proc/self/status. */
 export function capabilitiesIn(mask: string): string[] {
   const bits = BigInt(`0x${mask}`);
   return names.filter((_, i) => ((bits >> BigInt(i)) & 1n) === 1n);

@@ -4,13 +4,13 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isAtOrBelow, isBelow } from '../../namespaces/machine-mounts.ts';
 
 /**
- * The paths of the machine that volumes of pods must not show. If several listed paths contain a file, the longest path
+ * Host paths that pods must not see through their volumes. If several listed paths contain a file, the longest path
  * decides, and `shown` wins a tie.
  */
 export interface HiddenPaths {
   /** folders whose entries are hidden if their names begin with a dot */
   readonly homes: readonly string[];
-  /** folders whose links point to hidden paths, such as the list of the user's clusters */
+  /** folders with symlinks whose targets must be hidden, such as the folder that lists the user's clusters */
   readonly linksToHidden?: readonly string[];
   readonly hidden: readonly string[];
   readonly shown: readonly string[];
@@ -21,7 +21,7 @@ export interface HiddenPaths {
  */
 export const hiddenPathsVariable = 'KUORUM_HIDDEN_PATHS';
 
-/** Resolves the links in the part of the path that exists. */
+/** Like `realpath`, but the end of the path need not exist. */
 const realPath = (path: string): Promise<string> =>
   realpath(path).catch(async () => join(await realPath(dirname(resolve(path))), basename(resolve(path))));
 
@@ -66,7 +66,7 @@ export class PathRules {
     return isDotEntry || hidden.includes(path) || this.hides(dirname(path));
   }
 
-  /** Throws if pods may not see the path, or its target. */
+  /** Throws if pods may not see the path, after its symlinks are resolved. */
   async checkShown(path: string): Promise<void> {
     if (!this.hides(await realPath(path))) return;
     throw new Error(

@@ -88,8 +88,8 @@ function textOf(path: string): string {
 }
 
 /**
- * `folderOf` returns a controller's folder in cgroup v1, or undefined if the controller uses cgroup v2. Unreadable
- * values are 0.
+ * Reads the given counters of a cgroup; unreadable ones are 0. `folderOf` returns a controller's folder in cgroup v1,
+ * or undefined if the controller uses cgroup v2.
  */
 export function readCgroup<Q extends Quantity>(
   quantities: readonly Q[],

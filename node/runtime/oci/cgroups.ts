@@ -22,8 +22,8 @@ const limited = ['cpu', 'cpuset', 'memory'] as const;
 const leaf = '/run';
 
 /**
- * The cgroups of containers, by their paths below the base cgroup that this runtime may use.
- * The OCI runtime makes them.
+ * Reads and removes the containers' cgroups, which the OCI runtime creates. Paths are relative to the base cgroup that
+ * this runtime may use.
  */
 export class Cgroups {
   readonly #mounts: CgroupMounts;
@@ -55,7 +55,7 @@ export class Cgroups {
     return base === undefined ? undefined : `${base}${path}${this.isUnified ? leaf : ''}`;
   }
 
-  /** Returns the limits that this machine can enforce, and the names of the others. */
+  /** Returns the limits that this machine can enforce, and the names of the requested ones that it cannot. */
   heldLimits(resources: OciResources): { readonly held: OciResources; readonly missing: readonly string[] } {
     const has = (controller: string): boolean => this.#place.controllers.has(controller);
     const missing = limited.filter((name) => !has(name));

@@ -30,14 +30,14 @@ async function sendTo(stream: Duplex, chunk: Buffer, clock: Clock): Promise<void
 export interface AttachOptions {
   readonly folder: string;
   readonly hasInput: boolean;
-  /** the container's input ends when its first client closes it */
+  /** `stdinOnce`: the container's stdin closes when the first attached client closes its input */
   readonly inputEndsOnce: boolean;
   readonly clock: Clock;
 }
 
 /**
  * Connects a client with a container's init process until one of them ends.
- * If the container's stdin stays open, the connection ends when the client closes its input.
+ * Without `inputEndsOnce`, a client that closes its input is detached, and the container's stdin stays open.
  */
 export async function joinAttach(
   process: SupervisedProcess,

@@ -20,7 +20,7 @@ interface PodNetwork {
   readonly networkNamespace: string;
 }
 
-/** Connects one pair of the client's streams with the port, and reports errors on the error stream. */
+/** Connects the client's `data` stream to a port in the pod, and reports failures on the `error` stream. */
 async function forward(dialer: NetworkDialer, port: number, data: Duplex, error: Duplex): Promise<void> {
   try {
     const socket = await dialer.dial(port, ...loopback);
@@ -48,7 +48,7 @@ async function forward(dialer: NetworkDialer, port: number, data: Duplex, error:
 
 /**
  * Serves a client that has named its ports in the request.
- * Each port gets one connection and two channels. Each channel starts with the port number.
+ * Each port gets one connection, a data channel and an error channel. Each channel starts with the port number.
  */
 export async function servePortChannels(
   streams: readonly Duplex[],
@@ -67,8 +67,8 @@ export async function servePortChannels(
 }
 
 /**
- * Serves a client of portforward.k8s.io: it opens two streams for each connection, whose headers name the port and the
- * connection.
+ * Serves the portforward.k8s.io protocol. The client opens a data and an error stream for each connection. Their
+ * headers name the port and the connection.
  */
 export async function servePortForward(
   socket: Duplex,

@@ -26,7 +26,7 @@ export interface MemberOptions {
 }
 
 /**
- * A member of a group under test: the core, a disk with delayed writes, and a state machine that keeps a
+ * A Raft member for tests: the core, a disk with delayed writes, and a state machine that keeps a
  * list of the applied entries. Only data on the disk survives `restart`.
  */
 export class TestMember {
@@ -54,14 +54,14 @@ export class TestMember {
   }
 
   /**
-   * Takes a Ready: applies or queues its committed entries, queues its write, and returns it. The caller sends its
-   * `messages`.
+   * Returns the next Ready, after applying or queuing its committed entries and queuing its disk write. The caller
+   * sends the Ready's `messages`.
    */
   takeReady(): Ready {
     const ready = this.node.ready();
     this.writes.push(ready);
     this.readStates.push(...ready.readStates);
-    // The snapshot contains the waiting entries, and the core already uses its configuration.
+    // Drop the unapplied entries: the snapshot covers them, and the core already uses the snapshot's configuration.
     if (ready.snapshot) this.applies = [];
     if (ready.committed.length > 0) this.applies.push(ready.committed);
     if (!this.#options.asyncApply) this.completeApply();

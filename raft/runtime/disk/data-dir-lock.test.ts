@@ -64,16 +64,12 @@ void t.test('a running process keeps its lock, and kill -9 releases it', async (
   await (await lockDataDir(dir)).release();
 });
 
-void t.test(
-  'a lock whose pid belongs to another process now is stale',
-  { skip: !hasProc && 'needs /proc' },
-  async (t) => {
-    const dir = await tempDir(t);
-    await writeFile(join(dir, `lock.${process.ppid}.1.${nonce}`), '');
-    await (await lockDataDir(dir)).release();
-    t.strictSame(await readdir(dir), []);
-  },
-);
+void t.test('a lock is stale if another process has reused its pid', { skip: !hasProc && 'needs /proc' }, async (t) => {
+  const dir = await tempDir(t);
+  await writeFile(join(dir, `lock.${process.ppid}.1.${nonce}`), '');
+  await (await lockDataDir(dir)).release();
+  t.strictSame(await readdir(dir), []);
+});
 
 void t.test('stale locks are recognized and removed', async (t) => {
   const cases = {

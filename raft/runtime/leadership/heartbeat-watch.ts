@@ -5,7 +5,7 @@ import { idleHeartbeatMs } from '../ticker.ts';
 
 /** We log a warning after this many missed heartbeats in a row. */
 const lateHeartbeats = 4;
-/** The longest gap between an idle leader's heartbeats that causes no warning, as a multiple of their interval. */
+/** An idle leader sends heartbeats less often. Gaps up to this multiple of the idle interval cause no warning. */
 const restingShareMax = 1.5;
 
 /**

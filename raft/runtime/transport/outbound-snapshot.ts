@@ -6,10 +6,10 @@ import { grpcCode } from '../../../wire/grpc/server.ts';
 /** We abort a snapshot that makes no progress for this long. */
 const snapshotStallMs = 30_000;
 
-/** Sends an image to a peer, on a separate connection and at the receiver's pace. */
+/** Sends a snapshot to a peer, on a separate connection and at the receiver's pace. */
 export class OutboundSnapshot {
   readonly #stream: GrpcStream;
-  /** undefined while it is under way; '' once it is durable at the peer; otherwise the reason of the failure */
+  /** undefined during the transfer; '' once the snapshot is durable at the peer; otherwise why the transfer failed */
   #outcome: string | undefined;
   #wake = (): void => {};
   #cancelStall = (): void => {};

@@ -2,18 +2,18 @@ import type { ClassicLevel } from 'classic-level';
 import { tableFile } from './manifest.ts';
 
 export interface LiveTables {
-  /** the files in lists whose keys ascend; the lists may overlap each other */
+  /** the table files, grouped into lists. Keys ascend within a list, but the key ranges of lists may overlap */
   readonly lists: readonly (readonly string[])[];
   release(): Promise<void>;
 }
 
 /**
  * Lists the tables of an open database, and keeps LevelDB from deleting them until `release`. They contain everything
- * that was written before the database was opened, because opening turns the logs into tables.
+ * written before the database was opened, because opening turns the write-ahead logs into tables.
  */
 export async function holdLiveTables(db: ClassicLevel<Uint8Array, Uint8Array>): Promise<LiveTables> {
   const listing = db.getProperty('leveldb.sstables');
-  // LevelDB merges tables in the background, but deletes none that an iterator may need
+  // pin the tables: LevelDB compacts them in the background, but deletes none that an open iterator may need
   const iterator = db.iterator();
   if (listing !== db.getProperty('leveldb.sstables')) {
     await iterator.close();
@@ -22,6 +22,6 @@ export async function holdLiveTables(db: ClassicLevel<Uint8Array, Uint8Array>): 
   const fileOf = (number: string): string => tableFile(db.location, Number(number));
   const levels = listing.split(/^--- level \d+ ---$/m).slice(1);
   const [first = [], ...others] = levels.map((lines) => (lines.match(/(?<=^ )\d+/gm) ?? []).map(fileOf));
-  // only the tables of the first level overlap
+  // only the tables of level 0 can overlap each other, so each gets its own list
   return { lists: [...first.map((file) => [file]), ...others], release: () => iterator.close() };
 }

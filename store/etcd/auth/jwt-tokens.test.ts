@@ -89,7 +89,7 @@ void t.test('a member with only the public key verifies tokens, but issues none'
   t.hasStrict(await verifier.owner(token, 1), { user: 'u' });
 });
 
-void t.test('unknownTokenOptions finds misspelled options, and those that simple tokens lack', (t) => {
+void t.test('unknownTokenOptions finds misspelled options, and those that simple tokens do not support', (t) => {
   t.strictSame(unknownTokenOptions(`${both('RS256', 'rsa')},ttl=1m`), []);
   t.strictSame(unknownTokenOptions(`${both('RS256', 'rsa')},tll=1m`), ['tll']);
   t.strictSame(unknownTokenOptions('simple,ttl=1m'), ['ttl']);

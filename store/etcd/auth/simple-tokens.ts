@@ -26,9 +26,9 @@ interface Held {
 }
 
 /**
- * `--auth-token=simple`: random strings, `<16 letters>.<index of the entry>`. Each member stores a token when it
- * applies the authentication, so all members know it. Each member counts a token's idle time separately. A restart
- * drops all tokens.
+ * `--auth-token=simple`: random strings, `<16 letters>.<Raft log index>`. Each member stores a token when it applies
+ * the Authenticate entry, so all members know it. Each member counts a token's idle time separately. A restart drops
+ * all tokens.
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions;
@@ -83,7 +83,7 @@ export class SimpleTokens implements TokenProvider {
     return held.user;
   }
 
-  /** Drops expired and surplus tokens. The least recently used are first. */
+  /** Drops expired tokens, and the least recently used ones above `tokensMax`. */
   #dropOld(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [token, { untilMs }] of this.#held) {

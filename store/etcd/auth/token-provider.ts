@@ -5,13 +5,13 @@ import type { Authenticated } from '../state-machine/apply-auth.ts';
 export interface TokenProvider {
   /** Returns the random part of a new token, for the Authenticate command; '' if members do not store tokens. */
   prefix(): string;
-  /** Returns the token after an authentication was applied. Throws if this member cannot create tokens. */
+  /** Returns the token once its Authenticate command is applied. Throws if this member cannot create tokens. */
   issue(user: string, applied: Authenticated): string | Promise<string>;
   /**
-   * Returns the token's user; undefined if the token is invalid or expired. `revision` is the auth store's current one.
+   * Returns the token's user; undefined if the token is invalid or expired. `revision` is the current auth revision.
    */
   owner(token: string, revision: number): AuthInfo | undefined | Promise<AuthInfo | undefined>;
-  /** called after this member has applied an authentication */
+  /** called after this member has applied an Authenticate command */
   given(user: string, token: string): void;
   /** called after a user was deleted or got another password */
   forget(user: string): void;

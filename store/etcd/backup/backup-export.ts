@@ -45,7 +45,7 @@ async function* mapped(
   for await (const batch of entries) yield batch.map(map);
 }
 
-/** Sorts a small number of entries. */
+/** Sorts the entries by key in memory, so use it only for small buckets. */
 async function* sorted(
   entries: AsyncIterable<readonly BackendEntry[]>,
   map: (entry: BackendEntry) => BoltEntry,
@@ -58,8 +58,8 @@ async function* sorted(
 const tag = { createRevision: 0x10, key: 0x0a } as const;
 
 /**
- * Detects a tombstone without decoding it: the field after the key, the create revision, is
- * missing. See mvccpb.KeyValue.
+ * Detects a tombstone without decoding the record. In mvccpb.KeyValue, the create revision follows the key, and a
+ * tombstone lacks it.
  */
 function isTombstone(record: Uint8Array): boolean {
   if (record[0] !== tag.key) return false;
@@ -77,7 +77,7 @@ function keyEntry({ key, value }: BackendEntry): BoltEntry {
   const bytes = Buffer.from(key.buffer, key.byteOffset, key.length);
   const tombstone = isTombstone(value);
   const revision = encodeRevision({ main: Number(bytes.readBigUInt64BE(1)), sub: bytes.readUInt32BE(9), tombstone });
-  // etcd stores the same message; for a deletion, it stores only the key
+  // etcd stores the same KeyValue message as we do, except that its tombstones hold only the key
   return { key: revision, value: tombstone ? kvCodec.encode({ key: parseRecord(key, value).key }) : value };
 }
 
@@ -92,7 +92,7 @@ function alarmEntry({ key }: BackendEntry): BoltEntry {
   return { key: name, value: new Uint8Array(0) };
 }
 
-/** Writes JSON by hand, because etcd needs ids as numbers, and they do not fit into a JavaScript number. */
+/** Writes JSON by hand, because etcd needs ids as JSON numbers, and they are too large for a JavaScript number. */
 function memberEntry({ key, value }: BackendEntry): BoltEntry {
   const id = nameOfKey(key);
   const { name, peerUrls, clientUrls, learner } = parseJson<MemberRecord>(value);
@@ -141,7 +141,7 @@ async function* metaEntries(snapshot: BackendSnapshot, { term, confState, swept 
   yield there.map(([name, value]) => ({ key: Buffer.from(name), value }));
 }
 
-/** Users and roles have etcd's own format and are stored under their names. */
+/** We store users and roles in etcd's own format, under their names. So only our key prefix must be removed. */
 const namedEntry = ({ key, value }: BackendEntry): BoltEntry => ({ key: key.subarray(1), value });
 
 async function* authEntries(snapshot: BackendSnapshot): Batches {
@@ -157,8 +157,8 @@ async function* authEntries(snapshot: BackendSnapshot): Batches {
 async function* nothing(): Batches {}
 
 /**
- * Returns the buckets for a backup of the backend snapshot. They are read while the file is written, so little memory
- * is needed.
+ * Returns the bbolt buckets for a backup of the backend snapshot. Their entries are read lazily while the backup file
+ * is written, so little memory is needed.
  */
 export function backupBuckets(snapshot: BackendSnapshot, facts: BackupFacts): BoltBucket[] {
   const of = (prefix: string): AsyncIterable<readonly BackendEntry[]> => snapshot.entries(rangeOf(prefix));

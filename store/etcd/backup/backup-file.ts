@@ -61,7 +61,7 @@ export class BackupFile {
   }
 
   /**
-   * By default, it refuses a file without a hash, which may be truncated; turn off either option to accept one. Throws
+   * Refuses a file without a hash, because it may be truncated, unless `needsHash` or `checkHash` is false. Throws
    * BoltFileError or BackupError.
    */
   static async open(file: string, { needsHash = true, checkHash = true } = {}): Promise<BackupFile> {

@@ -20,7 +20,7 @@ export function codecOf(path: string): ProtoMethod {
 
 /**
  * Returns a method's path, encoder and decoder, as grpc-js takes them.
- * `KV/Put` belongs to etcdserverpb, and others have their full name: `/v3lockpb.Lock/Lock`.
+ * Methods of etcdserverpb have short names such as `KV/Put`. Others need their full path: `/v3lockpb.Lock/Lock`.
  */
 function wireOf<Res>(method: string): [path: string, grpc.serialize<object>, grpc.deserialize<Res>] {
   const { path, request, response } = codecOf(method.startsWith('/') ? method : `/etcdserverpb.${method}`);

@@ -28,7 +28,7 @@ void t.test('a cluster of one grows to three, member by member, through learners
       '9 etcdserver: too many learner members in cluster',
     );
     const member = await cluster.startMember(place);
-    t.equal(idToBigint(member.id), added.member.ID, 'it finds its identity among the members');
+    t.equal(idToBigint(member.id), added.member.ID, 'it takes the ID that MemberAdd assigned');
     t.equal(member.clusterId, cluster.members[0]!.clusterId);
     await eventually('it has caught up', () => member.describe().revision === 2);
     const learner = client(place);

@@ -76,7 +76,7 @@ void t.test('the leader clears a removed member’s NOSPACE alarm', async (t) =>
   await t.rejects(other.call('KV/Put', { key: bytes('k'), value }), { message: /database space exceeded/ });
   other.close();
   await cluster.stopMember(raiser);
-  await eventually('the others continue', () =>
+  await eventually('the other members compact the store', () =>
     client.call('KV/Compact', { revision }).then(
       () => true,
       () => false,
@@ -92,7 +92,7 @@ void t.test('NOSPACE stays while there is almost no space, and etcdctl can disar
   for (let i = 0; i < 10; i++) await put(`k${i}`);
   await t.rejects(put('k'));
   t.equal(await alarms(client), 1);
-  // 1,000 KiB of 1,024 is above 90%
+  // the alarm stays, because 1,000 KiB is over 90% of the 1,024 KiB quota
   const { alarms: raised } = await client.call<{ alarms: object[] }>('Maintenance/Alarm', { action: 0 });
   const answer = await client.call<{ alarms: object[] }>('Maintenance/Alarm', { action: 2, ...raised[0] });
   t.strictSame(answer.alarms, raised);

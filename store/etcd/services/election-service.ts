@@ -81,7 +81,7 @@ interface Proclamation {
   readonly kv: KeyValue;
 }
 
-/** Reports the leader and its proclamations until its key is deleted, and then the next leader. */
+/** Streams the leader and each value that it proclaims. When its key is deleted, continues with the next leader. */
 async function observe(
   context: MemberContext,
   calls: LocalCalls,
@@ -162,7 +162,7 @@ function present(key: LeaderKey | undefined): LeaderKey {
   return key;
 }
 
-/** v3electionpb.Election: the member runs the election steps of etcd's client library. */
+/** The v3electionpb.Election service. It runs the election algorithm of etcd's client library on the server. */
 export const electionMethods = (context: MemberContext, calls: LocalCalls): Method[] => [
   unary(context, '/v3electionpb.Election/Campaign', (request: CampaignRequest, call) =>
     campaign(context, calls, request, call),

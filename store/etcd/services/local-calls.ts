@@ -13,8 +13,8 @@ import type { Loose } from '../../../wire/proto/load.ts';
 import { etcd } from '../state-machine/command.ts';
 
 /**
- * Lets services call other services of the same member like a client. So all checks apply,
- * especially permission checks, with the metadata of the original call.
+ * Lets a service call other services of the same member as a client would. These calls carry the metadata of the
+ * original call and go through all checks, especially permission checks.
  */
 export class LocalCalls {
   readonly #methods: ReadonlyMap<string, Method>;

@@ -44,7 +44,7 @@ function parse(file: string, text: string): DataVersion {
   if (typeof found?.kuorum === 'string' && Number.isInteger(log) && Number.isInteger(store))
     return found as DataVersion;
   throw new DataVersionError(
-    `${file} does not say what version wrote this directory: restore it from a copy. If only this file is damaged, and no newer ` +
+    `${file} does not say what version wrote this directory: restore the file from a copy. If only this file is damaged, and no newer ` +
       'Kuorum ever ran here, delete the file',
   );
 }
@@ -60,7 +60,7 @@ export function checkDataVersion(dataDir: string): DataVersion | undefined {
   if (found.format.log <= current.format.log && found.format.store <= current.format.store) return found;
   throw new DataVersionError(
     `${dataDir} was written by kuorum ${found.kuorum}, in ${formats(found.format)}; this is kuorum ${version}, which knows up to ` +
-      `${formats(current.format)}. Run kuorum ${found.kuorum} or a newer one on it; or restore a backup from an older version into ` +
+      `${formats(current.format)}. Run kuorum ${found.kuorum} or a newer one on this directory, or restore a backup made by an older version into ` +
       'another directory.',
   );
 }

@@ -1,4 +1,4 @@
-/** A fault in a data directory. */
+/** Damage or an inconsistency that was found in a data directory. */
 export interface Fault {
   /** a file or the directory */
   readonly file: string;
@@ -9,7 +9,7 @@ export interface Fault {
 export const faultText = ({ file, offset, what }: Fault): string =>
   `${file}${offset === undefined ? '' : ` at byte ${offset}`}: ${what}`;
 
-/** the maximum number of reported faults for each part, because one damaged block can cause thousands */
+/** the maximum number of faults that one `Faults` list reports, because one damaged block can cause thousands */
 const reportedFaultsMax = 20;
 
 /** Collects the first faults and counts the rest. */

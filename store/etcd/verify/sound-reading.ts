@@ -10,14 +10,14 @@ import type { Write } from './write-effects.ts';
  * the same value. A real log has only a few.
  */
 const coincidencesMax = 4;
-/** the maximum number of replayed commands, so that a search through equal values ends */
+/** the maximum number of search steps, because many writes of equal values make the search very long */
 const stepsMax = 500_000;
 
 export type Verdict = 'possible' | 'impossible' | 'unknown';
 
 /**
- * Decides if any interpretation of the log explains the store.
- * It goes backwards from the end, where we know the store's revision:
+ * Decides if the log's writes can be matched to the store's revisions. It searches backwards from the end of the log,
+ * where the store's revision is known:
  *
  *     revision   41 ── 42 ── 43          each write either created its revision,
  *     writes       a=1   c=2   a=3       or had no effect

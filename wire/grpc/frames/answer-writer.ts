@@ -46,7 +46,7 @@ export class AnswerWriter extends MessageWriter<Call> {
     this.excuse({ id: streamId, halfClosed });
   }
 
-  /** Begins a plain HTTP response. Its parts follow, and `finishPlain` ends it. */
+  /** Begins a plain HTTP response. `sendPlain` sends its body, and `finishPlain` ends it. */
   sendPlainHead(call: Call, { status, headers }: PlainHead): void {
     call.headersSent = true;
     this.head(call.id, answerBlock(status, Object.entries(headers)));

@@ -137,7 +137,7 @@ for (const [name, serve] of [
   );
 
   void t.test(
-    `${name}: failed calls reject with the server's status, late ones with DeadlineExceeded; cancelled ones report nothing`,
+    `${name}: failed calls reject with the server's status, slow ones with DeadlineExceeded; cancelled ones report nothing`,
     async (t) => {
       const client = await connected(t, serve);
       t.match(await failureOf(client.unary(fail, Buffer.of(), timeoutMs)), {
@@ -197,7 +197,7 @@ void t.test('serverStream: the server waits for a slow reader, and notices when 
   const messages = client.serverStream(endless, Buffer.of());
   await messages.next();
   const first = await settled();
-  t.ok(first * part.length < 32 * 1024 * 1024, `${first} messages wait`);
+  t.ok(first * part.length < 32 * 1024 * 1024, `${first} messages are buffered`);
   for (let i = 0; i < first; i++) await messages.next();
   await eventually('the server continues', () => sent > first);
   await messages.return();

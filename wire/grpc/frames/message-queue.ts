@@ -4,7 +4,7 @@ import { WaitingWriters } from '../../http2/waiting-writers.ts';
 const highBytes = 256 * 1024;
 
 /**
- * The messages of a stream that wait for their reader.
+ * Buffers the messages of a stream until its reader takes them.
  * The queue has no limit of its own. The writer must be limited by a flow-control window, or must respect `hasRoom` and
  * `drained`.
  */
@@ -16,7 +16,7 @@ export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undef
   #ended = false;
   readonly #writers = new WaitingWriters();
 
-  /** Calls `onTaken` when the reader takes a message that had to wait. */
+  /** Calls `onTaken` when the reader takes a buffered message. */
   constructor(onTaken: () => void = () => {}) {
     this.#onTaken = onTaken;
   }
@@ -52,7 +52,7 @@ export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undef
     waiting({ done: false, value: message });
   }
 
-  /** Ends the queue after the waiting messages. */
+  /** Ends the queue. The reader still gets the buffered messages. */
   end(): void {
     this.#ended = true;
     this.#waiting?.({ done: true, value: undefined });

@@ -35,7 +35,7 @@ interface Driver {
 
 const pluginType = 'CSIPlugin';
 const nodeIdAnnotation = 'csi.volume.kubernetes.io/nodeid';
-/** The period of checks for drivers that were not ready when their socket appeared. */
+/** The interval between scans, which retry drivers that were not ready when their socket appeared. */
 const scanPeriodMs = 10_000;
 
 const foldersMax = 1000;
@@ -102,8 +102,8 @@ export class CsiDrivers {
   }
 
   /**
-   * Restarts the watches, because a folder may have been replaced. If a watch fails, the periodic scans still find new
-   * sockets.
+   * Restarts the file system watches, because a folder may have been replaced. If a watch fails, the periodic scans
+   * still find new sockets.
    */
   #watch(folders: readonly string[]): void {
     const before = this.#watchers;
@@ -140,7 +140,7 @@ export class CsiDrivers {
     try {
       const plugin = await csiCall(path, '/pluginregistration.Registration/GetInfo', {});
       if (plugin.type !== pluginType) return;
-      // without an endpoint, the driver serves on the same socket
+      // if the driver reports no endpoint, it serves CSI on its registration socket
       const socket = plugin.endpoint || path;
       const info = await csiCall(socket, '/csi.v1.Node/NodeGetInfo', {});
       this.#drivers.set(path, { name: plugin.name, socket, info, stamp });
