@@ -37,7 +37,7 @@ void t.test(
     };
 
     edit(a, 'yx');
-    await a.until('kuorum logs replica-1', /b could not read the secrets.*must wait/);
+    await a.until('kuorum logs replica-1', /b could not read the secrets.*cannot take effect/);
     t.match(await b.ok('kuorum status'), /a does not use its edited encryption keys/);
     t.equal(await readOnB('early'), 'early');
 
@@ -47,6 +47,6 @@ void t.test(
     t.notMatch(await b.ok('kuorum status'), /encryption keys/);
 
     edit(b, 'x');
-    await b.until('kuorum logs replica-2', /this machine could not read the secrets that a writes.*must wait/);
+    await b.until('kuorum logs replica-2', /this machine could not read the secrets that a writes.*cannot take effect/);
   },
 );
