@@ -32,7 +32,7 @@ export function inRange(candidate: Key, key: Key, rangeEnd: Key | undefined): bo
 /** The store as of one revision. */
 export interface View {
   readonly revision: number;
-  /** Revisions below it cannot be read. */
+  /** Revisions below this one cannot be read. */
   readonly compactRevision: number;
   get(key: Key): Kv | undefined;
   /** Returns the keys in ascending order. */
@@ -58,7 +58,7 @@ class Refused {
   }
 }
 
-/** Returns etcd's answer to a request in this state, and the events of the next revision. Changes nothing. */
+/** Returns etcd's answer to a request in this state, and the events that the request causes. Changes nothing. */
 export function evaluate(view: View, request: Request | LeaseEndRequest): Effect {
   try {
     return evaluateAny(view, request);
@@ -137,7 +137,7 @@ export function compareHolds(view: View, compare: Compare): boolean {
   return kvs.every(holds);
 }
 
-/** The branches that a transaction and its nested ones take, decided from the state before it. */
+/** The branches that a transaction and its nested ones take. All comparisons see the state before the transaction. */
 interface Plan {
   readonly succeeded: boolean;
   readonly steps: readonly { readonly step: TxnStep; readonly nested: Plan | undefined }[];

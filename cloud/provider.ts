@@ -1,2 +1,2 @@
-/** A stable import path: cloud providers import this file from a checkout. */
+/** A stable import path for external cloud providers, which import this file from a checkout of Kuorum. */
 export type * from '../controllers/cloud/provider.ts';

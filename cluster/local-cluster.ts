@@ -69,7 +69,7 @@ export class Cluster {
   }
 
   /**
-   * Returns the steps that restart the running components with this program, and changes nothing.
+   * Returns the steps that restart the running components with this version of Kuorum, and changes nothing.
    * Throws a UserError if that is not safe.
    */
   async planUpgrade(allowsOutage = false): Promise<Plan> {
@@ -87,7 +87,7 @@ export class Cluster {
   }
 
   /**
-   * Waits for changes on other machines, and then plans and performs an upgrade.
+   * Waits until no other machine is changing the cluster, and then plans and performs an upgrade.
    * Resolves with false if there is nothing to do.
    */
   upgrade(allowsOutage: boolean, options: RunOptions): Promise<boolean> {
@@ -101,7 +101,7 @@ export class Cluster {
           throw new UserError(`Nothing was changed: ${messageOf(error)}. To restart anyway, add --allow-outage`);
         });
       }
-      // reopen the cluster, because the change that held the lease may have removed a machine
+      // reopen the cluster, because the previous holder of the lease may have removed a machine
       const now = Cluster.open(layout.dataDir);
       const { steps } = await now.planUpgrade(allowsOutage);
       await performSteps(steps, { ...run, layout: now.layout });
@@ -146,7 +146,7 @@ export class Cluster {
     return this.#halt(name, undefined) ? undefined : resumeComponent(this.layout, name);
   }
 
-  /** Cuts a replica's member of the store off from the others, until `connect` or its next start. */
+  /** Partitions a replica's store member from the other members, until `connect` is called or the replica restarts. */
   cutOff(name: string): void {
     requireOwnStore(this.layout.config, 'a partition');
     setCutOff(this.layout, name, true);
@@ -198,7 +198,7 @@ export class Cluster {
     const { dataDir, stateFile } = this.layout;
     const own = readdirSync(dataDir).filter((name) => isOfCluster(name) && join(dataDir, name) !== stateFile);
     const nodes = own.filter((name) => name.startsWith('node-')).map((name) => join(dataDir, name));
-    // real pods may have volumes mounted there. A replica's own disk stays mounted, so that its data is deleted
+    // unmount pods' volumes first. A disk mounted at a replica's folder stays mounted, so that its data is deleted too
     for (const name of own) {
       const inside = /^replica-\d+$/.test(name) ? namesIn(join(dataDir, name)) : [''];
       for (const each of inside) await unmountBelow(join(dataDir, name, each));
@@ -212,8 +212,8 @@ export class Cluster {
   }
 
   /**
-   * Halts a node of a fleet, or resumes it if `halt` is undefined. These nodes share one process, which simulates the
-   * effect of a signal. Returns false if the component has its own process.
+   * Halts a node of a fleet (simulated nodes that share one process), or resumes it if `halt` is undefined. That
+   * process simulates the signal. Returns false if the component has its own process.
    */
   #halt(name: string, halt: Halt | undefined): boolean {
     if (!isInFleet(this.layout, name)) return false;

@@ -8,7 +8,7 @@ import { clusterEntries, mayImport, pure, rooms, unshipped } from './layer-table
 const folders = [...Object.keys(mayImport), ...unshipped].sort((a, b) => b.length - a.length);
 const folderOf = (file: string): string | undefined => folders.find((folder) => file.startsWith(`${folder}/`));
 
-/** Returns the problem if a file imports a higher subfolder (room), or a file directly in the parent folder. */
+/** Returns a problem if a file in a subfolder (room) imports from a higher-layer sibling, or from the parent folder. */
 function roomProblemOf(file: string, target: string): string | undefined {
   for (const [folder, order] of Object.entries(rooms)) {
     if (!file.startsWith(`${folder}/`) || !target.startsWith(`${folder}/`)) continue;

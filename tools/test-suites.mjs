@@ -1,5 +1,5 @@
 // Sorts test files into the suites `quick` (npm test), `long`, `slow` and `peers` (npm run test:long, and so on).
-// CI runs all but `peers`, whose tests need programs that it does not install.
+// CI runs all but `peers`, whose tests need programs that CI does not install.
 // `quick` must end within five minutes on two cores, and tests one realistic use of every feature.
 
 /** End-to-end tests belong to the suite `long`, except these. */

@@ -1,4 +1,4 @@
-/** Conflicts: fields that an apply would change but other managers own. Messages are Kubernetes'. */
+/** Conflicts: fields that an apply would change but other managers own. The messages match Kubernetes. */
 import { goQuote } from '../meta/go-text.ts';
 import { newApplyConflict, type StatusError } from '../meta/status.ts';
 import { hasPath, pathsOf, type FieldSet } from './field-set.ts';

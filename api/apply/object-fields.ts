@@ -63,7 +63,7 @@ class Walk {
   }
 }
 
-/** Throws ListItemError. */
+/** Returns the set of an object's fields. Throws a ListItemError for an invalid item of an associative list. */
 export function fieldsOfObject(object: object, schema: TypedSchema): FieldSet {
   const walk = new Walk();
   walk.visit(object, schema);

@@ -20,7 +20,7 @@ export const intMax = 2n ** 63n - 1n;
 export const intMin = -(2n ** 63n);
 export const uintMax = 2n ** 64n - 1n;
 
-/** An unsigned integer. Signed integers are plain bigints, and doubles plain numbers. */
+/** An unsigned integer. Signed integers are plain bigints, and doubles are plain numbers. */
 export class CelUint {
   readonly value: bigint;
 
@@ -32,7 +32,7 @@ export class CelUint {
 export class CelTimestamp {
   /** since 1970, UTC */
   readonly nanos: bigint;
-  /** the offset of the original zone from UTC, which is kept for formatting */
+  /** the UTC offset of the original time zone, kept for formatting */
   readonly offsetSeconds: number;
 
   constructor(nanos: bigint, offsetSeconds = 0) {
@@ -78,7 +78,7 @@ export abstract class CelList {
   }
 }
 
-/** A list that shares its backing array. Appending copies nothing if the list spans the whole array. */
+/** A list that may share its backing array with others. Appending copies nothing if the list spans the whole array. */
 export class ArrayList extends CelList {
   readonly #backing: CelValue[];
   readonly size: number;
@@ -132,7 +132,7 @@ export const mapKey = (key: CelValue): string | undefined => {
 };
 
 /**
- * A map that shares its entries with the maps that are derived from it. Adding a key to the newest one copies nothing.
+ * A map that shares its entries with the maps that are derived from it. Adding a key to the newest map copies nothing.
  */
 export class EntryMap extends CelMap {
   /** entries in order; those at index `size` and above belong to derived maps */

@@ -35,7 +35,7 @@ export interface CustomKindOptions {
 
 const bodyTypes: readonly string[] = ['application/json', 'application/yaml'];
 
-/** CEL rules do not run after these errors, because their results would be confusing. */
+/** If validation finds one of these errors, the CEL rules are skipped, because their results would be confusing. */
 const blocking: ReadonlySet<FieldError['type']> = new Set([
   'FieldValueNotSupported',
   'FieldValueRequired',

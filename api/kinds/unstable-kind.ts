@@ -6,7 +6,7 @@ import { apiVersionOf, type GroupVersionKind } from '../schema/schema.ts';
 import type { Kind, KindRules } from './kind.ts';
 
 /**
- * Converts objects of an unstable version whose structure differs from the stable version.
+ * Converts objects between an unstable (alpha or beta) version and the stable version, if their structures differ.
  * Neither function changes its argument.
  */
 export interface UnstableForm<Stable = KubeObject, Unstable = KubeObject> {
@@ -16,13 +16,13 @@ export interface UnstableForm<Stable = KubeObject, Unstable = KubeObject> {
   readonly partDefaults?: Kind['partDefaults'];
 }
 
-/** The server calls the functions only with objects of this kind, so the cast is safe. */
+/** Erases a form's type parameters. This is safe, because the server passes it only objects of its own kind. */
 export const unstableForm = <Stable, Unstable>(form: UnstableForm<Stable, Unstable>): UnstableForm =>
   form as unknown as UnstableForm;
 
 const sameForm: UnstableForm = { toStable: (object) => object, toUnstable: (object) => object };
 
-/** Returns an object in the form of a version, with its fields in Go's order. */
+/** Normalizes an object to the schema of the version `to`, with its fields in Go's order. */
 export const normalizedAs = (to: GroupVersionKind, object: KubeObject): KubeObject => ({
   ...normalizeObject({ ...object, metadata: {} }, to),
   metadata: object.metadata,
@@ -75,7 +75,7 @@ function deprecationOf(unstable: UnstableVersion, kind: string): string | undefi
   return `${group}/${version} ${kind} ${since}${recommendsV1 ? `; use ${group}/v1 ${kind}` : ''}`;
 }
 
-/** Derives the record for an unstable version of a kind. Both versions share their rules and their stored version. */
+/** Derives an unstable version's `Kind` from the stable one. Both have the same rules and storage version. */
 export function unstableKind(stable: Kind, unstable: UnstableVersion, form?: UnstableForm): Kind {
   const { group, resource, kind } = stable.info;
   const stored = stable.conversion ?? stable.info;

@@ -1,4 +1,4 @@
-/** Base64 of JSON's `[]byte` fields. */
+/** Base64, which is how JSON represents Go's `[]byte` fields. */
 import protobuf from 'protobufjs/minimal.js';
 
 const encoder = new TextEncoder();

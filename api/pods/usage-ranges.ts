@@ -7,7 +7,7 @@ export type UsageRange = keyof typeof usageRanges;
 
 export interface UsageSelection {
   readonly range: UsageRange;
-  /** '' selects only the node; by default, all namespaces and the node are selected */
+  /** '' selects only the usage of the node itself; the default is the node and the pods of all namespaces */
   readonly namespace?: string;
   /** only pods whose names begin with this */
   readonly podPrefix?: string;

@@ -16,7 +16,7 @@ void t.test('a valid client certificate identifies its user, and an invalid one 
   /** each certificate with its expected user name; undefined if it is refused */
   const cases: Record<string, readonly [pair: KeyPair, user: string | undefined]> = {
     good: [await ca.issue('O=g,CN=jane'), 'jane'],
-    // the CSR approver checks the last common name
+    // the last common name must be the user, because that is the one that the CSR approver checks
     'a node certificate whose first CN is a more privileged user': [
       await ca.issue('O=system:nodes,CN=system:kube-controller-manager,CN=system:node:n'),
       'system:node:n',

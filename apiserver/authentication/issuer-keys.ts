@@ -15,7 +15,7 @@ import { HttpAgent } from '../egress/http-agent.ts';
 const requestTimeoutMs = 10_000;
 /** the minimum interval between discovery attempts */
 const discoveryPauseMs = 10_000;
-/** the minimum interval between reloads for an unknown key */
+/** the minimum interval between key reloads that are caused by tokens with an unknown key */
 const keysPauseMs = 30_000;
 /** the interval of background refreshes, because the issuer may withdraw keys */
 const refreshMs = 600_000;
@@ -24,7 +24,7 @@ const answerBytesMax = 1024 * 1024;
 /** Where an issuer publishes its keys. */
 export interface IssuerLocation {
   readonly issuer: string;
-  /** the URL of its configuration, if that is not below the issuer's URL */
+  /** the URL of the OIDC discovery document; default: `/.well-known/openid-configuration` below `issuer` */
   readonly discoveryUrl?: string;
   /** the CA certificate in PEM; default: the system's CAs */
   readonly ca?: string;
@@ -79,7 +79,7 @@ export class IssuerKeys {
 
   #refresh(keys: RemoteKeys): void {
     const now = this.#nowMs();
-    if (this.#askedAtMs === -Infinity) this.#askedAtMs = now; // the first token triggers the first request
+    if (this.#askedAtMs === -Infinity) this.#askedAtMs = now; // jose fetches the keys for the first token
     if (now - this.#askedAtMs < refreshMs) return;
     this.#askedAtMs = now;
     keys.reload().catch(() => {

@@ -1,6 +1,6 @@
 /**
- * Records when tokens that never expire are used. kube-controller-manager invalidates automatically created ones
- * after a year without use, counted from the start of this tracking.
+ * Records the last use of legacy service account tokens, which never expire. kube-controller-manager invalidates an
+ * auto-generated token after a year without use. Time before the tracking began does not count.
  */
 import { dateOf, lastUsedLabel, trackingConfigMap } from '../../api/meta/legacy-tokens.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';

@@ -246,7 +246,7 @@ void t.test('seeding writes each default RBAC object once, and ClusterRoleBindin
   t.notOk([...store.objects.values()].flat().some((o) => /openshift/.test(o.metadata?.name ?? '')));
 });
 
-void t.test('seeding adds missing rules to older defaults, and keeps user additions', async (t) => {
+void t.test('seeding adds missing rules to stored default roles, and keeps rules that users added', async (t) => {
   const store = await seededStore();
   const change = async (resource: string, name: string, edit: (object: KubeObject) => KubeObject): Promise<void> => {
     const found = (await store.get(rbac, resource, '', name)) ?? {};

@@ -50,12 +50,12 @@ void t.test('a label cannot aggregate a privileged role into an ordinary one', a
   );
 });
 
-void t.test('the API server rejects the client certificate that it presents to kubelets', async (t) => {
+void t.test('the API server does not accept its own kubelet client certificate as a login', async (t) => {
   const ca = await TestCa.make();
   const issue = () => ca.issue('O=system:masters,CN=kube-apiserver-kubelet-client');
   let shown = await issue();
   const { admin, server } = await withServer(t, { ca, kubeletClient: { current: () => shown } });
-  // a node reports the API server's address as its kubelet's
+  // a malicious node claims that its kubelet listens at the API server's address
   await made(admin, '/api/v1/nodes', { metadata: { name: 'liar' } });
   const status = {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],

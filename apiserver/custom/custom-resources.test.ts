@@ -191,7 +191,7 @@ void t.test('custom resources', async (t) => {
     });
   });
 
-  await t.test('applying a status changes only the status and its manager', async (t) => {
+  await t.test('an apply to /status changes only the status and managedFields', async (t) => {
     await post(cronTab('managed', { image: 'x' }));
     const apply = (manager: string, replicas: number): Promise<RestAnswer> =>
       admin.request('PATCH', `${path}/managed/status?fieldManager=${manager}`, {
@@ -207,7 +207,7 @@ void t.test('custom resources', async (t) => {
     t.equal((await apply('two', 3)).status, 409);
   });
 
-  await t.test('a watch at another server sees changes', async (t) => {
+  await t.test('a watch sees changes made through another server', async (t) => {
     const { json } = await other.admin.request('GET', path);
     const abort = new AbortController();
     const version = json.metadata?.resourceVersion;
@@ -339,7 +339,7 @@ void t.test('responses for custom resources', async (t) => {
   const numbers = ({ text }: RestAnswer): string[] =>
     text.match(/[: ,[]-?\d{16,}/g)?.map((found) => found.slice(1)) ?? [];
 
-  await t.test('a new object gets a default status, as in Flux’s definitions', async (t) => {
+  await t.test('a new object gets the default status of its schema, which Flux’s CRDs use', async (t) => {
     t.strictSame((await apply('new', '  text: a')).json['status'], { seen: -1 });
   });
 
@@ -347,7 +347,7 @@ void t.test('responses for custom resources', async (t) => {
     t.equal((await admin.request('PUT', `${path}/absent`, { body: cronTab('absent', {}) })).status, 404);
   });
 
-  await t.test('cluster-scoped objects lose the namespace in their body', async (t) => {
+  await t.test('a namespace in the body of a cluster-scoped object is dropped', async (t) => {
     const roles = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
     const body = {
       apiVersion: 'rbac.authorization.k8s.io/v1',

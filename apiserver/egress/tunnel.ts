@@ -28,7 +28,7 @@ function connectOptionsOf(proxy: ConnectProxy): RequestOptions {
     port: proxy.port,
     ...proxy.tls,
     allowPartialTrustChain,
-    // Node.js would take the name from the Host header, which names the target
+    // verify the proxy's name. By default, Node.js would use the Host header, which names the target
     servername: isIP(name) ? '' : name,
     checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
   };
@@ -58,7 +58,7 @@ export function openTunnel(
       );
     call.once('connect', (answer, socket, head) => {
       answered();
-      socket.on('error', () => {}); // it may fail before the caller listens
+      socket.on('error', () => {}); // the socket may fail before the caller adds its error listener
       if (answer.statusCode !== 200) {
         socket.destroy();
         refuse(answer);

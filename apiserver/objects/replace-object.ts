@@ -44,7 +44,7 @@ export async function replaceObject(
     const object = await changeObject(write, (current) => {
       if (isAnyVersion(wanted.resourceVersion) && !entry.unconditionalUpdate) throw missingVersion(write);
       checkVersion(entry, wanted, current);
-      // a large body needs no copy, because another thread completes it without changing this object
+      // a large body needs no clone, because a worker thread processes its own copy and leaves this object unchanged
       return isLarge(write) ? body : clone(body);
     });
     return { object, created: false };

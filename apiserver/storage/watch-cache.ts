@@ -20,11 +20,11 @@ import type { ObjectCodec } from './object-codec.ts';
 import { OrderedMap } from './ordered-map.ts';
 import { PageReader } from './page-reader.ts';
 
-/** The number of stored events per resource, from which watches can resume. */
+/** How many recent events each resource's cache keeps, so that watches can resume. */
 const watchCacheEventsMax = 10_000;
 const retryDelayMs = 200;
 const progressRetryMs = 100;
-/** larger batches of events are decoded in time slices first */
+/** A batch of events above this size is decoded in time slices, so that it does not block the event loop. */
 const longBatchBytes = 1024 * 1024;
 
 export interface CacheSubscriber {
@@ -53,10 +53,10 @@ interface Waiter {
 }
 
 /**
- * All objects below a prefix, updated by one watch of the store, and the latest events, from which watches can
+ * Caches all objects below a prefix, using one watch of the store. Also keeps recent events, so that watches can
  * resume.
  *
- * Invariant: `#entries` is the state of the prefix at `#revision`, which never goes back.
+ * Invariant: `#entries` is the state of the prefix at `#revision`, and `#revision` never decreases.
  */
 export class WatchCache {
   readonly #client: EtcdClient;
@@ -79,7 +79,7 @@ export class WatchCache {
   #stopped = false;
   #watch: StoreWatch | undefined;
   readonly #subscribers = new Set<CacheSubscriber>();
-  /** subscribers for single objects, so that they cost nothing for events of other objects */
+  /** the subscribers of single objects, by key, so that events of other objects need not visit them */
   readonly #subscribersOf = new Map<string, Set<CacheSubscriber>>();
   readonly #waiters = new Set<Waiter>();
   readonly #readyWaiters = new Set<() => void>();
@@ -113,7 +113,7 @@ export class WatchCache {
     return this.#revision;
   }
 
-  /** counts all changes of the content */
+  /** a counter that increases whenever the cached objects change */
   get changes(): number {
     return this.#changes;
   }
@@ -153,7 +153,7 @@ export class WatchCache {
     return this.#entries.range(prefix, from);
   }
 
-  /** Returns the number of objects in `range`. */
+  /** Returns the number of objects whose keys begin with `prefix`. */
   count(prefix: string): number {
     return this.#entries.count(prefix);
   }
@@ -329,7 +329,7 @@ export class WatchCache {
       .finally(() => this.#waitingBatches--);
   }
 
-  /** Decodes objects. Invalid ones become undefined, and are reported later in order. */
+  /** Decodes objects. An invalid one becomes undefined; its error is logged later, when its event is applied. */
   async #decoded(kvs: readonly KeyValue[]): Promise<(CachedObject | undefined)[]> {
     if (this.#codec !== undefined) return decodeAll(kvs, this.#codec);
     const slices = new Slices(this.#clock);
@@ -345,7 +345,7 @@ export class WatchCache {
     return objects;
   }
 
-  /** Adds events whose objects need asynchronous conversion, still in order. */
+  /** Decodes the objects of a batch asynchronously, and then applies its events in order. */
   async #decodeAndApply(events: readonly StoreEvent[], upTo: number, filling: number): Promise<void> {
     if (this.#stopped || filling !== this.#filling) return;
     try {

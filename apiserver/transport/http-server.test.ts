@@ -12,7 +12,7 @@ import { HttpServer } from './http-server.ts';
 
 const shortTimeoutMs = 300;
 
-/** Records the length of each body that reaches the handler. */
+/** Starts a server that adds the length of each request body to `bodies`. */
 async function startServer(ca: TestCa, bodies: number[], bodyTimeoutMs?: number): Promise<HttpServer> {
   const server = new HttpServer({
     host: '127.0.0.1',

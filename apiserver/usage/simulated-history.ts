@@ -55,7 +55,7 @@ function sumOf(all: readonly Series[], field: 'cpuCores' | 'memoryBytes', length
 
 /**
  * Reports the usage of the containers of simulated nodes in the last hour or day, as kubelets do for real ones.
- * The usage is derived from annotations and the time, so it is computed on request, and costs nothing otherwise.
+ * The usage is derived from annotations and the time, so it is computed on request, and nothing is sampled or stored.
  */
 export class SimulatedHistory {
   readonly #store: ConstructorParameters<typeof WorkloadLoads>[0];

@@ -28,7 +28,7 @@ void t.test('after concurrent writes, the file has the complete content of one w
   t.ok(texts.includes(readFileSync(path, 'utf8')));
 });
 
-void t.test('writeWholeSync creates missing folders for the owner only', (t) => {
+void t.test('writeWholeSync creates missing folders with mode 0700', (t) => {
   const dir = t.testdir();
   writeWholeSync(join(dir, 'a', 'b', 'state'), 'text');
   t.equal(statSync(join(dir, 'a', 'b')).mode & 0o777, 0o700);

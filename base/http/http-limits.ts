@@ -4,5 +4,5 @@
  */
 export const headerBytesMax = 1024 * 1024;
 
-/** How long a slow client may take to read the end of an upgraded connection, after the server has sent all data. */
+/** How long a slow client may take to read the remaining data of an upgraded connection that the server has ended. */
 export const lastBytesMs = 600_000;

@@ -62,6 +62,6 @@ export function parseCidr(text: string): { ip: IpAddress; bits: number } | undef
   return bits > ip.length * 8 ? undefined : { ip, bits };
 }
 
-/** Returns the first address of the block of `bits` that contains `ip`. */
+/** Returns the network address of `ip` for the prefix length `bits`. */
 export const masked = (ip: IpAddress, bits: number): number[] =>
   ip.map((byte, i) => byte & (0xff00 >> Math.min(8, Math.max(0, bits - i * 8))) & 0xff);

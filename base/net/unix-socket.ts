@@ -22,7 +22,7 @@ function shortPath(path: string): { readonly path: string; done(): void } {
   return { path: `/proc/self/fd/${folder}/${basename(path)}`, done: () => closeSync(folder) };
 }
 
-/** Like `connect({ path })` of node:net. Errors come as the socket's `error`, even for a missing folder. */
+/** Like `connect({ path })` of node:net. All errors, even a missing folder, are emitted as `error` events. */
 export function connectUnix(path: string, options: Omit<IpcNetConnectOpts, 'path'> = {}): Socket {
   let short: ReturnType<typeof shortPath>;
   try {
@@ -37,8 +37,8 @@ export function connectUnix(path: string, options: Omit<IpcNetConnectOpts, 'path
 }
 
 /**
- * Makes `server` listen at `path`, which only this user can access. It atomically replaces the socket of a killed
- * process, so clients find either the old or the new one. Resolves with a function that removes the socket.
+ * Makes `server` listen at `path`, which only this user can access. A socket that a killed process left there is
+ * replaced atomically, so the path is never missing. Resolves with a function that removes the socket.
  */
 export async function listenUnix(server: Server, path: string): Promise<() => void> {
   const fresh = `${path}.${process.pid}`;

@@ -18,7 +18,7 @@ void t.test('tasks with different periods share the process’s wake-ups', async
   for (const end of ends) end();
   const count = runs.length;
   const [first] = runs;
-  t.ok(first!.atMs - startMs >= 99, 'a whole period passes first');
+  t.ok(first!.atMs - startMs >= 99, 'the first run comes after a whole period');
   for (const { turn: ofB } of runs.filter(({ of }) => of === 'b')) {
     const together = runs.filter((run) => run.turn === ofB).map(({ of }) => of);
     t.ok(together.includes('c'), together.join());

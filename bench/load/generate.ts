@@ -1,5 +1,5 @@
 /**
- * The load generator, with two ways to time calls:
+ * The load generator, with two ways to pace calls:
  *
  *     in flight    ├──1──┤├────3────┤├─5─┤     each answer starts the next call, which measures the highest rate
  *                  ├───2───┤├─4─┤├──6──┤
@@ -40,7 +40,7 @@ export interface Generated {
   readonly busyShare: number;
 }
 
-/** At a fixed rate, calls above this limit wait in the generator. That time counts as their latency. */
+/** At a fixed rate, calls above this limit wait in the generator. The wait is included in their latency. */
 const inFlightMax = 4096;
 const silenceSecondsMax = 60;
 const tickMsMin = 0.25;

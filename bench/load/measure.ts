@@ -55,7 +55,7 @@ export interface Measured {
   /** CPU time for a call, of the leader's busiest thread alone */
   readonly leaderThreadCpuUs?: number | undefined;
   readonly generatorCpuUs: number;
-  /** true if the generator hardly ever waited, so that the server may be faster than `perSecond` */
+  /** true if the load generator was the bottleneck, so the server may be faster than `perSecond` */
   readonly isGeneratorLimit: boolean;
 }
 
@@ -69,12 +69,12 @@ export interface Phases extends Pick<Limits, 'durationMs' | 'signal'> {
   readonly rounds: number;
 }
 
-/** The maximum number of phases in which a warm workload makes calls. */
+/** The maximum number of phases of a workload: a warm-up, then a throughput and a latency phase per round. */
 export const phaseCount = (rounds: number): number => 1 + 2 * rounds;
 
 const warmUpShare = 0.75;
 const busyShareMax = 0.9;
-/** Above this share of the highest rate, latency is mostly time in a queue. */
+/** Above this fraction of the maximum throughput, latency is mostly queueing time. */
 const loadShareMax = 0.8;
 
 export const rounded = (value: number): number => Number(value.toPrecision(value >= 1000 ? 5 : 3));
@@ -132,7 +132,7 @@ interface Contender<Subject> {
 }
 
 /**
- * Warms the subjects up, measures their highest rates with the CPU time, and then their latencies at one fixed rate
+ * Warms the subjects up, measures their maximum throughput and CPU time, and then their latencies at one fixed rate
  * that all of them sustain. The subjects take turns in each round, so that a change of the machine's load affects all
  * equally. A subject gets no call after its first error.
  */

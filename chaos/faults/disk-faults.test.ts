@@ -5,7 +5,7 @@ import type { PlannedFault } from './planned-fault.ts';
 import { fullDisk } from './disk-faults.ts';
 import { partition, resetLinks, slowLink } from './network-faults.ts';
 
-/** A fake member whose fault point is hit `hits` times, and that exits if `ends` is true. */
+/** Returns a fake cluster. Its member hits the fault point `hits` times, and exits if `ends` is true. */
 function clusterOf(hits: number, ends: boolean) {
   const done: string[] = [];
   let armed = false;

@@ -64,7 +64,7 @@ async function recoveryProblem(cluster: ChaosCluster, name: string, beforeMs: nu
   }
 }
 
-/** Starts one task each millisecond, so that this process can send the first calls while it creates the others. */
+/** Starts `length` tasks 1 ms apart, so that the first ones can send their calls while the others are being created. */
 const times = (length: number, start: () => Promise<unknown>): Promise<unknown> =>
   Promise.all(Array.from({ length }, (_, n) => sleep(n).then(start)));
 

@@ -24,7 +24,7 @@ const operation = (
   outcome: Operation['outcome'],
 ): Operation => ({ id, client: 1, call, return: call + 1, request, outcome });
 
-/** The store had other writers: the load's own writes are its revisions 8, 10 and 13. */
+/** A history from a store with other writers. Only revisions 8, 10 and 13 come from the test's load. */
 const history: History = {
   operations: [
     operation(1, 1, { kind: 'put', key: 'a', value: '1' }, { status: 'ok', response: { kind: 'put', revision: 8 } }),

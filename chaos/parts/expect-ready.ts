@@ -36,7 +36,7 @@ const notReadyIn = (all: readonly Pod[]): string[] =>
     .slice(0, statesMax)
     .map(stateOf);
 
-/** Returns the latest warnings about these pods and their owners, such as a failed probe or a refused replacement. */
+/** Returns the latest warnings about these pods and their owners, such as a failed probe or a failed pod creation. */
 async function warningsAbout({ client }: Run, namespace: string, all: readonly Pod[]): Promise<string[]> {
   const uids = new Set(
     all

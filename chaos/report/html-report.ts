@@ -17,8 +17,8 @@ function clientSections(result: RunResult): string {
 ${figure(verdict, 'found by the checkers', violations.length === 0 ? 'good' : 'bad')}
 ${figure(String(faults.length), 'faults')}
 ${figure(String(result.leaderChanges), 'leader changes')}
-${figure(percent(etcd.available), `of the time writes got through, etcd API (longest outage ${etcd.longestMs} ms)`)}
-${figure(percent(kubernetes.available), `of the time writes got through, Kubernetes API (longest outage ${kubernetes.longestMs} ms)`)}
+${figure(percent(etcd.available), `write availability of the etcd API (longest outage ${etcd.longestMs} ms)`)}
+${figure(percent(kubernetes.available), `write availability of the Kubernetes API (longest outage ${kubernetes.longestMs} ms)`)}
 </div>
 <div class="picture">${timelineSvg(result)}</div>
 ${violations.length === 0 ? '' : `<h2>Violations</h2>${violations.map(({ checker, text }) => `<h3>${escapeText(checker)}</h3><pre>${escapeText(text)}</pre>`).join('')}`}
@@ -33,8 +33,8 @@ ${table(['text', 'times'], result.errors)}`;
 }
 
 /**
- * Returns a self-contained page with the verdict, each fault, and a timeline on which faults, workloads and output have
- * a column each.
+ * Returns a self-contained page with the verdict, a table of the faults, and a timeline. The timeline has columns for
+ * faults, workloads and the command's output.
  */
 export function htmlReport(result: ChaosResult): string {
   const { faults, timeline } = result;

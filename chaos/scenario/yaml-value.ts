@@ -17,8 +17,8 @@ const isEmpty = (node: unknown): boolean =>
   node === null || (isScalar(node) && node.type === 'PLAIN' && /^(|~|null)$/.test(String(node.value)));
 
 /**
- * A value of a YAML file, whose errors name file and line.
- * Scalars are read as they are written: `007` and `"007"` are the same.
+ * A value in a YAML file. Its errors include the file and line. All scalars are read as strings, so `007` and `"007"`
+ * are the same.
  */
 export class YamlValue {
   readonly #source: Source;
@@ -107,7 +107,7 @@ export class YamlValue {
 
   /**
    * Returns the values of a map by their keys, which may have any letter case.
-   * Refuses other keys, repeated ones and empty ones.
+   * Refuses unknown keys, repeated keys, and keys without a value.
    */
   fields<K extends string>(known: readonly K[]): Partial<Record<K, YamlValue>> {
     const fields: Partial<Record<K, YamlValue>> = {};

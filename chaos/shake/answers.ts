@@ -8,7 +8,7 @@ interface Answer {
 }
 
 export interface ExecAnswer extends Answer {
-  /** a part of the command line */
+  /** the answer applies if the command line contains this string */
   readonly command: string;
   readonly stdout: string;
   readonly stderr: string;

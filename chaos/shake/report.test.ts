@@ -19,7 +19,7 @@ void t.test('a summary begins with the number of plans that did not run', async 
   t.strictSame(lines(passed, notRun), ['1 of 2 plans did not run.', ran, 'No findings in the other 1.']);
   t.strictSame(lines({ ...notRun, unconfirmed: 'Secret a is gone' }), [
     '1 of 1 plan did not run.',
-    'Nothing was tested: the run ended before the first plan was decided.',
+    'Nothing was tested: the run ended before any plan had a result.',
     'Seen once, but not confirmed before the end:',
     '  Secret a is gone (--plan down:1)',
   ]);

@@ -17,14 +17,14 @@ export function findingDetails({ step, differences, recording, repeat }: ShakeFi
   ];
 }
 
-/** Such as `93 of 125 plans did not run.` Undefined if all have run. */
+/** Returns a sentence such as `93 of 125 plans did not run.` Undefined if all have run. */
 function notRunText({ notRun, plans }: ShakeResult): string | undefined {
   return notRun === 0 ? undefined : `${notRun} of ${counted(plans.length, 'plan')} did not run.`;
 }
 
 function verdictText({ notRun, findings, plans }: ShakeResult): string {
   if (findings.length > 0) return `${counted(findings.length, 'finding')}${notRun > 0 ? ' so far' : ''}:`;
-  if (notRun === plans.length) return 'Nothing was tested: the run ended before the first plan was decided.';
+  if (notRun === plans.length) return 'Nothing was tested: the run ended before any plan had a result.';
   return notRun > 0 ? `No findings in the other ${plans.length - notRun}.` : 'No findings.';
 }
 
@@ -49,7 +49,7 @@ export function summary(result: ShakeResult): string {
     .join('\n');
 }
 
-/** Returns a test case for each plan. Those that did not run come first, and the suite's first property counts them. */
+/** Returns JUnit XML with a test case per plan. Plans that did not run come first, and `notRun` counts them. */
 export function junitReport(result: ShakeResult, program: string): string {
   const { notRun, warnings, findings, plans, durationMs } = result;
   const ordered = plans.toSorted((a, b) => Number(b.outcome === 'not run') - Number(a.outcome === 'not run'));

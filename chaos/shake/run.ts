@@ -17,7 +17,7 @@ export interface Write extends Named {
   readonly subresource: string;
   /** true if it names a resourceVersion, so that the API may answer with a conflict */
   readonly isConditional: boolean;
-  /** the fields that it has changed; none if the object is new */
+  /** the paths of the fields that the request changed; none if the object is new */
   readonly paths: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export interface OperatorAction extends Named {
 export interface PastState {
   readonly step: number;
   /**
-   * the state after the n-th significant change (`Change.isTurn`) of this kind in the step. Absent: the end of the step
+   * if n, the state after the kind's n-th significant change (`Change.isTurn`) in the step; if absent, the step's end
    */
   readonly turn?: number;
 }
@@ -50,7 +50,7 @@ export type Fault =
 export interface Watched {
   readonly resource: string;
   readonly kind: string;
-  /** true if the operator lists it at resourceVersion 0, which allows an old answer */
+  /** true if the operator lists it at resourceVersion 0, which allows a stale response */
   readonly allowsOld: boolean;
 }
 
@@ -67,13 +67,13 @@ export interface StepOutcome {
 }
 
 export interface Difference {
-  /** equal for differences that are likely to have one cause */
+  /** equal for differences that are likely to have the same cause */
   readonly symptom: string;
   /** such as `ConfigMap shop is never created` */
   readonly text: string;
   /** true if the difference is permanent, so that waiting longer would not help */
   readonly isFinal: boolean;
-  /** true if the run never created an object that the reference has. A late timer in the operator cannot cause that */
+  /** true if the run never created an object that clean runs have. A late timer in the operator cannot cause that */
   readonly isBehind?: boolean;
 }
 
@@ -87,7 +87,7 @@ export interface Run {
   readonly watched: readonly Watched[];
   /** such as `list /apis/policy/v1beta1/poddisruptionbudgets: 404 …`. Omits routine errors, such as conflicts */
   readonly failedRequests: readonly string[];
-  /** the lines of the operator's output that report errors; only in runs for the reference */
+  /** the lines of the operator's output that report errors; set only in the clean runs that form the reference */
   readonly errorLines: readonly string[];
   readonly electsLeader: boolean;
   /** true if the operator listens on a fixed port */

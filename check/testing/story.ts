@@ -2,7 +2,7 @@ import type { Event, Operation, Request, RevisionRecord, Watch, WatchResponse } 
 import type { Outcome } from '../history.ts';
 import { ReferenceStore } from './reference-store.ts';
 
-/** Removes `readonly`, so that tests can falsify a history. */
+/** Removes `readonly`, so that tests can put errors into a history. */
 export type Mutable<T> = T extends string | number | boolean | undefined
   ? T
   : T extends readonly (infer E)[]
@@ -64,7 +64,7 @@ const requests: readonly Request[] = [
 ];
 const neverAnswered = 16;
 
-/** Returns a new copy of the correct story, continued by `more`. */
+/** Returns a correct history of the requests above, followed by those in `more`. Each call returns a new copy. */
 export function buildStory(more: readonly Request[] = []): Story {
   const store = new ReferenceStore();
   const operations = [...requests, ...more].map((request, i): Operation => {

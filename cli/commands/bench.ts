@@ -132,7 +132,7 @@ export async function bench(flags: BenchFlags): Promise<void> {
   const options = benchOptionsOf(flags);
   const folder = flags.report === undefined ? undefined : reportFolder(flags.report);
   const progress = (line: string): void => void process.stderr.write(`${line}\n`);
-  // output to a closed terminal fails, but the clusters must still stop
+  // ignore write errors from a closed terminal, so that the temporary clusters are still stopped
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name}`, interrupted));
   killDescendantsOnExit(interrupted);

@@ -15,15 +15,15 @@ import { type ClusterConfig, type Layout, hasOwnStore, parseClusterConfig } from
 import { colors as pc } from '../colors.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 
-/** Returns how a user calls this command. A checkout or a package from npx is not in the shell's PATH. */
+/** Returns `npx kuorum` if we run from a checkout or through npx, where `kuorum` is not in PATH; else `kuorum`. */
 export function commandName(program = process.argv[1] ?? ''): string {
   const isCheckout = existsSync(join(dirname(program), '..', 'tools', 'build.mjs'));
   return isCheckout || process.env['npm_command'] === 'exec' ? 'npx kuorum' : 'kuorum';
 }
 
 /**
- * Says where the logs go, which an environment variable can set without any flag. The balancer sends them, with the
- * settings and the environment of its own start.
+ * Returns lines that say where logs are exported to, because an environment variable can enable the export unnoticed.
+ * The balancer exports the logs, and keeps the settings and the environment that it was started with.
  */
 export function logsLines(
   otlp: ClusterConfig['otlp'],
@@ -38,9 +38,9 @@ export function logsLines(
       return [pc.yellow('Logs are not sent: the other otlp settings need --otlp-endpoint or otlp.endpoint')];
     }
     if (isBalancerNew) return [`Logs go to ${settings.url}`, ...ignoredSettingsOf(environment).map(pc.yellow)];
-    // the plan names a changed otlp.endpoint itself
+    // the plan already reports a changed otlp.endpoint
     if (otlp.endpoint !== '') return [];
-    return ['The cluster keeps the OTEL_ variables of its start. To change them, run `kuorum down` and `kuorum up`'];
+    return ['The cluster keeps its original OTEL_ variables. To change them, run `kuorum down` and `kuorum up`'];
   } catch (error) {
     return isBalancerNew ? [pc.yellow(`Logs are not sent: ${messageOf(error)}`)] : [];
   }

@@ -58,7 +58,7 @@ function introduce(about: RecordingMetadata, revision: number | undefined, kubec
   print('Ctrl-C ends it.');
 }
 
-/** Opens a recording as a cluster, until the command exits or the user interrupts it. */
+/** Starts a cluster from a recording. It runs until `command` exits or the user presses Ctrl-C. */
 export async function replay(file: string, command: readonly string[], options: ReplayOptions): Promise<void> {
   const temporary = mkdtempSync(join(tmpdir(), 'kuorum-replay-'));
   // clean up even if an error elsewhere ends the process

@@ -61,7 +61,7 @@ const signs = { joins: '+', ends: '-', deleted: 'deleted:' } as const;
 
 const nameOf = ({ pod, container }: LogSource): string => `${pod} ${container}`;
 
-/** Waits while the reader of our output is slower than the logs. */
+/** Writes to stdout. If its buffer is full, waits until it drains (backpressure). */
 const write = (text: string): Promise<void> =>
   new Promise((resolve) => {
     if (process.stdout.write(text)) resolve();
@@ -117,8 +117,8 @@ async function show(
 }
 
 /**
- * Prints the logs of all pods that `what` selects: `deployment/web`, a pattern, or those of `-l`. `hint` is appended to
- * the error if no pod matches.
+ * Prints the logs of the pods that `what` and `-l` select. `what` is an object such as `deployment/web`, or a pattern
+ * for pod names. `hint` is appended to the error if no pod matches.
  */
 export async function printPodLogs(what: string | undefined, flags: PodLogsFlags, hint = ''): Promise<void> {
   const { config, namespace } = clusterOf(flags);

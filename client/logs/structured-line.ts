@@ -9,7 +9,7 @@ export interface StructuredLine {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** names that loggers of many languages use, the most common first */
+/** the JSON keys that logging libraries use for each part of a line, the most common first */
 const names = {
   message: ['msg', 'message', '@message', 'event', 'short_message'],
   level: ['level', 'severity', 'lvl', 'levelname', 'log.level', '@level'],
@@ -26,7 +26,7 @@ const numbered: Readonly<Record<number, string>> = {
   60: 'FATAL',
 };
 
-/** Numbers are Unix times in seconds, milliseconds, microseconds or nanoseconds. */
+/** Returns a timestamp's time of day. A number is a Unix time in seconds, milliseconds, microseconds or nanoseconds. */
 function clockOf(value: unknown): string | undefined {
   if (typeof value === 'string') return /[T ](\d\d:\d\d:\d\d(?:\.\d{1,3})?)/.exec(value)?.[1] ?? value;
   if (typeof value !== 'number' || !(value > 0 && value < 1e30)) return undefined;

@@ -17,7 +17,7 @@ export const sumOf = (all: readonly UsageValues[]): UsageValues =>
 
 export interface UsageSeries {
   readonly node: string;
-  /** '' for the node itself, like `pod` and `container` */
+  /** in the series of the node itself, `namespace`, `pod` and `container` are '' */
   readonly namespace: string;
   readonly pod: string;
   readonly container: string;
@@ -35,7 +35,7 @@ export interface UsageHistory {
   /** the time between two samples: 15 for the last hour, 300 for the last day */
   readonly periodSeconds: number;
   readonly series: readonly UsageSeries[];
-  /** nodes without a history: other kubelets, and those that do not respond */
+  /** nodes that returned no history, because their kubelet is not Kuorum's or did not respond */
   readonly silent: readonly string[];
 }
 
@@ -48,7 +48,7 @@ export interface UsageQuery extends Partial<UsageSelection> {
 const requestsMax = 16;
 
 /**
- * Fetches the containers' resource usage in the last hour or day from the nodes. It needs permission for `nodes/proxy`.
+ * Asks the nodes for their containers' resource usage in the last hour or day. Needs permission for `nodes/proxy`.
  */
 export async function usageHistory(client: KubeClient, query: UsageQuery = {}): Promise<UsageHistory> {
   const { range = 'hour', namespace, podPrefix, signal } = query;

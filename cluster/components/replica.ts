@@ -30,7 +30,7 @@ import { replicaRoles } from '../members/replica-roles.ts';
 import { renewedPair, servingPair } from '../state/pki/renewed-pair.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
-/** Returns the replicas with this one first, so that it prefers itself. */
+/** Returns all replicas with this one first, so that its clients try the local server first. */
 const ownFirst = (layout: Layout, replica: ReplicaPlace): ReplicaPlace[] => [
   replica,
   ...allReplicas(layout).filter((other) => other.name !== replica.name),
@@ -52,7 +52,7 @@ export interface ReplicaOptions extends ComponentSettings {
 
 interface StartedReplica {
   readonly parts: Part[];
-  /** stops the controllers and the API server, whose clients move to other replicas. The member keeps running */
+  /** stops the controllers and the API server, so clients move to other replicas. The store member keeps running */
   readonly endClients: () => Promise<void>;
 }
 
@@ -99,7 +99,7 @@ async function startMember(
   return { member, port };
 }
 
-/** Starts the controllers after this process' API server is up. They depend on it, and would slow down its start. */
+/** Starts the controllers after this process' API server is up. They need it, and starting earlier would delay it. */
 function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>): Part {
   let starting: Promise<Part[]> | undefined;
   let stopped = false;
@@ -116,8 +116,8 @@ function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>):
 }
 
 /**
- * Returns the front proxy's settings. Empty if an older version created the cluster; the next `kuorum up` then adds the
- * certificate.
+ * Returns the front proxy's settings. Empty if the cluster is from an older version and lacks the certificate, which
+ * the next `kuorum up` adds.
  */
 async function frontProxyOf(
   layout: Layout,
@@ -139,7 +139,7 @@ async function frontProxyOf(
 }
 
 /**
- * Returns the settings for calling kubelets. Empty if an older version created the cluster, in which kubelets had
+ * Returns the settings for calling kubelets. Empty if the cluster is from an older version, whose kubelets listened on
  * no port.
  */
 async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServerOptions, 'kubeletClient'>> {
@@ -160,8 +160,8 @@ async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServer
 
 /**
  * Returns the settings that connect the API server with the nodes. Nodes with real containers have their own network,
- * which the balancer connects with this machine's. Pods reach all API servers at one address, and API servers reach
- * nodes, pods and Services through a proxy.
+ * which the balancer connects with this machine's network. Pods reach all API servers at one address, and API servers
+ * reach nodes, pods and Services through a proxy.
  */
 function networkOf(
   layout: Layout,
@@ -180,7 +180,7 @@ function networkOf(
   };
 }
 
-/** Lets the API server call the member in its own process directly, as the user named in its certificate. */
+/** Lets the API server call the member in its own process directly, as the user named in `certificate`. */
 function ownMemberOf(port: InProcessPort, certificate: string): Pick<ApiServerOptions, 'ownMember'> {
   if (!port.isOpen) return {}; // the user has chosen another gRPC server
   const commonName = /^CN=(.*)$/m.exec(new X509Certificate(certificate).subject)?.[1];
@@ -188,7 +188,7 @@ function ownMemberOf(port: InProcessPort, certificate: string): Pick<ApiServerOp
 }
 
 interface Store {
-  /** absent on an external etcd */
+  /** absent if the cluster uses an external etcd */
   readonly member?: EtcdMember;
   readonly access: Pick<ApiServerOptions, 'etcdServers' | 'currentEtcdServers' | 'etcdTls' | 'ownMember'>;
 }
@@ -211,8 +211,8 @@ async function storeOf(layout: Layout, replica: ReplicaPlace, options: ReplicaOp
 }
 
 /**
- * Starts a whole replica in this process: the store member, the API server, and in threads the controllers and the
- * scheduler while it holds their Leases. The parts use the same protocols as between processes.
+ * Starts a whole replica in this process: the store member and the API server. The controllers and the scheduler run in
+ * threads while the replica holds their Leases. The parts use the same protocols as separate processes would.
  */
 export async function startReplica(
   layout: Layout,
@@ -223,7 +223,7 @@ export async function startReplica(
   const serverLog = log.child({ part: 'apiserver' });
   const { member, access } = await storeOf(layout, replica, options, log);
   const parts: Part[] = member ? [{ name: 'store member', stop: () => member.stop(), failed: member.failed }] : [];
-  // a leaving replica runs only its member, because the others may need its vote to remove it
+  // a leaving replica runs nothing but its store member, whose vote the others may need to commit its removal
   if (member && replicaRoles(layout)[replica.name] === 'leaves') return { parts, endClients: () => Promise.resolve() };
   const server = await startApiServer({
     ...access,

@@ -1,4 +1,4 @@
-/** The decisions of a join, on the inviter and on the newcomer. Pure. */
+/** Pure functions that plan how a machine joins a cluster, both on the inviting machine and on the newcomer. */
 import { rfc3339 } from '../../base/clock.ts';
 import { IpBlock } from '../../base/net/ip-block.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -29,7 +29,7 @@ export interface ObservedByInviter {
 
 const isJoinRequest = object({ name: isMachineName, nodeCount: isCount });
 
-/** Returns the table with the newcomer, and its invitation marked as used. Throws if it may not join. */
+/** Returns the machine table with the newcomer added, and the invitation marked as used. Throws if it may not join. */
 export function planAdmission(
   key: string,
   wish: OpeningMessage,
@@ -86,7 +86,7 @@ export const isOwnKey = (key: string): boolean =>
   /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn|vxlan)$)/.test(key);
 
 /**
- * Returns the cluster's settings merged with this machine's own. A worker gets no settings that name files of replicas.
+ * Merges the cluster's settings with this machine's. A worker omits control plane settings, whose files it lacks.
  */
 export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isReplica: boolean): ClusterConfig {
   const ownValues = Object.entries(valuesOf(own)).filter(([key]) => isOwnKey(key));
@@ -101,7 +101,7 @@ export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isRepli
   return { ...config, flags, schedulerConfig: '', cloud: config.cloud === 'local' ? 'local' : 'external' };
 }
 
-/** `clusterMs` is the inviter's time at some moment between `fromMs` and `toMs` of this machine. */
+/** Throws if the clock skew is too large. The inviter read `clusterMs` between our local times `fromMs` and `toMs`. */
 export function checkClock(clusterMs: number, fromMs: number, toMs: number): void {
   const gapMs = Math.max(fromMs - clusterMs, clusterMs - toMs);
   if (gapMs <= clockGapMsMax) return;
@@ -123,7 +123,7 @@ export function checkRanges(
     const inside = hosts.find(isInside);
     if (inside === undefined) continue;
     throw new UserError(
-      `this machine's address ${inside} is in the cluster's network.${key} (${ranges}), so pods could not reach its network. ` +
+      `this machine's address ${inside} is in the cluster's network.${key} (${ranges}), so pods could not reach this machine's network. ` +
         'Give the machine another address, or create the cluster with other ranges',
     );
   }
@@ -143,7 +143,7 @@ export interface ObservedByJoiner {
   readonly invitersKeys: KeyHashes | undefined;
 }
 
-/** Returns the steps that follow the admission. Throws if this machine does not fit the cluster. */
+/** Returns the steps to run once this machine is admitted. Throws if its clock, addresses, ports or keys conflict. */
 export function planJoin(observed: ObservedByJoiner): readonly Step[] {
   const { config, machine, takenPorts, ownKeys, invitersKeys } = observed;
   checkClock(...observed.times);

@@ -1,7 +1,7 @@
 import { formatIp, parseIp, validateEndpointIp, validateIp } from '../../api/meta/ip.ts';
 
 /**
- * Returns the address if Endpoints and EndpointSlices allow it, otherwise undefined, for example for loopback.
+ * Returns the address, or undefined if Endpoints and EndpointSlices forbid it, as they do a loopback address.
  * With one forbidden address, the API server refuses the whole object, including all other endpoints.
  */
 export function endpointAddressOf(ip: string): string | undefined {

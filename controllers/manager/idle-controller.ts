@@ -1,4 +1,4 @@
 import type { Controller } from './controller-context.ts';
 
-/** A no-op in place of a controller that has nothing to do with the current settings. */
+/** A no-op that replaces a controller which the current settings leave without work. */
 export const idleController: Controller = { start: () => {}, stop: () => Promise.resolve() };

@@ -95,7 +95,7 @@ void t.test('reconciler skips objects and updates that `only` and `when` reject'
 });
 
 void t.test(
-  'reconciler handles the old and the new owner of an object, and those that could adopt it',
+  'reconciler runs for the old and the new owner of an object, and for owners that could adopt an orphan',
   async (test) => {
     const { informers, runs } = start(test, {
       owns: [replicaSets],

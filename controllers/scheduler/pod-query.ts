@@ -19,7 +19,7 @@ export interface PodQuery {
 
 /** The properties of a pod that queries read. */
 export interface PodTraits {
-  /** equal for pods that are the same for all queries */
+  /** equal for pods that no query can tell apart */
   readonly id: string;
   readonly namespace: string;
   readonly labels: Labels;
@@ -68,7 +68,7 @@ function labelsAskedFor({ requirements }: LabelMatcher): readonly string[] {
   return [requirements.find(({ operator }) => keyed.has(operator))?.key ?? ''];
 }
 
-/** Returns the index entries for a query. Each matching pod has exactly one of them. */
+/** Returns the index keys for a query. Each matching pod has exactly one of them. */
 function indexKeysOf({ selections: [selection] }: PodQuery): string[] {
   if (selection === undefined) return [];
   const { namespaces, namespaceSelector, selector } = selection;

@@ -1,4 +1,4 @@
-/** Finds the pods that preemption may evict, and the order in which it spares them. */
+/** Finds the pods that preemption may evict, and the order in which it tries to keep (reprieve) them. */
 import { matcherOfSelector } from '../../api/meta/labels.ts';
 import { parseTime } from '../../api/meta/time.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
@@ -15,7 +15,7 @@ export interface Victim {
   readonly isOfGroup: boolean;
 }
 
-/** Returns the pods as victims. Pods that can only be evicted together form one victim. */
+/** Groups pods into victims. Pods that must be evicted together form one victim. */
 export function victimsAmong(pods: Iterable<PodInfo>, view: ClusterView): Victim[] {
   const joined = new Set<string>();
   const victims: Victim[] = [];

@@ -1,4 +1,4 @@
-/** A part of a list. The proxy keeps the list, so the page holds only the rows that it shows. */
+/** Requests a range of a list's rows. The proxy keeps the list, so the page holds only the rows that it shows. */
 export interface TableRequest {
   readonly kind: string;
   /** '' for all namespaces */
@@ -7,7 +7,7 @@ export interface TableRequest {
   readonly at: string;
   /** words that a row must contain, or a label selector such as `app=web` */
   readonly filter: string;
-  /** index of the column; undefined: the server's order */
+  /** the index of the column to sort by; undefined keeps the server's order */
   readonly sortBy?: number;
   readonly isDescending?: boolean;
   readonly from: number;
@@ -41,8 +41,8 @@ export interface TableWindow {
   /** `total` counts the rows received so far, and `matching` those that pass the filter */
   readonly total: number;
   readonly matching: number;
-  /** false while more pages arrive */
+  /** false while the proxy is still loading pages of the list */
   readonly isComplete: boolean;
-  /** true if the list is longer than the proxy keeps */
+  /** true if the proxy has truncated the list at its row limit */
   readonly isCut: boolean;
 }

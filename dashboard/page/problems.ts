@@ -14,7 +14,7 @@ const receive = (list: ProblemList): void => {
   problems.value = { ...list, problems: orderShown(problems.value, list) };
 };
 
-/** Keeps `problems` up to date, from the moment that the page is connected. */
+/** Keeps `problems` up to date once the page is connected. */
 export function followProblems(): void {
   effect(() => {
     if (welcome.value === undefined) return;

@@ -38,8 +38,8 @@ export interface Verdicts {
 }
 
 /**
- * Runs the scheduler's own filters on each node, because a pending pod's message only counts the nodes for each reason,
- * and does not say which node has which reason.
+ * Returns why each node refuses the pod, by running the scheduler's own filters. A pending pod's message says only how
+ * many nodes refused it for each reason, not which nodes.
  */
 export async function nodeVerdicts(record: ClusterRecord, pod: Pod, atMs: number): Promise<Verdicts> {
   const cluster = await clusterOf(record, atMs);

@@ -26,7 +26,7 @@ function replicaWatch(source: ReplicaSource | undefined): () => readonly Problem
     const nowMs = systemClock.monotonicMs();
     if (source !== undefined && nowMs - readMs >= recheckMs) {
       readMs = nowMs;
-      // the first view must not wait for a replica that does not answer
+      // do not await: a replica that does not answer must not delay the first list of problems
       source.read().then(
         ({ replicas }) => (found = replicaProblems(replicas)),
         () => {},

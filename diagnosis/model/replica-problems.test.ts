@@ -15,7 +15,7 @@ const replica = (name: string, health: string, notes: readonly string[] = []): R
   isCutOff: false,
 });
 
-void t.test('a replica that does not run is reported as a problem, with its effect on the cluster', (t) => {
+void t.test('a stopped replica is reported as a problem, with its effect on the cluster', (t) => {
   const stopped = replica('c', 'stopped', ['stopped by a command']);
   const [problem, ...others] = replicaProblems([replica('a', 'healthy'), replica('b', 'healthy'), stopped]);
   t.hasStrict(problem, {

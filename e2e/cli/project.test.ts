@@ -100,7 +100,7 @@ void t.test('.kuorum holds only symlinks and a .gitignore, and the cluster follo
   describe('shop', 'count: 1');
 });
 
-void t.test('KUBECONFIG selects the cluster, but not for `kuorum reset`', async (t) => {
+void t.test('KUBECONFIG selects the cluster, except for `kuorum reset`', async (t) => {
   const env = { KUBECONFIG: at('shop', '.kuorum', 'kubeconfig') };
   t.equal(await runIn('.', 'kubeconfig --path', env), `${realpathSync(env.KUBECONFIG)}\n`);
   t.match(await tryIn('.', 'reset --yes', env), { code: 1, stderr: /no cluster in/ });

@@ -1,6 +1,4 @@
-/**
- * `kuorum up` as a new user runs it, on a machine without a network: pods are simulated until their images are loaded.
- */
+/** Tests a first `kuorum up` on a machine without a network: pods are simulated until their images are loaded. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

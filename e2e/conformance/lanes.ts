@@ -1,5 +1,5 @@
 /**
- * Divides tests among processes of e2e.test. Each process runs a few, so that a run that is stopped loses few results.
+ * Divides tests among e2e.test processes. Each runs only a few tests, so that an interrupted run loses few results.
  */
 
 const batchTestsMax = 10;

@@ -33,7 +33,7 @@ async function shellLayer(): Promise<(string | ArchiveEntry)[]> {
     ...folders,
     { path: 'tmp/', mode: 0o1777 },
     { path: `bin/${basename(busybox)}`, content: await readFile(busybox), mode: 0o755 },
-    // hard links, as in the usual image, because symbolic links would bypass a masked path
+    // hard links, as in the official busybox image, because symbolic links would bypass a masked path
     ...applets.map((applet) => ({ path: `bin/${applet}`, type: '1', linkPath: 'bin/busybox' })),
     // Debian's busybox lacks pgrep
     text('sbin/pgrep', '#!/bin/sh\nexec pidof "$@"\n', 0o755),
@@ -69,7 +69,7 @@ const ofCriTools = 'k8s-staging-cri-tools';
 
 /**
  * Returns the images that critest pulls, by repository and tag.
- * Images that it names by digest are missing, because only the original has that digest.
+ * Images that it pulls by digest are left out, because a stand-in cannot have the original's digest.
  */
 export async function critestImages(): Promise<ReadonlyMap<string, MadeImage>> {
   const shell = await shellLayer();

@@ -9,7 +9,7 @@ import { findPeer, skipUnlessInstalled } from '../../testing/peers.ts';
 
 t.setTimeout(3_600_000);
 
-/** the package of each suite */
+/** the folder of each suite's Go package */
 const suites = {
   flux: '.',
   'cloudnative-pg': 'internal/cmd/plugin',
@@ -25,7 +25,7 @@ function realAssets(t: Test): string {
   t.teardown(() => rmSync(folder, { recursive: true }));
   symlinkSync(findPeer('etcd-3.7')!, join(folder, 'etcd'));
   symlinkSync(findPeer('kubectl')!, join(folder, 'kubectl'));
-  // kube-apiserver would need a default route to choose an address; nothing connects to this one
+  // without --advertise-address, kube-apiserver needs a default route. Nothing connects to this dummy address
   const script = `#!/bin/sh\nexec '${findPeer('kube-apiserver')}' --advertise-address=192.0.2.1 "$@"\n`;
   writeFileSync(join(folder, 'kube-apiserver'), script, { mode: 0o755 });
   return folder;

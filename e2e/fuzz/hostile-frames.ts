@@ -79,12 +79,12 @@ const id4 = (id: number): Buffer => {
 /** 64 MiB of zeros, compressed. */
 const bomb = deflateSync(Buffer.alloc(64 * 1024 * 1024));
 
-/** Returns random frames of either side of SPDY. The first streams of exec have the numbers 1, 3, 5 and 7. */
+/** Returns random SPDY frames, for a client or a server. The first streams of an exec have the ids 1, 3, 5 and 7. */
 export function hostileSpdy(random: Random): Buffer {
   const id = random.below(4) === 0 ? random.below(2 ** 31) : pick(random, [1, 3, 5, 7, 2, 0]);
   const flags = pick(random, [0, 0, 0, 1, random.below(256)]);
   switch (random.below(16)) {
-    case 0: // a compressed bomb as headers
+    case 0: // a decompression bomb as the header block
       return spdyControl(pick(random, [1, 2, 8]), flags, Buffer.concat([id4(id), Buffer.alloc(6), bomb]));
     case 1:
       return spdyControl(random.below(12), flags, bytesOf(random, sizeOf(random)));

@@ -1,4 +1,4 @@
-/** Certificates that last two minutes: long enough for a busy machine, and short enough to see them expire. */
+/** The certificates here last two minutes: long enough for a busy machine, and short enough to see them expire. */
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import t from 'tap';
@@ -44,5 +44,5 @@ void t.test('a kubelet renews both of its certificates before they expire', asyn
   const before = await renewTime();
   await eventually('the node keeps renewing its Lease', async () => (await renewTime()) !== before);
   const requests = (await cluster.admin.resource(certificateSigningRequests).list()).items.length;
-  t.ok(requests < 12, `it asks once for each certificate: ${requests} requests`);
+  t.ok(requests < 12, `the kubelet sends one CSR for each certificate: ${requests} requests`);
 });

@@ -123,7 +123,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   t.match(one(), { pid, state: /^S$/ }, 'containers outlive the kubelet');
   await kuorum('start', 'node-1', ...at);
   t.ok(await client.request('GET', '/api/v1/nodes/node-1/proxy/configz'), 'start waits until the kubelet answers');
-  t.equal(one()?.pid, pid, 'the next kubelet takes them over');
+  t.equal(one()?.pid, pid, 'the restarted kubelet adopts the running containers');
   t.equal((await container())?.restartCount, 0);
 
   const boundary = async (): Promise<ProcessStatus | undefined> =>

@@ -14,7 +14,7 @@ t.setTimeout(700_000); // only catches hangs; busy machines are slow
 void t.test('the commands of docs/guides/users-and-roles.md', { skip: skipUnlessInstalled('etcdctl') }, async (t) => {
   const steps = sessionOf(readFileSync('docs/guides/users-and-roles.md', 'utf8'));
   t.ok(steps.length > 20, 'the page shows commands');
-  // a single member: with several, one could learn a moment later that authentication is enabled
+  // use a single member: with several, a command could reach one that has not yet applied `auth enable`
   const { urls, stop } = await startEtcd({ program: 'kuorum' });
   t.teardown(stop);
   const env = { ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: urls.map((url) => new URL(url).host).join(',') };

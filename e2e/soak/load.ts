@@ -120,7 +120,7 @@ export class Load {
     await eventually(`${path} is gone`, isGone, timeoutMs);
   }
 
-  /** Retries a call that fails, for example during a kill. A failed attempt may still have taken effect. */
+  /** Retries a call that fails, as when a replica is killed. A failed attempt may still have taken effect. */
   async #call(method: string, path: string, body?: object): Promise<object> {
     const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const repeatedCode = { POST: 409, DELETE: 404 }[method];

@@ -39,7 +39,7 @@ export class TestMachine {
   readonly home: string;
   /** from a range reserved for documentation (RFC 5737) */
   address: string;
-  /** if true, `run`, `ok` and `until` run their lines as root instead of the machine's user */
+  /** if true, `run`, `ok` and `until` run commands as root instead of the machine's user */
   isRoot = false;
   readonly #folder: string;
   readonly #id: number;
@@ -123,12 +123,12 @@ export class TestMachine {
     this.asRoot(`nft 'table inet test; delete table inet test; table inet test { ${chain}; }'`);
   }
 
-  /** Runs a line as root in the machine's network. */
+  /** Runs a shell command as root in the machine's network namespace. */
   asRoot(line: string): void {
     inNetwork(this.#init, line);
   }
 
-  /** The arguments of `nsenter` that run a shell line as the machine's user, in the home directory. */
+  /** The arguments of `nsenter` that run a shell command as the machine's user, in the home directory. */
   words(line: string): string[] {
     const id = String(this.isRoot ? 0 : this.#id);
     const home = `/home/${this.name}`;
@@ -138,7 +138,7 @@ export class TestMachine {
     return ['-t', String(this.#init), '-m', '-n', '-u', '-p', ...user, ...variables, 'bash', '-c', line];
   }
 
-  /** Runs a shell line on the machine. Does not throw if the line fails. */
+  /** Runs a shell command on the machine. Does not throw if the command fails. */
   run(line: string, input = ''): Promise<Outcome> {
     return new Promise((resolve) => {
       const options = { env, timeout: timeoutMs, maxBuffer: 64 * 1024 * 1024 };
@@ -149,14 +149,14 @@ export class TestMachine {
     });
   }
 
-  /** Returns the trimmed output of a line. Throws if it fails. */
+  /** Runs a shell command and returns its trimmed output. Throws if it fails. */
   async ok(line: string, input = ''): Promise<string> {
     const { code, stdout, stderr } = await this.run(line, input);
     if (code !== 0) throw new Error(`${this.name}$ ${line}: exit code ${code}\n${stdout}${stderr}`);
     return stdout.trim();
   }
 
-  /** Repeats a line until its output matches, and returns the output. */
+  /** Repeats a shell command until its output matches, and returns the output. */
   async until(line: string, expected: RegExp): Promise<string> {
     for (const endMs = Date.now() + timeoutMs; ; await new Promise((resolve) => setTimeout(resolve, 700))) {
       const { stdout, stderr } = await this.run(line);

@@ -19,7 +19,7 @@ export interface Writer {
   readonly acknowledged: readonly Acknowledged[];
   /** ends the loop after the current write. Throws if the writer got an unexpected error */
   stop(): Promise<void>;
-  /** returns the problems that the writer finds in the cluster's current data */
+  /** compares the cluster's data with the acknowledged writes, and returns the problems */
   faults(): Promise<string[]>;
 }
 
@@ -67,8 +67,8 @@ async function attempt(ask: () => Promise<RestAnswer>): Promise<RestAnswer | und
 
 /**
  * Increments a counter in one object with optimistic concurrency, and records a unique mark with each
- * increment. If the outcome of an increment is unknown, the writer looks for its mark before it retries, so the
- * final count must be exact.
+ * increment. If the outcome of an increment is unknown, the writer retries only if the mark is missing. So no increment
+ * may be lost or counted twice.
  */
 export function countingWriter(kubeconfig: string, name: string, periodMs = 60): Writer {
   const rest = RestClient.of(kubeconfig, { connections: 1 });
@@ -100,7 +100,7 @@ export function countingWriter(kubeconfig: string, name: string, periodMs = 60):
         latest = answer.json;
         break;
       }
-      latest = undefined; // read again, because another attempt of ours may have arrived
+      latest = undefined; // read again, because an earlier attempt may have been applied
       if (answer !== undefined && answer.status !== 409) throw new Error(`writing ${name}: ${answer.text}`);
     }
     acknowledgedMarks.push(mark);

@@ -18,7 +18,7 @@ const nameOf = (path: string, field: string): string => {
  *     expected  status: { readyReplicas: 2 }
  *     result    status.readyReplicas is 1, expected 2
  *
- * Lists may contain the expected elements in any order, because conditions, containers and ports have no fixed order.
+ * The order of list elements is ignored, because conditions, containers and ports have no fixed order.
  */
 export function differences(actual: unknown, expected: unknown, path = ''): string[] {
   if (expected === undefined || expected === null) {

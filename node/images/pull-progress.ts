@@ -59,7 +59,7 @@ export class ProgressReport {
   }
 }
 
-/** Returns the current pulls of all processes into a store. */
+/** Returns the pulls that any process is currently running for this image store. */
 export async function pullsUnderWay(imagesFolder: string): Promise<PullProgress[]> {
   const folder = folderIn(imagesFolder);
   const files = (await readdir(folder).catch(() => [])).filter((file) => file.endsWith('.json'));

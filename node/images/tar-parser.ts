@@ -11,7 +11,7 @@ import {
 import type { TarHeader } from './tar-format.ts';
 
 export interface TarVisitor {
-  /** Called for each entry. The size is that of the following content, which only files have. */
+  /** Called for each entry. `header.size` is the length of the content that follows; 0 except for regular files. */
   entry(header: TarHeader): void;
   /** Called with each part of the current entry's content, including its padding to a full block. */
   content(part: Buffer): void;

@@ -47,7 +47,7 @@ const volumeRefreshMsDefault = 60_000;
 const heartbeatMsDefault = 10_000;
 const clusterDomainDefault = 'cluster.local';
 
-/** Runs this machine as a node. Rejects if the runtime is unreachable. The API server may start later. */
+/** Runs this machine as a node. Rejects if the runtime is unreachable. The API server need not be up yet. */
 export async function startKubelet(options: KubeletOptions): Promise<Kubelet> {
   const surroundings = await detectEnvironment(options);
   try {
@@ -220,7 +220,7 @@ class NodeKubelet implements Kubelet {
     this.#recorder.event(nodes, node, 'Normal', 'Starting', 'Starting kubelet.');
   }
 
-  /** Removes pods that were deleted while no kubelet ran. Only the runtime or their files still show them. */
+  /** Cleans up the containers and files of pods that were deleted while no kubelet ran. */
   async #removeLeftovers(): Promise<void> {
     await this.#pods.synced();
     this.#synced = true;

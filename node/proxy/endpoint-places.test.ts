@@ -20,7 +20,7 @@ const cases: Readonly<Record<string, [slices: EndpointSlice[], places: string]>>
     '',
   ],
   'endpoints of the IP family': [[slice(['fd00::1'], { addressType: 'IPv6' }), slice(['10.0.0.2'])], '10.0.0.2:8080'],
-  'an endpoint once while it moves between slices': [
+  'an endpoint that is in two slices appears once': [
     [slice(['10.0.0.2'], {}, { ready: false }), slice(['10.0.0.2', '10.0.0.1'])],
     '10.0.0.1:8080,10.0.0.2:8080',
   ],

@@ -62,7 +62,7 @@ export class HealthServers {
     }
     for (const [port, health] of wanted) {
       const open = this.#open.get(port);
-      // a port that was in use gets another try
+      // listen on a new port, or retry one that could not be opened last time
       if (open?.server.listening !== true) this.#open.set(port, listen(port, health, this.#log));
       else open.health = health;
     }

@@ -6,14 +6,14 @@ import type { Entry, LogIndex, Term } from './types.ts';
 /** A proposed entry, before it has an index in the log. */
 export type Proposal = Pick<Entry, 'type' | 'data'>;
 
-/** Returns false without appending if the uncommitted tail is full. */
+/** Appends the proposals. Returns false and appends none if uncommitted entries would exceed `maxUncommittedBytes`. */
 export function appendAsLeader(raft: Raft, proposals: readonly Proposal[]): boolean {
   const { lastIndex } = raft.log;
   const { term } = raft;
   const entries = proposals.map(({ type, data }, i): Entry => ({ term, index: lastIndex + 1 + i, type, data }));
   const bytes = payloadBytes(entries);
-  // An empty tail accepts one proposal of any size, and empty entries are always accepted. Otherwise a large proposal,
-  // or a new leader's first entry, could be refused forever.
+  // The limit does not apply if nothing is uncommitted, or to empty entries. Otherwise a large proposal, or a new
+  // leader's first entry, could be refused forever.
   if (raft.uncommittedBytes > 0 && bytes > 0 && raft.uncommittedBytes + bytes > raft.config.maxUncommittedBytes) {
     return false;
   }
@@ -39,7 +39,7 @@ export function maybeCommit(raft: Raft): boolean {
   return true;
 }
 
-/** A leader counts itself only for entries that are on its own disk. */
+/** Records that entries up to `index` are on our disk. Only then does a leader count itself toward their quorum. */
 export function ownAppendDurable(raft: Raft, index: LogIndex, term: Term): void {
   if (!raft.log.unstable.acknowledge(index, term) || raft.role !== 'leader') return;
   const own = raft.tracker.progress.get(raft.id);

@@ -13,8 +13,7 @@ const maxLeaderChanges = 64;
 /**
  * The whole state of a member. The functions in the neighbouring files operate on it. Not part of the public API.
  *
- * Invariants: `term` never decreases; a member votes at most once per term; in the leader role, the member leads
- * `term`.
+ * Invariants: `term` never decreases; a member votes at most once per term; a leader was elected in `term`.
  */
 export class Raft {
   readonly config: RaftConfig;
@@ -43,7 +42,7 @@ export class Raft {
   pendingConfIndex: LogIndex = 0;
   /** the payload size of the leader's entries that are not yet handed out for applying */
   uncommittedBytes = 0;
-  /** the followers must hear of new entries or a new commit index with the next Ready */
+  /** true if the next Ready must send new entries or a new commit index to the followers */
   broadcastPending = false;
   /** with `lazyCommit`: true if the followers have not been sent the newest commit index yet */
   commitUntold = false;
@@ -54,9 +53,9 @@ export class Raft {
   /** the human-readable reason for the transfer */
   transferReason = '';
 
-  /** our vote in the election under way is not on disk yet */
+  /** true while our vote in the current election is not on disk yet */
   isSavingVote = false;
-  /** we must campaign as soon as a configuration change is applied */
+  /** true if we must campaign as soon as the pending configuration change is applied */
   campaignOnceApplied = false;
   /** the leader that closed its connection; cleared when there is a leader again, or at the election timeout */
   closedLeader: NodeId = '';
@@ -90,7 +89,7 @@ export class Raft {
     return this.tracker.isVoter(this.id) && this.log.unstable.snapshot === undefined;
   }
 
-  /** True once the leader has committed an entry of its own term. Before that, its commit index may lag (section 8). */
+  /** True once the leader has committed an entry of its own term. Before that, its commit index may lag (Raft §8). */
   get hasCommittedInTerm(): boolean {
     return this.log.termAt(this.log.committed) === this.term;
   }

@@ -104,7 +104,7 @@ void t.test(
     await eventually('the restore begins', () => entered || undefined);
     t.strictSame((await readdir(join(late.dataDir, 'snap'))).length, 1);
     group.duringRestore = undefined;
-    // the machine's state is lost with the process
+    // the state machine loses its state in the crash
     const crashed = group.crash(id);
     late.machine.flush = () => {
       throw new Error('the process has ended');

@@ -30,7 +30,7 @@ function patching(edits: readonly Edit[], applied: Set<string>): Plugin {
 
 /**
  * Bundles a simulation with one bug (undefined for none) and returns the bundle's path. Throws if an
- * edit does not apply, or if the simulation does not contain the file.
+ * edit does not apply, or if its file is not part of the simulation.
  */
 export async function makeTestBuild(bug: Bug | undefined, simulation: Simulation): Promise<string> {
   mkdirSync(outputDir, { recursive: true });

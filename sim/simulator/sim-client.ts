@@ -14,7 +14,7 @@ import type { CallOptions, Place, SimCallError, SimClient, SimStream, StreamHand
 const defaultTimeoutMs = 10_000;
 export const pathOf = (method: string): string => (method.startsWith('/') ? method : `/etcdserverpb.${method}`);
 
-/** Returns a message as the receiver gets it: a complete copy. */
+/** Encodes and decodes a message, so that the receiver gets a deep copy with defaults for the omitted fields. */
 export const overWire = (codec: Method['request'], message: unknown): unknown => codec.decode(codec.encode(message));
 
 interface Settle {

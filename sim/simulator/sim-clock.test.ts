@@ -25,7 +25,7 @@ void t.test('a fast clock fires timers early, and measures longer durations', (t
   control.setDrift(0);
   const nowMs = clock.monotonicMs();
   runTo(2500);
-  t.equal(Math.round(clock.monotonicMs() - nowMs), 500, 'a new rate counts from when it is set');
+  t.equal(Math.round(clock.monotonicMs() - nowMs), 500, 'a new drift applies only to the time after it is set');
   t.end();
 });
 

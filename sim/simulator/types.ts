@@ -1,9 +1,9 @@
 /**
- * The interface of the simulator for workload, faults and runner.
+ * The simulator's API, which the workload, the faults and the runner use.
  *
- * One `Simulator` is one seed: a queue of events in virtual time, with a cluster, its network, disks and clients.
- * Nothing in it reads the machine's clock or random numbers. All promises of the product resolve while
- * events run, so each step is synchronous:
+ * A `Simulator` is the run of one seed: a queue of events in virtual time, with a cluster, its network, disks and
+ * clients. Nothing in it reads the machine's clock or random numbers. Promises in the code under test settle while an
+ * event runs, so callers need no `await`:
  *
  *     const sim = createSimulator({ seed: 7, members: 3 });
  *     sim.cluster.startAll();
@@ -29,7 +29,7 @@ import type { EtcdMember } from '../../store/etcd/member/etcd-member.ts';
 export type Place = number;
 
 export interface SimulatorOptions {
-  /** a whole number that decides the entire run */
+  /** an integer that determines the entire run */
   readonly seed: number;
   /** default 3 */
   readonly members?: number;
@@ -37,9 +37,9 @@ export interface SimulatorOptions {
   readonly member?: Partial<EtcdMemberOptions>;
   /** the size of the log's segments; by default 4 KiB */
   readonly segmentBytes?: number;
-  /** checks Raft's invariants after every call into a core; default true */
+  /** checks Raft's invariants after every call into a member's Raft core; default true */
   readonly invariants?: boolean;
-  /** passes peer messages through the wire's codec, which is slower; by default in one seed of 8 */
+  /** passes peer messages through the wire's codec, which is slower; by default true for one seed in 8 */
   readonly encodeMessages?: boolean;
   /** no trace by default */
   readonly trace?: TraceSink;
@@ -72,9 +72,9 @@ export interface Simulator {
   random(name: string): Random;
   /** runs `action` after the delay, independently of all members. Returns a function that cancels it */
   after(delayMs: number, action: () => void): () => void;
-  /** for workload code only, because it resolves while events run */
+  /** for workload code only: it resolves only while events run, so the code that calls `run*` must not await it */
   sleep(delayMs: number): Promise<void>;
-  /** runs all events up to that time. At a failure it stops early and returns false */
+  /** runs the events of the next `durationMs`. At a failure it stops early and returns false */
   runFor(durationMs: number): boolean;
   /**
    * runs until `condition` is true, the simulator fails, or `limitMs` has passed. Returns true if the condition is true
@@ -169,7 +169,7 @@ export interface StoreState {
 }
 
 export interface CrashOptions {
-  /** 'process' is like kill -9: the page cache survives. 'power' (default) loses unsynced data as the seed decides */
+  /** 'process' is like kill -9: the page cache survives. 'power' (default) loses a random part of the unsynced data */
   readonly kind?: 'process' | 'power';
   /** random by default */
   readonly unsynced?: UnsyncedFate;
@@ -188,7 +188,7 @@ export interface SimClockControl {
   jump(byMs: number): void;
 }
 
-/** 'name' means to open, rename or remove a file. */
+/** 'name' stands for the operations on file names: open, rename and remove. */
 export type DiskOperation = 'read' | 'write' | 'sync' | 'name';
 
 export interface SimDiskControl {
@@ -209,7 +209,7 @@ export interface SimDiskControl {
   setShortWrites(chance: number): void;
   /**
    * Runs `action` (such as a crash) during or right after the `count`-th operation of that kind from now on, because
-   * durability depends on these moments. There is one trap at a time. Returns a function that removes it.
+   * durability bugs show at these moments. Only one trap can be set at a time. Returns a function that removes it.
    */
   trap(operation: DiskOperation, count: number, action: () => void): () => void;
   /** Flips one bit in a file of a member that is down. Returns the file's path, or undefined if no file matches. */
@@ -231,7 +231,7 @@ export interface LinkFaults {
    * the chance that a frame is lost once. It and all later ones then arrive after a retransmission (200 ms and more)
    */
   readonly loss: number;
-  /** the chance that a frame breaks its connection */
+  /** the chance, per frame, that the connection breaks */
   readonly breaks: number;
   /** the chance that a message arrives a second time, later and out of order */
   readonly duplicate: number;
@@ -262,7 +262,7 @@ export interface SimNetworkControl {
   clog(from: Place, to: Place, forMs: number): void;
   /** breaks the connections between two members, as a router can do; both notice */
   reset(a: Place, b: Place): void;
-  /** sets the chance that a chunk breaks its snapshot stream */
+  /** sets the chance, per chunk, that a snapshot stream breaks */
   setSnapshotBreaks(chance: number): void;
   /** ends all blocks, clogs and faults */
   heal(): void;
@@ -289,7 +289,7 @@ export interface CallOptions {
 export interface SimClient {
   readonly name: string;
   /**
-   * Calls a method, as in `call(0, 'KV/Put', { key, value })`. Requests may omit fields, but responses are complete.
+   * Calls a method, as in `call(0, 'KV/Put', { key, value })`. Requests may omit fields; responses have all fields.
    * Rejects with a SimCallError. The promise settles within timeoutMs of virtual time.
    */
   call<Res = Record<string, unknown>>(

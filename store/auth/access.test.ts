@@ -11,7 +11,7 @@ const noBytes = new Uint8Array(0);
 
 /**
  * User u may read r, write w, and do both with rw; root may do everything.
- * Lease 1 holds w, lease 2 holds w and x, lease 3 nothing.
+ * Lease 1 has the key w, lease 2 has w and x, and lease 3 has none.
  */
 function setUp(user = 'u'): Access {
   const store = new AuthStore();

@@ -35,7 +35,7 @@ const valueBytesMax = 2 ** 31 - 2;
 const leafBytes = ({ key, value }: LeafElement): number => elementBytes + key.length + value.length;
 const branchBytes = ({ key }: BranchElement): number => elementBytes + key.length;
 
-/** Writes a page into `out`, which must be zeroed and have the size of all its pages. */
+/** Writes a page into `out`, which must be zeroed and have the size of the page plus its overflow pages. */
 export function encodePage(out: Buffer, id: number, { flags, elements }: PageContent): void {
   writePageHeader(out, id, flags, elements.length, Math.ceil(out.length / pageBytes) - 1);
   let at = pageHeaderBytes;
@@ -68,7 +68,7 @@ interface BranchLevel {
 }
 
 /**
- * Builds the B+ tree of one bucket from entries in order. When the next entry does not
+ * Builds the B+ tree of one bucket from sorted entries. When the next entry does not
  * fit, the page goes to the sink and becomes an element of the page above. So only one page per level is in memory.
  */
 export class TreeWriter {
@@ -96,7 +96,7 @@ export class TreeWriter {
     this.#leafBytes += bytes;
   }
 
-  /** Returns the bucket's value in the tree of buckets: its root page, or the whole bucket if it is small. */
+  /** Returns the bucket's value in the tree of buckets: its root page number, or the whole bucket if it is small. */
   finishBucket(): Uint8Array {
     const inline = this.#levels.length === 0 && this.#leafBytes <= inlinePageBytesMax;
     const value = Buffer.alloc(bucketHeaderBytes + (inline ? this.#leafBytes : 0));

@@ -65,7 +65,7 @@ export class KeyChunk {
   /** `lowerBound` for a name with the common prefix */
   #search(name: KeyName, head: number): number {
     let high = this.#count;
-    let low = high > 0 && this.#heads[high - 1]! < head ? high : 0; // ascending keys need no search
+    let low = high > 0 && this.#heads[high - 1]! < head ? high : 0; // fast path: after the last key
     while (low < high) {
       const middle = (low + high) >>> 1;
       const found = this.#heads[middle]!;
@@ -98,7 +98,7 @@ export class KeyChunk {
     this.#count--;
   }
 
-  /** Moves the keys from `index` on to a new chunk. */
+  /** Moves the keys at `index` and above into a new chunk. */
   split(index: number): KeyChunk {
     const upper = new KeyChunk(this.#log, this.#table, this.#nameAt(index));
     upper.#resize(chunkSizeMax);
@@ -117,7 +117,7 @@ export class KeyChunk {
     return upper;
   }
 
-  /** counts keys at the indexes [from, to) that exist now */
+  /** counts the keys at the indexes [from, to) that are not deleted */
   countLive(from: number, to: number): number {
     let count = 0;
     for (let index = from; index < to; index++) if (this.#isLive(index)) count++;

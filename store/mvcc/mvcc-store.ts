@@ -49,7 +49,7 @@ export type LoadedRecord = Omit<StoredValue, 'hash'>;
 
 /**
  * All keys with their values since the last compaction, and all leases. The state depends only on the order of the
- * calls, so members that apply the same commands are equal.
+ * calls, so members that apply the same commands have the same state.
  */
 export class MvccStore {
   readonly #log: RecordLog;
@@ -103,7 +103,7 @@ export class MvccStore {
     return this.#compactRevision;
   }
 
-  /** the size of all records in bytes, without the structures on disk */
+  /** the size of all records in bytes, excluding the database's overhead on disk */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
@@ -133,7 +133,7 @@ export class MvccStore {
     return this.#write((txn) => txn.txn(t));
   }
 
-  /** Runs a read-only transaction, which any member can do without the log. */
+  /** Runs a read-only transaction, which any member can do without a Raft log entry. */
   readTxn(t: TxnRequest): TxnResult {
     const txn = new WriteTxn(this.#base);
     const result = txn.txn(t);
@@ -145,7 +145,7 @@ export class MvccStore {
   compact(revision: number): void {
     if (revision <= this.#compactRevision) throw new MvccError('compacted');
     if (revision > this.#revision) throw new MvccError('future-revision');
-    // restart the clean-up at the previous compaction revision, because the tombstones of that revision still exist
+    // restart the clean-up at the previous compaction revision, because that compaction kept this revision's tombstones
     this.#sweepNext = Math.min(this.#sweepNext, Math.max(1, this.#compactRevision));
     this.#compactRevision = revision;
     this.#history.forgetPrevious(revision);
@@ -232,7 +232,7 @@ export class MvccStore {
     this.#sink.dropLease(id);
   }
 
-  /** Counts a renewal. The caller keeps track of the time. */
+  /** Increments the lease's renewal count. The caller tracks when the lease expires. */
   leaseRenew(id: bigint): Lease {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new MvccError('lease-not-found');
@@ -322,7 +322,7 @@ export class MvccStore {
 
   /**
    * Adds the compaction revision to the history if no loaded record has it. That happens with restored data: etcd drops
-   * that revision's deletions, and a bumped revision has no records.
+   * that revision's tombstones, and a revision that the restore bumped has no records.
    */
   #bridgeCompaction(): void {
     const { firstRevision, lastRevision } = this.#history;

@@ -32,7 +32,7 @@ const noOverload = (name: string, args: readonly CelValue[]): EvaluationError =>
   return new EvaluationError(`no such overload: ${name}(${types})`);
 };
 
-/** Evaluates the arguments. If one of them fails, the call is still charged one unit. */
+/** Evaluates the arguments. If one of them fails, the call is still charged one cost unit. */
 const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
   try {
     return operands.map((operand) => operand(frame));
@@ -44,8 +44,8 @@ const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
 
 /**
  * Returns the step for a call. The step runs the first of `overloads` that matches the arguments' runtime types. It
- * charges the cost before the call, unless the cost depends on the result. An operation above the cost limit, such as
- * comparing two long lists, then never starts.
+ * charges the cost before the call, unless the cost depends on the result. So an operation that would exceed the cost
+ * limit, such as comparing two long lists, never starts.
  */
 export const planCall = (name: string, overloads: readonly Overload[], operands: readonly Step[]): Step => {
   const isAmbiguous = overloads.length > 1;

@@ -17,7 +17,7 @@ class NamedFormat extends CelOpaque {
   readonly type = formatType;
   /** returns the errors of a string; none if it has the format */
   readonly check: (text: string) => readonly string[];
-  /** the length of the format's pattern, for costs */
+  /** the length of the format's regular expression, from which the CEL cost is computed */
   readonly patternLength: number;
   constructor(patternLength: number, check: (text: string) => readonly string[]) {
     super();

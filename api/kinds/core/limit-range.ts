@@ -9,7 +9,7 @@ import { mayOvercommit, validateContainerResourceName, validateResourceName } fr
 import { kind } from '../kind.ts';
 
 const types = new Set(['Pod', 'Container', 'PersistentVolumeClaim']);
-/** above this, the value in milli-units overflows an int64 */
+/** a quantity above this overflows an int64 when it is converted to milli-units */
 const milliMax = 9_223_372_036_854_775n;
 
 type List = 'max' | 'min' | 'default' | 'defaultRequest' | 'maxLimitRequestRatio';

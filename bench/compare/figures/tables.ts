@@ -4,7 +4,7 @@ type Line = readonly [label: string, file: Name, workload: string, figure: strin
 
 export interface Table {
   readonly peer?: string;
-  /** only the medians, without their spread and the commands */
+  /** if true, the table shows only the medians, and omits their ranges and the benchmark commands */
   readonly isBrief?: boolean;
   readonly rows: readonly Line[];
 }
@@ -34,7 +34,7 @@ const store = (file: Name): Table => ({
   ],
 });
 
-/** The tables of the pages, keyed by the NAME in `<!-- figures: NAME -->`. */
+/** The benchmark tables in the docs, keyed by the NAME in `<!-- figures: NAME -->`. */
 export const tables: Readonly<Record<string, Table>> = {
   store: store('store'),
   'store on Node.js 20': store('store-node-20'),

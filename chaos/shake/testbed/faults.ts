@@ -24,7 +24,7 @@ type Send = () => Promise<{ readonly answer: Answer; readonly hasChanged: boolea
 const storeTimeout = failure(500, '', 'etcdserver: request timed out');
 const tooMany = failure(429, 'TooManyRequests', 'Too many requests, please try again later.', { 'retry-after': '1' });
 
-/** Injects the faults of a run. Each begins once the previous one has ended and the state matches the reference. */
+/** Injects a run's faults. Each begins once the previous one has ended and the state matches the fault-free run. */
 export class Injector {
   readonly injected: number[] = [];
   readonly #faults: readonly Fault[];
@@ -52,7 +52,7 @@ export class Injector {
     return this.#end !== undefined;
   }
 
-  /** True if the operator starts again only when the fault ends. */
+  /** True if the current fault keeps the operator stopped until the fault ends. */
   get keepsDown(): boolean {
     return this.isLasting && ['down', 'crash'].includes(this.#fault!.type);
   }
@@ -130,7 +130,7 @@ export class Injector {
         this.#begin();
         return storeTimeout;
       }
-      // keep the operator down for now: in a real cluster, controllers act on the write before a kubelet restarts it
+      // keep the operator down for now: in a real cluster, controllers react to the write before the operator restarts
       await this.#takeDown();
       return undefined;
     }

@@ -10,8 +10,8 @@ import type { NamedObjects } from './name-route.ts';
 const idleMs = 120_000;
 
 /**
- * The Services and Ingresses of the cluster.
- * It watches them from the first request until some minutes after the last one.
+ * A cache of the cluster's Services and Ingresses. Its watches start with the first request, and stop two minutes after
+ * the last one.
  */
 export class RecentObjects {
   readonly #client: KubeClient;
@@ -39,7 +39,7 @@ export class RecentObjects {
     return { services: known.services.lister.list(), ingresses: known.ingresses.lister.list() };
   }
 
-  /** Reads the current objects, because the informers may lag behind. */
+  /** Reads the objects directly from the API server, because the informers may lag behind. */
   async latest(signal: AbortSignal): Promise<NamedObjects> {
     const [found, rules] = await Promise.all([
       this.#client.resource(services).list({ signal }),

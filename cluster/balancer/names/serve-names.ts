@@ -26,7 +26,7 @@ const attemptsMax = 3;
 
 export interface NamesOptions {
   readonly client: KubeClient;
-  /** the port's number, for links */
+  /** the port that this server listens on, for the links on its pages */
   readonly port: number;
   readonly dial: DialService;
   readonly nodes: () => readonly ClusterNode[];

@@ -32,7 +32,7 @@ export function aliasText({ metadata, spec }: Service): string | undefined {
   return `Service ${keyOf({ metadata })} is an alias for ${spec.externalName}, which is outside of the cluster`;
 }
 
-/** Returns undefined if a ready pod can answer. `slices` belong to the Service. */
+/** Returns why a Service cannot answer; undefined if it has a ready real pod. `slices` are its EndpointSlices. */
 export function unavailableReasonOf(
   service: Service,
   slices: readonly EndpointSlice[],

@@ -13,7 +13,7 @@ import type { ControlLoopTask, ThreadMessage } from './task.ts';
  */
 const builtThread = (): string => join(dirname(ownProgram().file), '..', 'bin', 'run-bundle.cjs');
 
-/** V8 would let the young generation grow to 48 MB, of which control loops need little. */
+/** By default, V8 lets the young generation grow to 48 MB. Control loops need much less. */
 const resourceLimits = { maxYoungGenerationSizeMb: 12 };
 
 export interface ThreadOptions {
@@ -23,7 +23,7 @@ export interface ThreadOptions {
    */
   readonly graceMs: number;
   readonly log: Log;
-  /** requests the thread's metrics */
+  /** collects metrics from the thread */
   readonly monitor?: LoopMonitor;
   /** the thread's program; by default the controllers and the scheduler */
   readonly file?: string;
@@ -31,7 +31,7 @@ export interface ThreadOptions {
 
 /**
  * Runs a control loop until `signal` aborts. The loop has its own thread, so that it never delays this process' Raft
- * heartbeats and API responses. Resolves when the thread has ended, and rejects if it ends by itself.
+ * heartbeats and API responses. Resolves when the thread has ended, and rejects if it ends before the abort.
  */
 export async function leadInThread(task: ControlLoopTask, signal: AbortSignal, options: ThreadOptions): Promise<void> {
   const { graceMs, log, file = builtThread() } = options;

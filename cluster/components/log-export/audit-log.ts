@@ -8,8 +8,8 @@ import { logFileOf } from '../../processes/processes.ts';
 import { auditLogOf } from './log-names.ts';
 
 /**
- * Records writes, and gets and lists of Secrets. Leaves out Leases, Events, node and pod status, and the authentication
- * and authorization APIs.
+ * Records writes of any resource, and gets and lists only of Secrets. Leaves out Leases, Events, node and pod status,
+ * and the authentication and authorization APIs.
  */
 const defaultPolicy = {
   apiVersion: 'audit.k8s.io/v1',
@@ -34,7 +34,7 @@ const defaultPolicy = {
 
 const batches = { bufferMax: 10_000, batchMax: 400, waitMs: 1000, perSecond: 0, burst: 0 };
 
-/** Returns the audit log of a replica, for the export. Throws a UserError if the policy cannot be read. */
+/** Returns options that write a replica's audit log to a file for OTLP export. Throws a UserError for a bad policy. */
 export function auditToFile(layout: Layout, replica: string, log: Log): NonNullable<ApiServerOptions['audit']> {
   const { auditPolicy } = layout.config.otlp;
   const policy =

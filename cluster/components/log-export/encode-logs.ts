@@ -53,7 +53,7 @@ export function encodeLogs(groups: readonly LogGroup[], encoding: Encoding, nowM
     scopeLogs: [{ scope: { name: scope, version }, logRecords: records.map((each) => recordOf(each, observedNs)) }],
   }));
   if (encoding === 'protobuf') return request.encode({ resourceLogs });
-  // JSON has 64-bit integers as strings
+  // OTLP's JSON encodes 64-bit integers as strings
   const text = JSON.stringify({ resourceLogs }, (_, value: unknown) =>
     typeof value === 'bigint' ? String(value) : value,
   );

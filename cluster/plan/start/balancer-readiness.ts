@@ -12,7 +12,7 @@ const accepts = (port: number): Promise<boolean> =>
   });
 
 /**
- * Returns why clients cannot connect to the balancer with this pid. Undefined if they can, even without an API server.
+ * Returns why clients cannot connect to the balancer with this pid; undefined if they can. No API server is needed.
  */
 export async function balancerReadiness(port: number, pid: number | undefined): Promise<string | undefined> {
   if (!(await accepts(port))) return `port ${port} takes no connections`;

@@ -31,7 +31,7 @@ const placeOf = (layout: Layout, name: string): ReplicaPlace => everyPlace(layou
 const peerUrlsOf = (layout: Layout, names: readonly string[]): string[] =>
   everyPlace(layout).flatMap(({ name, peerUrl }) => (names.includes(name) ? peerUrl : []));
 
-/** Marks replicas as new. Comes before `save`, so that no start mistakes them for members with data. */
+/** Marks replicas as new. Runs before `save`, so that a later start does not mistake them for members with data. */
 export const reserve: StepKind<{ replicas: readonly string[] }> = {
   text: ({ replicas }) => `record that these replicas are new: ${list(replicas)}`,
   perform: ({ replicas }, { layout }) => replicas.forEach((name) => setReplicaRole(layout, name, 'joins')),
@@ -70,7 +70,7 @@ export const addLearner: StepKind<{ replica: string }> = {
         `${replica} is a member, but its data is gone. Replace it with \`kuorum replace ${replica}\``,
       );
     }
-    // with this role, the replica joins, and a later `up` can resume this step
+    // this role makes the replica join the existing cluster when it starts, and lets a later `up` resume this step
     setReplicaRole(layout, replica, 'joins');
     if (known === undefined && hasLog(place)) {
       // the replica has a log but no member, so its member was removed during an earlier join
@@ -106,7 +106,7 @@ async function recordHealing({ layout, client, options, say }: Run, name: string
 
 /**
  * Promotes learners when all have caught up, so that the store has an even number of voters only for a moment.
- * On several machines, a newcomer stays a learner until a link process chooses it as a voter (`isChosen`).
+ * In a multi-machine cluster, a newcomer stays a learner until a link process chooses it as a voter (`isChosen`).
  */
 export const promote: StepKind<{ replicas: readonly string[]; isChosen?: true }> = {
   changesMembers: true,
@@ -185,7 +185,7 @@ export const remove: StepKind<Removal> = {
       options.detail?.(`member ${hexId(member.ID)} removed`);
     }
     if (data === 'elsewhere') return;
-    // stopping also clears the damage record, so move the damaged data aside first
+    // move the damaged data aside before stopping the replica, because stopping clears the record of the damage
     const kept = damage === undefined ? undefined : (keepDamagedData(layout, place) ?? null);
     noteHealing(
       layout,

@@ -1,6 +1,6 @@
 /**
- * A command in the model.
- * It gets its steps from the real planner, and yields wherever a fault or another command can interleave.
+ * A running `kuorum` command in the model. It gets its steps from the real planner, and yields wherever a fault or
+ * another command can interleave.
  */
 import { UserError } from '../../../base/user-error.ts';
 import { otherMachines, ownMachine, withOnlyOwnReplicas } from '../../state/config/machine-table.ts';

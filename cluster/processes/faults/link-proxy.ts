@@ -4,7 +4,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 /**
  * How a link behaves.
  * - pass: forwards all data
- * - drop: takes no data and closes nothing, like a pulled cable. Data in flight arrives once the mode is `pass` again
+ * - drop: passes no data but closes nothing, like a pulled cable. Data in flight arrives once the mode is `pass`
  * - delay: each byte arrives `delayMs` later, in both directions
  * - reset: resets all connections, including new ones
  */
@@ -91,8 +91,8 @@ interface Connection {
 }
 
 /**
- * The link from one replica to another.
- * A member opens the connections on which it sends, so each direction has its own link.
+ * A TCP proxy for the link from one replica to another. Each direction has its own link, because a member sends only on
+ * connections that it has opened itself.
  */
 export class LinkProxy {
   readonly #server: Server;

@@ -1,5 +1,5 @@
 /**
- * Causes and fixes for the problems that a trial node has found. Kuorum never changes the machine itself. The advice
+ * Causes and fixes for the problems found by a trial run of a node. Kuorum never changes the machine itself. The advice
  * avoids removing software or weakening security wherever there is another way.
  */
 import { existsSync, readFileSync } from 'node:fs';
@@ -43,7 +43,7 @@ const install = (packages: readonly string[], { exists, isRoot }: MachineFacts):
 
 const hasCgroupV2 = ({ exists }: MachineFacts): boolean => exists('/sys/fs/cgroup/cgroup.controllers');
 
-/** The programs without which no node starts, with Debian's packages. */
+/** The programs that every node needs, each with the Debian package that provides it. */
 const needed = { ip: 'iproute2', unshare: 'util-linux', nsenter: 'util-linux', mount: 'mount', tar: 'tar' };
 
 /** Reports the missing programs that must be installed before a trial can run. */
@@ -88,8 +88,8 @@ export function namespacesAdvice(machine: MachineFacts): string {
 }
 
 /**
- * Returns the fix if no container runs. It never advises installing runc if one is already installed, because that one
- * may be Docker's.
+ * Returns advice for a machine that cannot run any container. It never advises installing runc over an existing runc,
+ * which may be Docker's.
  */
 export function containerAdvice(machine: MachineFacts): string {
   const other = ['crun', 'runc'].find((name) => !machine.has(name));
@@ -157,6 +157,6 @@ function terminalLack(_: TrialReport, machine: MachineFacts): MissingFeature[] {
   return machine.has('script') ? [] : [{ what, next: install(['bsdutils'], machine) }];
 }
 
-/** Returns the features that real containers lack on a machine that can run them. */
+/** For a machine that can run real containers, returns the container features that do not work there. */
 export const missingFeaturesOf = (report: TrialReport, machine: MachineFacts): MissingFeature[] =>
   [limitsLack, usersLack, rulesLack, terminalLack].flatMap((find) => find(report, machine));

@@ -22,7 +22,7 @@ function isIn(cidrs: readonly string[]): (cidr: string) => boolean {
   };
 }
 
-/** the only key of the queue, because one call compares all routes */
+/** the work queue's only key, because each reconcile handles all routes */
 const all = 'routes';
 
 /** Keeps one route for each pod CIDR of each node. */

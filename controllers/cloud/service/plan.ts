@@ -18,8 +18,8 @@ export const balancerInput = ({ spec, metadata }: Service): string =>
 
 /**
  * Nodes that may get a Service's traffic.
- * With `externalTrafficPolicy: Local`, this includes nodes that are not ready, because each node reports its own
- * health.
+ * With `externalTrafficPolicy: Local`, this includes nodes that are not ready, because the load balancer checks each
+ * node's health itself.
  */
 export const nodesFor = ({ spec }: Service, nodes: readonly Node[]): Node[] =>
   nodes.filter(

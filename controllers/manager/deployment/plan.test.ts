@@ -95,7 +95,7 @@ void t.test('planOldSets removes broken pods first and keeps the minimum availab
       [set('a', 10)],
       {},
     ],
-    ['one old pod less per available new pod', deployment(10, 2, 0), set('z', 2), [set('a', 10)], { a: 8 }],
+    ['each available new pod replaces an old one', deployment(10, 2, 0), set('z', 2), [set('a', 10)], { a: 8 }],
     ['a broken new version stops the rollout', deployment(10, 3, 2), set('z', 5, { available: 0 }), [set('a', 8)], {}],
     [
       'broken old pods first, then the oldest',

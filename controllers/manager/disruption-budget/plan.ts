@@ -7,7 +7,7 @@ import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
 import { isPodReady } from '../pod-state.ts';
 import type { OwnerScale } from './owner-scales.ts';
 
-/** A granted eviction expires after this time, unless we see the pod's deletion earlier. */
+/** A pod in `disruptedPods` that is not deleted within this time is removed from that list. */
 const evictionMs = 2 * 60_000;
 const disruptionAllowed = 'DisruptionAllowed';
 
@@ -80,7 +80,7 @@ function expectationOf({ budget, pods, scales }: BudgetView) {
     const desired = Number(minAvailable ?? 0);
     return { expected: minAvailable === undefined ? 0 : pods.length, desired, unmanaged: [] };
   }
-  // two ReplicaSets of a Deployment share its scale
+  // deduplicate by uid, because all ReplicaSets of a Deployment report the Deployment's replica count
   const replicas = new Map([...scales.values()].map((scale) => [scale.uid, scale.replicas]));
   const expected = [...replicas.values()].reduce((sum, count) => sum + count, 0);
   const share = resolveIntOrPercent(maxUnavailable ?? minAvailable ?? 0, expected, true);

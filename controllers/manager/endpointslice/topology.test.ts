@@ -23,7 +23,7 @@ void t.test('zoneSharesOf counts the CPUs of ready workers', (t) => {
   t.end();
 });
 
-void t.test('spreadOver gives each zone its share of the endpoints, and moves as few as possible', (t) => {
+void t.test('spreadOver gives each zone its share of endpoints, with as few cross-zone hints as possible', (t) => {
   t.equal(spread({ a: 0.5, b: 0.5 }, 'ab'), 'ab');
   t.equal(spread({ a: 0.5, b: 0.5 }, 'aaab'), 'aabb');
   t.equal(spread({ a: 0.25, b: 0.75 }, 'aaabbbbb'), 'aabbbbbb');

@@ -5,7 +5,7 @@ import { groupPath } from '../../../client/resources.ts';
 import type { KubeClient, ResourceRef } from '../../../client/types.ts';
 
 const keptMs = 60_000;
-/** An unknown kind may be new, so a discovery result without it is cached for less than `keptMs`. */
+/** A cached discovery result that lacks the wanted kind expires after this time, because the kind may be new. */
 const missingKeptMs = 5_000;
 /** The cache needs a limit, because users' autoscalers can name any API group. */
 const groupsMax = 1_000;

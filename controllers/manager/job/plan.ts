@@ -23,7 +23,7 @@ const podsPerSyncMax = 500;
 
 /**
  * How and why a Job ends.
- * The verdict is first saved as an interim condition, because the pods from which it was derived get deleted.
+ * The verdict is derived from pods, so it is saved as an interim condition before they are deleted.
  */
 export interface Verdict {
   readonly outcome: 'Complete' | 'Failed';

@@ -71,7 +71,7 @@ void t.test('a node’s conditions become Unknown after a grace period without a
   test.end();
 });
 
-void t.test('planEvictions allows evictions on one more node at a time, and none if all nodes are down', (test) => {
+void t.test('planEvictions starts evictions node by node, and allows none if all nodes are down', (test) => {
   const names = (nodes: Node[], secondsLater = 0): string[] => {
     const input = { nodes, budgets: new Map(), allowed: new Set<string>(), nowMs: 0, rate: 0.1 };
     const { mayEvict, budgets } = planEvictions(input);
@@ -120,7 +120,7 @@ void t.test('planEvictions allows evictions on one more node at a time, and none
   test.end();
 });
 
-void t.test('evictionTimeMs uses the shortest toleration, counted from the taint or the pod’s arrival', (test) => {
+void t.test('evictionTimeMs uses the first matching toleration, from the taint or the pod’s arrival', (test) => {
   const taint: Taint = { key: 'k', value: 'v', effect: 'NoExecute', timeAdded: '2026-01-01T00:00:00Z' };
   const addedMs = Date.parse('2026-01-01T00:00:00Z');
   const cases: [string, object, boolean][] = [

@@ -53,7 +53,7 @@ function violates(amount: Quantity, { requestPolicy: policy }: DeviceCapacity): 
 }
 
 /**
- * Returns the capacity that a request consumes on the device; undefined if it does not fit next to the `used` amounts.
+ * Returns the capacity that a request consumes on the device; undefined if too little is left after the `used` amounts.
  */
 export function capacityFor(
   request: CapacityRequirements | undefined,

@@ -5,7 +5,7 @@ export interface Cause {
   /** causes with the same id, on objects with the same top owner, are reported as one problem */
   readonly id: string;
   /**
-   * `good` is a note: a state that is probably intended, or a setting that looks wrong but causes no visible failure
+   * `good` marks a note: a state that is probably intended, or a suspicious setting that causes no visible failure
    */
   readonly level: Level;
   /** the text printed after the object's name, such as `cannot start: its image does not exist` */
@@ -23,18 +23,18 @@ export interface Cause {
   readonly explainsState?: boolean;
   /** true if a mistake found in the container's log must not change the advice */
   readonly isAdviceFinal?: boolean;
-  /** the last part of the advice. It stays when a mistake found in the log or the settings replaces the rest */
+  /** the end of the advice. It is kept when the advice for a mistake in the log or the settings replaces the rest */
   readonly lastAdvice?: string;
   /** RFC 3339; when the problem began, if the object's conditions do not show that */
   readonly since?: string;
-  /** true for an unscheduled pod, where each node's rejection reason gives more detail */
+  /** true for an unscheduled pod; the reason why each node rejects it then gives more detail */
   readonly wantsNode?: boolean;
   /**
    * Marks the cause as a symptom. The object is then reported under the problem of an object that it owns, or of an
    * object with one of these uids. With `[]`, only the objects that it owns count.
    */
   readonly follows?: readonly string[];
-  /** the uid of another object that fails for the same reason, and joins this problem */
+  /** the uid of another object that fails for the same reason, and is reported under this problem */
   readonly explains?: string;
 }
 
@@ -60,7 +60,7 @@ const guessMark = 'A guess: ';
 
 export const isGuess = (advice: string): boolean => advice.startsWith(guessMark);
 
-/** Marks advice that the objects, events and logs suggest, but do not prove. */
+/** Marks advice as a guess: the objects, events and logs suggest it, but do not prove it. */
 export const guess = (advice: string): string =>
   isGuess(advice) ? advice : guessMark + advice.replace(/^[A-Z](?=[a-z ])/, (letter) => letter.toLowerCase());
 
@@ -93,7 +93,7 @@ export const lastEvent = (events: readonly EventNote[], ...reasons: readonly str
   events.findLast(({ reason }) => reasons.includes(reason));
 
 /**
- * A pattern in a message, its description, and the advice. The description and the advice may use the pattern's groups:
+ * A pattern to find in a message, with the description and advice for a match. Both may refer to capture groups, as in
  * `$1`.
  */
 export type Rule = readonly [pattern: RegExp, what: string, advice: string, field?: string];

@@ -11,7 +11,7 @@ import type { ClusterView } from './cluster-view.ts';
 import { refusalCause, templateCause } from './workload-causes.ts';
 
 const suspended = note('is suspended', 'It starts no pods.', 'Set spec.suspend to false.', { field: 'spec.suspend' });
-const repeatAdvice = 'Delete the Job and create it again to repeat it.';
+const repeatAdvice = 'To run the Job again, delete it and create it again.';
 
 /** True for a failed Job, or a failed pod of a Job, if a later attempt has succeeded. */
 export function isSuperseded(object: AnyObject, cluster: ClusterView): boolean {

@@ -5,7 +5,7 @@ import type { Cause } from './cause.ts';
 import { firstCause } from './cluster-view.ts';
 import { containersIn } from './spec-references.ts';
 
-/** A smaller memory or storage size is almost certainly a mistake. */
+/** A memory or storage size below this is almost certainly a mistake. */
 const bytesMin = 1_000_000n;
 
 /** Returns a cause if a size is so small that its unit must be wrong. `title` is a phrase such as `memory limit`. */

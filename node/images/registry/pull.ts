@@ -35,7 +35,7 @@ async function manifestFor(
 }
 
 export interface RegistryImage extends ImageContent {
-  /** the sizes of the compressed layers, the lowest first */
+  /** the sizes of the compressed layers, starting with the base layer */
   readonly layerBytes: readonly number[];
 }
 
@@ -63,7 +63,7 @@ export async function unchangedImage(
   return { label, names: namesOf(reference, digest), config, openLayer };
 }
 
-/** Returns an image of a registry. It downloads layers into `folder` when the store needs them. */
+/** Fetches an image's manifest and config. A layer is downloaded into `folder` only when the image store opens it. */
 export async function imageOf(
   client: RegistryClient,
   reference: ImageReference,
@@ -101,7 +101,7 @@ export async function imageOf(
   };
 }
 
-/** Returns the endpoints for an image, with the user's own logins if the pull has no credentials. */
+/** Returns the endpoints to try for an image. Those without credentials from the pull get the user's saved login. */
 export async function endpointsFor(
   reference: ImageReference,
   folders: readonly string[],

@@ -21,7 +21,7 @@ async function registryWithImage(t: Test, tls?: Parameters<typeof startRegistry>
 }
 const storeIn = (t: Test): Promise<ImageStore> => ImageStore.open(t.testdir(), { hostsFolders: [] });
 
-void t.test('the pull of a stored image sends only HEAD, and succeeds even if the registry refuses HEAD', async (t) => {
+void t.test('pulling a stored image needs only HEAD, but also works if the registry refuses HEAD', async (t) => {
   const registry = await registryWithImage(t);
   const store = await storeIn(t);
   const name = `${registry.host}/app`;

@@ -22,7 +22,7 @@ export function hostnameOf({ metadata, spec }: Pod): string {
 
 const fqdnBytesMax = 64;
 
-/** The pod's host name for the kernel. Throws if the full domain name is wanted and too long. */
+/** Returns the hostname to set in the pod's UTS namespace. With `setHostnameAsFQDN`, throws if the FQDN is too long. */
 function kernelHostname(pod: Pod, clusterDomain: string): string {
   const { metadata, spec } = pod;
   const name = hostnameOf(pod);

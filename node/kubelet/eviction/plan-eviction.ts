@@ -17,7 +17,7 @@ export const noEviction: EvictionState = { since: new Map(), seen: new Map() };
 
 export interface EvictionStep {
   readonly state: EvictionState;
-  /** the node's conditions, which last for a while so that they do not flap */
+  /** the node's pressure conditions. Each stays set for `transitionMs` after the pressure ends, to avoid flapping */
   readonly pressures: ReadonlySet<PressureType>;
   /** the threshold for which to reclaim resources now: memory first, and hard ones before soft ones */
   readonly reclaim: Threshold | undefined;

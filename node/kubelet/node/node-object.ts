@@ -13,7 +13,7 @@ import type { NodeInput } from './node-input.ts';
 
 export const kubeletVersion = 'v1.37.0+kuorum';
 
-/** Returns the fields of a node's `spec` for its pods' addresses. */
+/** Returns `podCIDR` and `podCIDRs` for a node's `spec`. */
 export const cidrsOf = (podCidr = ''): Pick<NodeSpec, 'podCIDR' | 'podCIDRs'> => {
   const podCIDRs = familyItems(podCidr);
   return podCIDRs.length === 0 ? {} : { podCIDR: podCIDRs[0], podCIDRs };
@@ -125,14 +125,14 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
 
 /**
  * Returns a strategic merge patch. Addresses merge by type, so a list with two of one type must be replaced as a whole.
- * If the addresses equal those in `before`, the patch omits them, so that it cannot remove one that a cloud provider
- * has just added.
+ * That could remove an address that a cloud provider has just added, so the patch omits such a list if it is the same
+ * as in `before`.
  */
 export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): object {
   // null removes an extended resource that has left the capacity
   const removed = Object.fromEntries(extendedIn(before.allocatable).map(([name]) => [name, null]));
   const status = { ...wanted, ...(wanted.allocatable && { allocatable: { ...removed, ...wanted.allocatable } }) };
-  // `nodeStatus` copies other components' conditions from `before`, which may be outdated
+  // omit other components' conditions: `nodeStatus` copied them from `before`, so they may be outdated
   status.conditions &&= status.conditions.filter((condition) => !before.conditions?.includes(condition));
   const { addresses = [], ...others } = status;
   const isSingle = new Set(addresses.map(({ type }) => type)).size === addresses.length;
@@ -141,7 +141,7 @@ export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): ob
   return { status: { ...others, addresses: [...addresses, { $patch: 'replace' }] } };
 }
 
-/** Returns the labels that describe the node. They replace the user's labels with the same names. */
+/** Returns the labels that describe the node. They override user-defined labels with the same keys. */
 export const nodeLabels = ({ name, labels, machine }: NodeInput): Record<string, string> => ({
   ...labels,
   'kubernetes.io/hostname': name,

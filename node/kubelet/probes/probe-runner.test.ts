@@ -138,7 +138,7 @@ void t.test('an HTTP probe accepts the irregular responses that Go’s client ac
   t.strictSame(asked.trim().split('\r\n').slice(1).sort(), headers);
 });
 
-void t.test('an HTTP probe needs a complete response, and a hook does not', async (t) => {
+void t.test('an HTTP probe fails on an incomplete response, but a lifecycle hook does not', async (t) => {
   const head = 'HTTP/1.1 200 OK\r\n';
   const cases: [name: string, answer: string, ends: boolean, output: RegExp][] = [
     [

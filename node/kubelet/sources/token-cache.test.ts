@@ -70,7 +70,7 @@ void t.test('token renewal follows the lifetime that the server granted, not the
   }
 });
 
-void t.test('while the API is down, reads return the cached object until its pod is deleted', async (t) => {
+void t.test('while the API is down, reads return the cached object for as long as a pod uses it', async (t) => {
   const random = seededRandom(1);
   const envFrom = [{ secretRef: { name: 'a' } }, { configMapRef: { name: 'a' } }];
   const pod = { metadata: { namespace: 'ns' }, spec: { runtimeClassName: 'a', containers: [{ name: 'c', envFrom }] } };

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { podIpsOf } from './pod-ips.ts';
 
-void t.test("a pod on the host's network has its node's addresses, but a simulated one avoids loopback", (t) => {
+void t.test("a hostNetwork pod gets its node's IPs, unless it is simulated and they are loopback IPs", (t) => {
   const pod = { spec: { hostNetwork: true, containers: [] } };
   const simulated = { network: { ip: '10.244.1.1', additionalIps: [{ ip: 'fd00::1' }] } };
   const real = { network: { ip: '', additionalIps: [] } };

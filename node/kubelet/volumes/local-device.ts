@@ -5,7 +5,7 @@ import { isMounted } from './memory-volume.ts';
 
 const run = promisify(execFile);
 
-/** Returns the type of the device's content, including a partition table, or '' for an empty device. */
+/** Returns the type of the device's file system or partition table, or '' for an empty device. */
 const contentOf = async (device: string): Promise<string> => {
   const { stdout } = await run('blkid', ['-p', '-s', 'TYPE', '-s', 'PTTYPE', '-o', 'value', device]).catch(
     (error: { code?: unknown; stdout?: string }) => {
@@ -16,7 +16,7 @@ const contentOf = async (device: string): Promise<string> => {
   return stdout.trim();
 };
 
-/** Mounts a device's file system for a pod, and creates one on an empty device. */
+/** Mounts a device for a pod. Formats the device first if it is empty. */
 export async function mountDevice(
   device: string,
   folder: string,

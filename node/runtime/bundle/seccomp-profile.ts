@@ -76,14 +76,14 @@ const algFamily = 38;
 const vsockFamily = 40;
 /**
  * All socket families except AF_ALG and AF_VSOCK.
- * They are ranges, because runc joins several conditions on one argument with "or".
+ * Two "not equal" conditions would not work, because runc joins conditions on the same argument with "or".
  */
 const socketFamilies = [
   { op: 'SCMP_CMP_LT', value: algFamily },
   { op: 'SCMP_CMP_EQ', value: algFamily + 1 },
   { op: 'SCMP_CMP_GT', value: vsockFamily },
 ];
-/** arguments of personality(2): PER_LINUX and PER_LINUX32, each also with UNAME26; the last one only queries */
+/** arguments of personality(2): PER_LINUX and PER_LINUX32, each also with UNAME26; 0xffffffff changes nothing */
 const personalities = [0, 0x8, 0x20000, 0x20008, 0xffffffff];
 /** the flags of clone(2) that make namespaces */
 const namespaceFlags = 0x7e020000;

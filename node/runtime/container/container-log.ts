@@ -12,7 +12,7 @@ const newline = 10;
 
 /**
  * Splits the output of one stream into entries in CRI's log format: `<time> <stream> F|P <text>`.
- * P: the line continues.
+ * F marks a full line, and P a partial one.
  */
 class LogEntries {
   readonly #stream: OutputName;
@@ -40,7 +40,7 @@ class LogEntries {
     }
   }
 
-  /** Ends the log, and returns the last incomplete line. */
+  /** Returns an entry for the remaining output that has no final newline, if there is any. */
   end(time: string): Buffer[] {
     const rest = this.#rest;
     this.#rest = Buffer.alloc(0);

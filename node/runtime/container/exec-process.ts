@@ -79,12 +79,12 @@ export class ExecProcess {
   }
 
   /**
-   * Kills the process, or the launching command if the process has no pid yet, and waits for that command to exit. Does
-   * not wait for output that the process' children still hold open.
+   * Kills the process, or the runtime's `exec` command if the process has no pid yet, and waits for that command to
+   * exit. Does not wait for output that the process' children still hold open.
    */
   async kill(): Promise<void> {
     const pid = Number(await readFile(join(this.#folder, `${this.#name}.pid`), 'utf8').catch(() => 0));
-    // use the pid only while the launching command runs. After that, another process may have reused it
+    // use the pid only while the runtime's `exec` command runs. After that, another process may have reused it
     const isKilled = pid > 0 && this.#child.exitCode === null && killIfThere(pid);
     if (!isKilled) this.#child.kill('SIGKILL');
     await this.exitCode.catch(() => {});

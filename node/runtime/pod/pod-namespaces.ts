@@ -17,12 +17,12 @@ const namespaceFileSystem = 0x6e736673;
 const ofNetwork = /^net\./;
 const ofIpc = /^(kernel\.(shm(all|max|mni|_rmid_forced)|msg(max|mnb|mni)|sem)|fs\.mqueue\..+)$/;
 
-/** Throws if a sysctl would also change the machine. */
+/** Throws if a sysctl would affect the host, and not only the pod. */
 export function checkSysctls(names: readonly string[], own: readonly PodNamespace[]): void {
   for (const name of names) {
     if (!/^[\w./-]+$/.test(name) || /[./]{2}/.test(name)) throw new Error(`invalid sysctl "${name}"`);
     const namespace = ofNetwork.test(name) ? 'network' : ofIpc.test(name) ? 'ipc' : undefined;
-    if (namespace === undefined) throw new Error(`sysctl "${name}" is not separate for each pod`);
+    if (namespace === undefined) throw new Error(`sysctl "${name}" is not namespaced, so a pod cannot set it`);
     if (!own.includes(namespace)) throw new Error(`sysctl "${name}" is not allowed with the host's ${namespace}`);
   }
 }
@@ -53,7 +53,7 @@ export interface NamespaceSettings {
   readonly ids?: PodIds;
 }
 
-/** Makes namespaces that live without a process, each held by a file in `folder`. */
+/** Creates namespaces that persist without a process, because each is bind-mounted on a file in `folder`. */
 export async function makeNamespaces(folder: string, settings: NamespaceSettings): Promise<void> {
   const { own, sysctls, ids } = settings;
   checkSysctls(Object.keys(sysctls), own);

@@ -194,7 +194,7 @@ void t.test('hasNamespaces is true only while all the namespaces exist', { skip 
 
 void t.test('sysctls that would have an effect outside the pod are refused', (t) => {
   checkSysctls(['net.core.somaxconn', 'kernel.sem', 'fs.mqueue.msg_max'], ['network', 'ipc']);
-  t.throws(() => checkSysctls(['kernel.hostname'], ['network']), { message: /not separate for each pod/ });
+  t.throws(() => checkSysctls(['kernel.hostname'], ['network']), { message: /is not namespaced/ });
   t.throws(() => checkSysctls(['net.core.somaxconn'], ['ipc']), { message: /not allowed with the host's network/ });
   t.throws(() => checkSysctls(['net./../../x'], ['network']), { message: /invalid sysctl/ });
   t.throws(() => checkSysctls(['net...kernel.panic'], ['network']), { message: /invalid sysctl/ });

@@ -70,8 +70,8 @@ export class Persister {
   }
 
   /**
-   * Restores the state machine from a received snapshot. The snapshot file and the log's mark are already durable, so
-   * after a crash the next start repeats the restore.
+   * Restores the state machine from a received snapshot. The snapshot file and its record in the WAL are already
+   * durable, so after a crash the next start repeats the restore.
    */
   async #restore(meta: SnapshotMeta, before: Promise<void> | undefined, done: () => void): Promise<void> {
     const { parts, applier, cutter, enter } = this.#host;

@@ -2,7 +2,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import type { Message } from '../../core/types.ts';
 
-/** A heartbeat without a response after this time is lost. */
+/** A heartbeat that gets no response within this time counts as lost. */
 const answerMsMax = 10_000;
 
 /** Counts the Raft messages between this member and one peer, for metrics. */

@@ -68,8 +68,8 @@ class Merge {
 }
 
 /**
- * Visits the entries of a database in order, by merging its tables. The keys of each list of files ascend. This is
- * several times as fast as LevelDB's iterator, which allocates two buffers for each entry.
+ * Visits the entries of a database in order, by merging its tables. Within each list, the files must be in key order.
+ * This is several times as fast as LevelDB's iterator, which allocates two buffers for each entry.
  */
 export async function mergeTables(lists: readonly (readonly string[])[], visit: VisitEntry): Promise<void> {
   const merge = new Merge(lists.map((files) => new Run(files)));

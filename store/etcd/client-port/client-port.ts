@@ -12,9 +12,9 @@ import type { MemberContext } from '../driver/member-context.ts';
 const grpcOverheadBytes = 512 * 1024;
 
 export interface PortPlatform {
-  /** the client port */
+  /** starts the server for the client URLs */
   readonly serve: (options: GrpcServerOptions) => Promise<GrpcServer>;
-  /** for ports with plain HTTP only; default: `serve` */
+  /** starts a server for ports that serve no gRPC; default: `serve` */
   readonly serveHttp?: (options: GrpcServerOptions) => Promise<GrpcServer>;
 }
 
@@ -31,7 +31,7 @@ function withPort(url: string, port: number): string {
   return `${parsed.protocol}//${parsed.hostname}:${port}`;
 }
 
-/** Serves gRPC, the JSON gateway, health and metrics; plain HTTP may have ports of its own. */
+/** Serves gRPC, the JSON gateway, health and metrics; the non-gRPC endpoints may have separate ports. */
 export async function openClientPort(
   platform: PortPlatform,
   options: EtcdMemberOptions,

@@ -8,8 +8,8 @@ import type { Watcher, WatchOutlet } from './watch-hub.ts';
 
 const b = keyBytes;
 /**
- * The hub serves lagging watchers over several event loop turns.
- * On a busy machine, a timer could fire before they finish.
+ * Waits for several event loop turns, in which the hub serves lagging watchers. A fixed delay could be too short on a
+ * busy machine.
  */
 const turns = async (): Promise<void> => {
   for (let i = 0; i < 20; i++) await new Promise((resolve) => setImmediate(resolve));
@@ -107,7 +107,7 @@ void t.test('a watch from a future revision gets no older events (etcd 20221)', 
 });
 
 void t.test(
-  'a watcher with a compacted start revision is refused before it can get a wrong progress notification',
+  'a watch from a compacted revision is cancelled before its stream gets a progress notification',
   async (t) => {
     const { store, hub, recorder, outlet, put, watch } = make();
     put('a', 'a', 'a');
@@ -168,7 +168,7 @@ void t.test('progress comes after all events up to its revision (etcd 15220)', a
   t.strictSame(recorder.take(), ['progress 4']);
 });
 
-void t.test('thousands of watchers with the same gap share one read of the history', async (t) => {
+void t.test('thousands of watchers that lag equally share one read of the history', async (t) => {
   const { store, hub, recorder, put, watch } = make();
   put(...Array.from({ length: 3000 }, (_, i) => `k${i % 1000}`));
   let looks = 0;

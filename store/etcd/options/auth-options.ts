@@ -1,8 +1,8 @@
-/** etcd's flags of the same names. */
+/** The values of etcd's authentication flags. */
 export interface AuthOptions {
   /** --auth-token: `simple`, or `jwt,sign-method=…,pub-key=FILE,priv-key=FILE,ttl=10m`; '' accepts no tokens */
   readonly token?: string;
-  /** --auth-token-ttl, for simple tokens; default 300 s, also for 0 */
+  /** --auth-token-ttl, for simple tokens; 300 s if absent or 0 */
   readonly tokenTtlMs?: number;
   /** --bcrypt-cost, 4 to 31; default 10 */
   readonly bcryptCost?: number;

@@ -43,8 +43,7 @@ export interface EtcdMemberOptions {
    */
   readonly initialClusterState?: 'new' | 'existing' | 'vacant';
   /**
-   * the names in `initialCluster` that formed the cluster, and that determine its id; default all.
-   * The others join it
+   * the founding members in `initialCluster`, which determine the cluster id; default all. The others join later
    */
   readonly founders?: readonly string[];
   readonly initialClusterToken?: string;
@@ -73,7 +72,7 @@ export interface EtcdMemberOptions {
   readonly auth?: AuthOptions;
   /** the gRPC server of the client port: 'lean' (default) is our own */
   readonly grpcServer?: GrpcServerName;
-  /** without it, history stays until a client compacts */
+  /** if absent, history is kept until a client compacts it */
   readonly autoCompaction?: AutoCompaction | undefined;
   /**
    * the schedule on which members compare their data. With `initial`, a member also compares before it serves clients.
@@ -87,7 +86,7 @@ export interface EtcdMemberOptions {
   readonly slowApplyMs?: number;
   /** serves etcd's JSON gateway, POST /v3/…; default true */
   readonly enableGrpcGateway?: boolean;
-  /** URLs that serve plain HTTP in place of the client URLs, which then serve only gRPC; default none */
+  /** separate URLs for HTTP requests other than gRPC; if set, the client URLs serve only gRPC. Default none */
   readonly listenClientHttpUrls?: readonly string[];
   /** additional URLs for /metrics and health endpoints; default none */
   readonly listenMetricsUrls?: readonly string[];

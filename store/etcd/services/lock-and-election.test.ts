@@ -38,7 +38,7 @@ const campaign = (client: TestClient, value: string, lease = 0n): StartedCall<Ca
 const grant = async (client: TestClient, TTL: number): Promise<bigint> =>
   (await client.call<LeaseGrantResponse>('Lease/LeaseGrant', { TTL })).ID;
 
-/** the number of keys queued under the name, as seen by any member */
+/** Returns the number of keys under the name: one for the holder, and one for each waiter. */
 async function queueLength(client: TestClient, name: string): Promise<number> {
   const request = { key: bytes(`${name}/`), rangeEnd: bytes(`${name}0`), countOnly: true };
   return (await client.call<RangeResponse>('KV/Range', request)).count;

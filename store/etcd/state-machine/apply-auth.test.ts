@@ -38,7 +38,7 @@ async function open(backend = new MemoryBackend()) {
     initialMembers: new Map(),
   });
   let index = machine.state.appliedIndex;
-  /** 'done', or the error message for the client */
+  /** Applies a command as `user`. Returns 'done', or the error message for the client. */
   const apply = (command: LooseCommand, user = '', authRevision = machine.state.auth.revision): string => {
     const signed = user === '' ? command : { ...command, user, authRevision };
     const commands = [commandCodec.encode(signed)];
@@ -89,7 +89,7 @@ void t.test('revoking a permission also affects a command that is in flight', as
   await machine.stop();
 });
 
-void t.test('admin commands, compactions and alarms are checked for the root role when they are applied', async (t) => {
+void t.test('admin commands, compactions and alarms need the root role at the time they are applied', async (t) => {
   const opened = await open();
   const { machine, apply } = opened;
   populate(opened);

@@ -1,6 +1,6 @@
 /**
  * The commands in the log. An entry contains all commands of one turn of the event loop. It is
- * identified by its session (one run of one member) and its number there, so a repeated proposal is harmless.
+ * identified by its session (one run of one member) and its sequence number, so a repeated proposal is applied once.
  */
 import { etcdProto } from '../../../wire/proto/etcd.ts';
 import type {

@@ -1,10 +1,10 @@
 import type { MemberRecord } from '../options/member-record.ts';
 
-/** The owner of a data directory. */
+/** The member and cluster that a data directory belongs to. */
 export interface Identity {
   readonly memberId: string;
   readonly clusterId: string;
-  /** only in a restored cluster: the cluster id that the flags yield. `clusterId` is the id that the restore created */
+  /** only in a restored cluster: the cluster id computed from the flags. `clusterId` is the one from the restore */
   readonly restoredFor?: string;
   /**
    * only for a member that joined: the member list that it received.

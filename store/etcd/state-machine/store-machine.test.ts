@@ -83,10 +83,10 @@ void t.test('if a batch of entries fails midway, none of it is written, and the 
 });
 
 /**
- * An image may hold records that a compaction has not cleaned up yet.
+ * A snapshot may hold compacted records that the sender has not deleted yet.
  * If the receiver drops them only from memory, they reappear once all newer records of their key are gone.
  */
-void t.test('the pending clean-up of a restored image also happens on disk', async (t) => {
+void t.test('compacted records in a restored snapshot are also deleted from disk', async (t) => {
   class NotCleanedUp extends MemoryBackend {
     override write(ops: readonly WriteOp[]): Promise<void> {
       return super.write(ops.filter(({ value }) => value !== undefined));
@@ -128,7 +128,7 @@ void t.test('an entry that was proposed twice is applied once', async (t) => {
   await again.machine.stop();
 });
 
-void t.test('a session is written once for each batch', async (t) => {
+void t.test('a session’s record is written once per batch, not once per entry', async (t) => {
   class Counting extends MemoryBackend {
     sessions = 0;
     override write(ops: readonly WriteOp[]): Promise<void> {
@@ -148,7 +148,7 @@ void t.test('a session is written once for each batch', async (t) => {
 });
 
 void t.test(
-  'only the leader of the term may revoke expired leases, and only those that were not renewed (etcd PR 17425)',
+  'the revocation of an expired lease is ignored after a change of term or a renewal (etcd PR 17425)',
   async (t) => {
     const { machine, apply } = await open();
     apply(1, { leaseGrant: { ID: 7n, TTL: 60 } }, 3);
@@ -236,7 +236,7 @@ void t.test('a snapshot whose data is ahead of its index is refused, and the sto
   await again.machine.stop();
 });
 
-void t.test('an unread snapshot is released', async (t) => {
+void t.test('closing an unread snapshot releases the backend’s snapshot', async (t) => {
   const held = { count: 0 };
   class Counting extends MemoryBackend {
     override snapshot(): BackendSnapshot {

@@ -17,15 +17,15 @@ export interface VerifyReport {
   /** a human-readable description of the checked parts */
   readonly lines: readonly string[];
   readonly faults: readonly Fault[];
-  /** the owner of the data; undefined if the directory does not name one */
+  /** the member and cluster that the data belongs to; undefined if the directory does not record them */
   readonly identity: Identity | undefined;
   /**
    * the reason why the comparison of log and store was inconclusive; absent if it had a result, or was not attempted
    */
   readonly notCompared?: string;
-  /** the member knows that it was removed from its cluster */
+  /** true if the store records that this member was removed from its cluster */
   readonly removed?: boolean;
-  /** the store after the whole log; undefined if it is missing or unreadable */
+  /** the store's state after replaying the whole log; undefined if the store is missing or unreadable */
   readonly state: StoreState | undefined;
 }
 
@@ -126,7 +126,7 @@ async function verifyKind(directory: string, kind: DirectoryKind): Promise<Verif
 
 /**
  * Reads a member's whole data directory, or just its log or store. It checks all checksums and compares the parts with
- * each other, without changing anything. Rejects if a process has it open, or if a newer program wrote it.
+ * each other, without changing anything. Rejects if a process has the directory open, or if a newer Kuorum wrote it.
  */
 export async function verifyDirectory(directory: string, kind: DirectoryKind): Promise<VerifyReport> {
   const member = kind === 'member' ? directory : dirname(directory);

@@ -7,7 +7,7 @@ const driverTimeoutMs = 120_000;
 /** Drivers register one after another, so one that hangs delays the others by this time. */
 const registrationTimeoutMs = 10_000;
 
-/** Calls a driver at a unix socket once. Rejects with a GrpcError. */
+/** Makes one call to a driver's unix socket, without retries. Rejects with a GrpcError. */
 export async function csiCall<M extends keyof CsiCalls>(
   socket: string,
   path: M,

@@ -23,14 +23,14 @@ export const methodsOf = (handlers: Partial<Handlers>): Method[] =>
 const isMounted = async (path: string): Promise<boolean> =>
   (await readFile('/proc/self/mounts', 'utf8')).includes(` ${path} `);
 
-/** Mounts a folder unless it is mounted, because kubelets repeat their calls. */
+/** Bind-mounts a folder. Does nothing if `to` is already mounted, because kubelets repeat their calls. */
 async function bind(from: string, to: string): Promise<void> {
   if (await isMounted(to)) return;
   await mkdir(to, { recursive: true });
   await run('mount', ['--bind', from, to]);
 }
 
-/** Creates a loop device without a file, which containers can see but not read. */
+/** Creates a loop device node with no backing file, which containers can see but not read. */
 async function makeDevice(path: string): Promise<void> {
   if (!existsSync(path)) await run('mknod', [path, 'b', '7', '250']);
 }
