@@ -1,7 +1,7 @@
-import type { Claims } from './by-revision.ts';
-import { inRange } from './evaluate.ts';
-import type { Event, History, Time, Watch, WatchResponse } from './history.ts';
-import type { Timeline } from './timeline.ts';
+import type { Claims } from '../linearizability/by-revision.ts';
+import { inRange } from '../evaluate.ts';
+import type { Event, History, Time, Watch, WatchResponse } from '../history.ts';
+import type { Timeline } from '../timeline.ts';
 
 export interface Delivered {
   readonly event: Event;

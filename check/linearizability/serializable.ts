@@ -1,11 +1,11 @@
-import { addToGroup } from '../base/grouped.ts';
+import { addToGroup } from '../../base/grouped.ts';
 import type { Claims } from './by-revision.ts';
-import { describeOperation } from './describe.ts';
-import { resultDifference } from './difference.ts';
-import { evaluate } from './evaluate.ts';
-import type { Operation } from './history.ts';
-import type { Findings } from './report.ts';
-import type { Timeline } from './timeline.ts';
+import { describeOperation } from '../describe.ts';
+import { resultDifference } from '../difference.ts';
+import { evaluate } from '../evaluate.ts';
+import type { Operation } from '../history.ts';
+import type { Findings } from '../report.ts';
+import type { Timeline } from '../timeline.ts';
 
 /**
  * Checks serializable reads. They may be stale, but each must show the true state at its revision, and that revision

@@ -1,7 +1,7 @@
-import { describeKv } from './describe.ts';
-import type { LockTaken } from './history.ts';
-import type { Findings } from './report.ts';
-import type { Timeline } from './timeline.ts';
+import { describeKv } from '../describe.ts';
+import type { LockTaken } from '../history.ts';
+import type { Findings } from '../report.ts';
+import type { Timeline } from '../timeline.ts';
 
 /**
  * Checks that at the revision of each Lock response, the client's key is the oldest under the lock's prefix. Nobody

@@ -1,6 +1,6 @@
 import t from 'tap';
-import { checkHistory } from './index.ts';
-import type { Event, Kv, Operation, Request, Response, RevisionRecord } from './history.ts';
+import { checkHistory } from '../index.ts';
+import type { Event, Kv, Operation, Request, Response, RevisionRecord } from '../history.ts';
 
 const second = 1000;
 const kv = (lease: string): Kv => ({ key: 'a', value: '1', createRevision: 2, modRevision: 2, version: 1, lease });

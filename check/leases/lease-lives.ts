@@ -1,8 +1,8 @@
-import { describeKv, describeOperation } from './describe.ts';
-import { noLease } from './history.ts';
-import type { History, LeaseName, Operation, RevisionRecord, Time } from './history.ts';
-import type { Findings } from './report.ts';
-import type { Timeline } from './timeline.ts';
+import { describeKv, describeOperation } from '../describe.ts';
+import { noLease } from '../history.ts';
+import type { History, LeaseName, Operation, RevisionRecord, Time } from '../history.ts';
+import type { Findings } from '../report.ts';
+import type { Timeline } from '../timeline.ts';
 
 interface Life {
   /** the number of grants, including those of unknown outcome */

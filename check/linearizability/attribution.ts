@@ -1,12 +1,12 @@
-import { addToGroup } from '../base/grouped.ts';
-import { describeEvents, describeOperation } from './describe.ts';
-import { eventsDifference } from './difference.ts';
-import { evaluate } from './evaluate.ts';
-import type { Event, Key, LeaseName, Operation, TxnStep } from './history.ts';
-import type { LeaseTimes } from './lease-times.ts';
-import type { Findings } from './report.ts';
-import type { Timeline } from './timeline.ts';
-import type { Response } from './history.ts';
+import { addToGroup } from '../../base/grouped.ts';
+import { describeEvents, describeOperation } from '../describe.ts';
+import { eventsDifference } from '../difference.ts';
+import { evaluate } from '../evaluate.ts';
+import type { Event, Key, LeaseName, Operation, TxnStep } from '../history.ts';
+import type { LeaseTimes } from '../lease-times.ts';
+import type { Findings } from '../report.ts';
+import type { Timeline } from '../timeline.ts';
+import type { Response } from '../history.ts';
 
 /** An answered operation and its place in the order of revisions. */
 export interface Placed {

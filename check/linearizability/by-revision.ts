@@ -12,13 +12,13 @@
  * On small histories, the search in linearizability.ts confirms the result.
  */
 import { attribute, seenAt } from './attribution.ts';
-import { describeEvents, describeOperation, describeRequest } from './describe.ts';
-import { eventsDifference, resultDifference } from './difference.ts';
-import { evaluate } from './evaluate.ts';
-import type { History, Operation, Response, Result } from './history.ts';
-import type { LeaseTimes } from './lease-times.ts';
-import type { Findings } from './report.ts';
-import type { Timeline } from './timeline.ts';
+import { describeEvents, describeOperation, describeRequest } from '../describe.ts';
+import { eventsDifference, resultDifference } from '../difference.ts';
+import { evaluate } from '../evaluate.ts';
+import type { History, Operation, Response, Result } from '../history.ts';
+import type { LeaseTimes } from '../lease-times.ts';
+import type { Findings } from '../report.ts';
+import type { Timeline } from '../timeline.ts';
 import type { Placed } from './attribution.ts';
 
 /** The operation that made each revision. */

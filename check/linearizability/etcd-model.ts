@@ -1,10 +1,10 @@
-import { evaluate, inRange } from './evaluate.ts';
-import type { LeaseEndRequest, View } from './evaluate.ts';
-import { describeOperation, describeRequest } from './describe.ts';
-import { eventsDifference, resultDifference } from './difference.ts';
-import { noLease } from './history.ts';
-import type { Event, History, Key, Kv, LeaseName, Operation, Request, Response } from './history.ts';
-import { LeaseTimes } from './lease-times.ts';
+import { evaluate, inRange } from '../evaluate.ts';
+import type { LeaseEndRequest, View } from '../evaluate.ts';
+import { describeOperation, describeRequest } from '../describe.ts';
+import { eventsDifference, resultDifference } from '../difference.ts';
+import { noLease } from '../history.ts';
+import type { Event, History, Key, Kv, LeaseName, Operation, Request, Response } from '../history.ts';
+import { LeaseTimes } from '../lease-times.ts';
 import type { Model, Timed } from './linearizability.ts';
 
 /** An operation of the history, or a lease expiry. The model adds expiries, because no client requests them. */

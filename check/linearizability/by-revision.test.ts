@@ -1,12 +1,12 @@
 import t from 'tap';
-import { seededRandom } from '../base/random.ts';
-import { checkHistory } from './index.ts';
+import { seededRandom } from '../../base/random.ts';
+import { checkHistory } from '../index.ts';
 import { EtcdModel, timedOperations } from './etcd-model.ts';
 import { checkLinearizability } from './linearizability.ts';
-import type { History } from './history.ts';
-import { mutateRandomOperation } from './testing/corrupt.ts';
-import { randomHistory } from './testing/random-history.ts';
-import type { Shape } from './testing/random-history.ts';
+import type { History } from '../history.ts';
+import { mutateRandomOperation } from '../testing/corrupt.ts';
+import { randomHistory } from '../testing/random-history.ts';
+import type { Shape } from '../testing/random-history.ts';
 
 const shapes: Readonly<Record<string, Shape>> = {
   'keys only': { operations: 14, clients: 4, keys: 3 },

@@ -3,12 +3,12 @@
  * suite), under the names that etcd uses. We add two checks: every delivered event really happened (`Genuine`), and a
  * compaction cancels a watch only if the watch needs compacted revisions (`CompactCancel`).
  */
-import { describeEvent, describeKv } from './describe.ts';
-import { sameEvent, sameKv } from './difference.ts';
-import type { Event, History, Watch } from './history.ts';
-import type { Claims } from './by-revision.ts';
-import type { Findings } from './report.ts';
-import type { Timeline } from './timeline.ts';
+import { describeEvent, describeKv } from '../describe.ts';
+import { sameEvent, sameKv } from '../difference.ts';
+import type { Event, History, Watch } from '../history.ts';
+import type { Claims } from '../linearizability/by-revision.ts';
+import type { Findings } from '../report.ts';
+import type { Timeline } from '../timeline.ts';
 import { matches, truthOf, Watched } from './watched.ts';
 
 type Check = (watched: Watched) => Generator<string>;

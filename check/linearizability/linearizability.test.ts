@@ -1,5 +1,5 @@
 import t from 'tap';
-import { seededRandom } from '../base/random.ts';
+import { seededRandom } from '../../base/random.ts';
 import { checkLinearizability } from './linearizability.ts';
 import type { Model, Timed } from './linearizability.ts';
 
