@@ -18,7 +18,7 @@ const clean = (line: string): string =>
 export const section = (title: string, lines: readonly string[]): string[] =>
   lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  ${clean(line)}`)];
 
-/** Formats the last `eventsMax` events in chronological order: `3s ago  Warning  FailedScheduling  no node fits`. */
+/** Formats the last `eventsMax` events in chronological order: `3s ago  Warning  Unhealthy  Liveness probe failed`. */
 export const eventLines = (events: readonly EventNote[], nowMs: number): string[] =>
   events
     .toSorted((a, b) => a.lastAt.localeCompare(b.lastAt))

@@ -23,8 +23,8 @@ export const windowMsMin = 500;
  * Returns the average usage between two readings of a container.
  * If the container started between the readings, the window begins at its start:
  *
- *     reading  |-------------------|      before: missing, or of an earlier container
- *     container        |-----------|      window: from its start
+ *     readings   before |-------------------| now      `before` is missing, or belongs to the previous container
+ *     window                    |-----------|          from the container's start
  */
 function usageOf(before: Use | undefined, now: Use): Usage | undefined {
   const isSame =

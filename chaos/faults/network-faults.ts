@@ -17,7 +17,10 @@ interface LinkFault {
 const activeFaults = new WeakMap<PeerNetwork, Set<LinkFault>>();
 const strongestFirst: readonly LinkMode[] = ['drop', 'reset', 'delay'];
 
-/** Sets each link to the mode of its strongest active fault. Faults on two replicas both affect their common links. */
+/**
+ * Sets each link to the mode of its strongest active fault. A link can have several faults, because each of its two
+ * replicas can have one.
+ */
 function updateLinks(network: PeerNetwork, links: readonly Link[], active: ReadonlySet<LinkFault>): void {
   const faults = [...active].sort((a, b) => strongestFirst.indexOf(a.mode) - strongestFirst.indexOf(b.mode));
   for (const [from, to] of links) {

@@ -83,7 +83,9 @@ function stopOwnDeployment(setup: readonly Manifest[]): void {
   }
 }
 
-/** Returns the ServiceAccount that has a role binding. Of several, it returns the one that a Deployment uses. */
+/**
+ * Returns the ServiceAccount that has a role binding. If there are several, it returns the one that a Deployment uses.
+ */
 function accountIn(setup: readonly Manifest[]): string | undefined {
   const used = ofKind<Deployment>(setup, /^Deployment$/).map(accountOf);
   const all = [...new Set(accountsWithRights(setup))];
@@ -130,9 +132,11 @@ function answersTextOf(folder: string, name: string): string | undefined {
  * Reads a folder of steps, and separates the setup (the objects that exist before the operator starts):
  *
  *     rbac.yaml, 00-install/    without a number or with 0: setup, except for custom resources
- *     01-apply.yaml             step 1. Its CRDs are setup; without `apply` in the name, so are namespaces and RBAC
+ *     01-apply.yaml             step 1, except for its CRDs, which belong to the setup
  *     02-patch.yaml             step 2
- *     02-answers.yaml           canned answers, from step 2 on
+ *     02-answers.yaml           fake responses of pods to the operator's exec and HTTP requests, from step 2 on
+ *
+ * If the name of a step lacks `apply`, its namespaces and RBAC objects belong to the setup too.
  */
 export async function readScenario(folder: string, account: string | undefined, note: (text: string) => void) {
   const setup: Manifest[] = [];

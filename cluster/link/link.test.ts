@@ -147,7 +147,7 @@ void t.test('a copy of a connected machine is refused and reported, but a restar
 });
 
 void t.test(
-  'a machine that `kuorum recover` removed learns when that happened, and can overrule the recovery',
+  'a machine that `kuorum recover` gave up learns the time of the recovery, and can report that it was needless',
   async (t) => {
     const { a, b, machines, start } = await threeLinks(t);
     for (const link of [a, b]) link.stop();
@@ -163,7 +163,7 @@ void t.test(
     });
     former.learn(recovered.addresses);
     await eventually('b learns of the recovery', () => ages.length > 0, waitMs);
-    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'the notice alone does not remove b');
+    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'after the notice, b is still in its own table');
     await former.overrule(machines[0]!);
     await eventually('the recovered machine is overruled', () => overruledBy.join() === 'b', waitMs);
   },

@@ -86,7 +86,8 @@ export const isOwnKey = (key: string): boolean =>
   /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn|vxlan)$)/.test(key);
 
 /**
- * Merges the cluster's settings with this machine's. A worker omits control plane settings, whose files it lacks.
+ * Merges the cluster's settings with this machine's. A worker omits control plane settings, because it lacks the files
+ * that they name.
  */
 export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isReplica: boolean): ClusterConfig {
   const ownValues = Object.entries(valuesOf(own)).filter(([key]) => isOwnKey(key));
@@ -137,7 +138,7 @@ export interface ObservedByJoiner {
   readonly times: Readonly<Parameters<typeof checkClock>>;
   /** the addresses of this machine's network interfaces */
   readonly hosts: readonly string[];
-  /** the cluster's ports that are in use here, each with the folder of the cluster that uses it, if any */
+  /** the cluster's ports that are in use here, each with the folder of another cluster that uses it, if any */
   readonly takenPorts: readonly { readonly port: number; readonly cluster: string | undefined }[];
   readonly ownKeys: KeyHashes | undefined;
   readonly invitersKeys: KeyHashes | undefined;
@@ -154,7 +155,7 @@ export function planJoin(observed: ObservedByJoiner): readonly Step[] {
       `each machine needs the cluster's ports on its loopback, and these are in use here: ${takenPorts.map(({ port }) => port).join(', ')}. ` +
         (cluster === undefined
           ? 'Stop the program that uses them'
-          : `Stop that cluster with \`kuorum down --data-dir ${cluster}\``),
+          : `Another cluster on this machine uses them. Stop it with \`kuorum down --data-dir ${cluster}\``),
     );
   }
   const conflict = ownKeys && invitersKeys && keyConflict(ownKeys, 'the inviting machine', invitersKeys);

@@ -28,7 +28,7 @@ const server = `require('node:http')
 const outside = ['203.0.113.2', '2001:db8:99::2'];
 
 /**
- * Sends a datagram to each of these servers and prints the answers.
+ * Sends a datagram to each host in its arguments and prints the answers.
  * It retries, because outbound traffic works only some seconds after the nodes start.
  */
 const datagrams = `

@@ -141,7 +141,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   t.equal(one()?.pid, pid, 'containers keep running meanwhile');
 
   await kuorum('kill', 'node-1', ...at);
-  t.strictSame(sleeper(), [], 'a power cut ends containers');
+  t.strictSame(sleeper(), [], 'killing a node kills its containers');
   await kuorum('start', 'node-1', ...at);
   await eventually('the container restarts', () => runs(1));
 

@@ -1,7 +1,7 @@
 import type { SandboxFacts } from '../cri/messages.ts';
 import type { ContainerConfig } from '../cri/types.ts';
 
-/** The records in the simulated runtime's state file. Times are milliseconds since 1970. */
+/** A sandbox in the simulated runtime's state file. Times are milliseconds since 1970. */
 export interface SandboxRecord extends SandboxFacts {
   state: number;
 }

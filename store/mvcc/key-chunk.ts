@@ -22,12 +22,12 @@ function commonLength(a: KeyName, b: KeyName): number {
 
 /**
  * A sorted run of keys. The full names are in the records, scattered in memory. So the chunk caches each name's "head":
- * the four characters after the common prefix. Most searches need only the heads.
+ * the four characters after the common prefix. A search reads a full name only if its head equals the wanted one.
  *
  *     prefix   /pods/a/nginx-
+ *     names    …-1  …-11 …-12 …-7c4f9
  *     ids      7    3    9    4
- *     heads    1    11   12   7c4f      of nginx-1, nginx-11, nginx-12, nginx-7c4f9. If a wanted name has the same
- *                                       head as a key here, we compare the full name in the record
+ *     heads    1    11   12   7c4f
  */
 export class KeyChunk {
   readonly #log: RecordLog;

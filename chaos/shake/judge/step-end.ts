@@ -16,7 +16,7 @@ export interface Timing {
 export const quietMsMin = 150;
 /** After this time, an operator that has just started is assumed to have opened all its watches. */
 export const startUpMs = 1500;
-/** A fault that stays active over time ends after this many object changes, even if the operator never settles. */
+/** A long-running fault ends after this many object changes, even if the operator never settles. */
 const lastingChangesMax = 100;
 
 export interface StepFacts {

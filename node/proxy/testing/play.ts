@@ -172,7 +172,9 @@ async function play(family: Family): Promise<Record<string, string>> {
     { sessionAffinity: 'ClientIP' },
     ['a', 'b', 'r'].filter((each) => each !== first),
   );
-  seen['affinity ends with its endpoint'] = String(!(await answersOf(() => places.tcp('c', ip, 80))).includes(first));
+  seen['affinity ends when its endpoint is removed'] = String(
+    !(await answersOf(() => places.tcp('c', ip, 80))).includes(first),
+  );
 
   const nodePort = { type: 'NodePort', ports: [{ port: 80, nodePort: 30080 }] };
   await services.set(nodePort, ['a', 'r']);
@@ -183,7 +185,10 @@ async function play(family: Family): Promise<Record<string, string>> {
   seen['externalTrafficPolicy: Local keeps the client’s address'] = await places.tcp('x', at.node, 30080);
   await services.set({ ...nodePort, externalTrafficPolicy: 'Local' }, ['r']);
   seen['Local drops external traffic without a local endpoint'] = await places.tcp('x', at.node, 30080);
-  seen['pods bypass Local (kubernetes#131765)'] = await answersOf(() => places.tcp('c', at.node, 30080), 3);
+  seen['externalTrafficPolicy: Local does not apply to traffic from pods (kubernetes#131765)'] = await answersOf(
+    () => places.tcp('c', at.node, 30080),
+    3,
+  );
 
   const balancer = family === 'IPv4' ? '203.0.113.9' : 'fd00:203::9';
   const status = { loadBalancer: { ingress: [{ ip: '' }] } };

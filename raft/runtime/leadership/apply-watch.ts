@@ -18,7 +18,7 @@ export class ApplyWatch {
   readonly #host: ApplyWatchHost;
   readonly #handOver: (to: NodeId, reason: string) => void;
   #applied = 0;
-  /** when the state machine was last seen not to be stuck, or when we last tried to hand over */
+  /** when the state machine last made progress or was idle, or when we last tried to hand over */
   #sinceMs = 0;
 
   constructor(host: ApplyWatchHost, handOver: (to: NodeId, reason: string) => void) {

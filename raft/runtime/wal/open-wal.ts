@@ -117,7 +117,7 @@ async function readWal(options: OpenWalOptions, disk: Disk, segments: SegmentNam
       const fields = { file: segment.file, offset: scan.end, droppedBytes: bytes.length - scan.end };
       options.log.warn(
         fields,
-        `repaired the log: ${faultText[scan.fault]} at its end, probably after a crash; removed that part`,
+        `repaired the log: ${faultText[scan.fault]} at the end of the log, probably after a crash; removed that part`,
       );
     }
     size = scan.end;
