@@ -84,7 +84,7 @@ const components: readonly Component[] = [
   },
   {
     name: 'cri',
-    text: 'run OCI containers with runc, and serve CRI v1 to a kubelet',
+    text: 'run OCI containers with runc or crun, and serve CRI v1 to a kubelet',
     flags: criFlags,
     example: 'kuorum cri --listen=unix:///run/kuorum/cri.sock --root=/var/lib/kuorum-cri',
     run: async (values) => (await import('../components/cri.ts')).runCri(values),

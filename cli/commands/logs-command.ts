@@ -18,7 +18,7 @@ export function registerLogs(program: Command): void {
   const logs = withKubeAccess(withCluster(program.command('logs [what]'), '--file'))
     .description(
       'print the logs of pods, merged by time: deployment/web, pod/web-1, or all whose names match a pattern. ' +
-        'Or print the log of a cluster component: a replica, a node, or "front" (the load balancer for kubectl)',
+        'Or print the log of a cluster component: a replica, a node, front (the balancer), boundary (the router) or link',
     )
     .option('-f, --follow', 'keep printing new lines, including those of new pods')
     .option('--tail <lines>', 'print only the last lines of each container', wholeNumber('--tail'))

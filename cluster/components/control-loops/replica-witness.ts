@@ -28,7 +28,7 @@ export interface WitnessOptions {
 
 /**
  * Detects whether the holders of Leases are still alive.
- * It uses two sources: the messages that the store's members exchange three times a second, and the operating system's
+ * It uses two sources: the heartbeats that the store's members exchange even when idle, and the operating system's
  * list of running processes.
  */
 export class ReplicaWitness implements LeaseWitness {
