@@ -7,7 +7,7 @@ const run = (command: string) =>
 void t.test('--help prints the comment at the top of a script, and its flags', (t) => {
   t.match(run('e2e/conformance/start.ts --help'), {
     status: 0,
-    stdout: /^Runs the conformance[^*]+\nFlags: .*--focus/,
+    stdout: /^Starts a Kuorum cluster, runs the Kubernetes conformance[^*]+\nFlags: .*--focus/,
   });
   t.match(run('tools/test.mjs -h'), { status: 0, stdout: /^Runs test files[^]+\nFlags: --suite/ });
   t.end();

@@ -223,7 +223,7 @@ void t.test("the advice for a StatefulSet's pod depends on what has changed in t
   };
   t.match(await adviceOf([]), /^The failing part .* delete the pod: `kubectl delete pod -n shop web-0`\.$/);
   t.match(await adviceOf([], { updateStrategy: { rollingUpdate: { partition: 1 } } }), /lower the partition to 0 and/);
-  t.match(await adviceOf(['--fast']), /^A guess: correct args.* delete the pod/);
+  t.match(await adviceOf(['--fast']), /^A guess: correct the args.* delete the pod/);
   t.notMatch(await adviceOf(['--fast'], {}, 'old'), /delete/);
 });
 
