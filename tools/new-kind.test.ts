@@ -35,6 +35,6 @@ void t.test('adding a kind changes only one source file, and the API server then
   t.match(stdout, /^# pass|^ok 1 /m);
 
   t.throws(() => addKind('node.k8s.io/v1', 'RuntimeClass', root), new Error(`${record} exists`));
-  t.throws(() => addKind('authentication.k8s.io/v1', 'TokenReview', root), /answers TokenReview objects/);
+  t.throws(() => addKind('authentication.k8s.io/v1', 'TokenReview', root), /TokenReview objects are not stored/);
   t.throws(() => addKind('node.k8s.io/v1', 'Nothing', root), /the type table has no Nothing in node.k8s.io\/v1/);
 });
