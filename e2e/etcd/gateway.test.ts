@@ -114,8 +114,10 @@ void t.test(
     const cases = gatewayCases.filter((one) => one.since === undefined);
     const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
     for (const [i, one] of cases.entries()) {
-      // for errors, compare only the code: etcd 3.4 adds a field, and returns 405 for some requests
-      const code = (text: string): unknown => /"code":(\d+)/.exec(text)?.[1];
+      // For errors, compare only the code: etcd 3.4 adds a field, and returns 405 for some requests.
+      // A timeout has the code 4 if its gateway notices first, and 2 if its gRPC server does.
+      const code = (text: string): unknown =>
+        text.includes('context deadline exceeded') ? '4' : /"code":(\d+)/.exec(text)?.[1];
       const show = ({ status, text }: Answer) =>
         status === 200 ? { status, lines: comparable(text) } : { refused: true, code: code(text) };
       t.strictSame(show(mine[i]!), show(etcds[i]!), shown(one));
