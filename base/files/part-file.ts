@@ -6,27 +6,19 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync, rmSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { processExists } from '../system/process-exists.ts';
 
 const partPattern = /^(.+)\.([1-9]\d*)-[0-9a-f]+\.part$/;
 
 /** Returns the name to which a complete part file is renamed. Returns the names of other files unchanged. */
 export const finalNameOf = (name: string): string => partPattern.exec(name)?.[1] ?? name;
 
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code !== 'ESRCH';
-  }
-}
-
 /** Deletes each part file whose writer is no longer running, if `isOurs` accepts its final name. */
 export function removeDeadParts(folder: string, isOurs: (finalName: string) => boolean): void {
   try {
     for (const name of readdirSync(folder)) {
       const [, finalName, pid] = partPattern.exec(name) ?? [];
-      if (finalName !== undefined && isOurs(finalName) && !isAlive(Number(pid))) rmSync(join(folder, name));
+      if (finalName !== undefined && isOurs(finalName) && !processExists(Number(pid))) rmSync(join(folder, name));
     }
   } catch {
     // ignore errors: a leftover file only wastes space, and if the folder is unusable, the next write reports that

@@ -5,6 +5,7 @@ import { readdir, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { sleep } from '../../../base/clock.ts';
 import { systemRandom } from '../../../base/random.ts';
+import { processExists } from '../../../base/system/process-exists.ts';
 import { DiskError } from './disk-error.ts';
 
 /** Another process, or another Raft member in this process, uses the data directory. */
@@ -107,11 +108,7 @@ async function livingRival(dir: string, mine: Claim): Promise<Claim | undefined>
 
 function isAlive({ pid, startTime, nonce }: Claim): boolean {
   if (pid === process.pid) return ownNonces.has(nonce);
-  try {
-    process.kill(pid, 0);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false;
-  }
+  if (!processExists(pid)) return false;
   const stat = statOf(pid);
   if (stat === undefined) return true;
   // A zombie is dead; only its parent has not noticed yet.
