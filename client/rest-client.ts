@@ -92,7 +92,7 @@ export class RestClient {
     ]);
     const status = answer.statusCode;
     const isGzipped = answer.headers['content-encoding'] === 'gzip';
-    // the callback ignores errors, because whoever reads the body gets them
+    // the callback ignores errors, because the reader of the body gets them
     const content = isGzipped ? pipeline(answer.body, createGunzip(), () => {}) : answer.body;
     return new Response(statusesWithoutBody.has(status) ? null : content, { status, headers });
   }

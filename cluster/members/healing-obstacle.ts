@@ -1,6 +1,6 @@
 import type { MemberDescription } from '../../store/etcd/services/describe.ts';
 
-/** What a running replica reports about itself and the cluster's members. */
+/** A running replica's report about itself and the cluster's members. */
 export type MemberView = Pick<MemberDescription, 'name' | 'role' | 'term' | 'errors' | 'members'>;
 
 /**

@@ -56,7 +56,7 @@ export interface PodVolumes {
   readonly waiting: readonly WaitingClaim[];
 }
 
-/** What to do once a node is chosen: bind the claim to `volume`, or without one, have a volume provisioned there. */
+/** The action on the chosen node: bind the claim to `volume`, or provision a volume there if `volume` is absent. */
 export interface ClaimDecision {
   readonly claim: PersistentVolumeClaim;
   readonly volume?: PersistentVolume;
