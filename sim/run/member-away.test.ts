@@ -1,24 +1,12 @@
 /** A member that was down during a membership change must catch up. */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
+import { inMacroTask } from '../simulator/testing/settle.ts';
 import type { Simulator } from '../simulator/types.ts';
 import { FaultEnv } from './fault-env.ts';
 import { addMember } from './member-changes.ts';
 import { RunStats } from './stats.ts';
 import { bytesOf } from '../../check/wire.ts';
-
-/** Runs `action` in a macrotask, because a simulation cannot run inside a microtask. */
-const inMacroTask = (action: () => void): Promise<void> =>
-  new Promise((resolve, reject) => {
-    setImmediate(() => {
-      try {
-        action();
-        resolve();
-      } catch (error) {
-        reject(error instanceof Error ? error : new Error(String(error)));
-      }
-    });
-  });
 
 function joins(sim: Simulator): void {
   const env = new FaultEnv(sim, new RunStats(), []);

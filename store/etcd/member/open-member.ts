@@ -319,7 +319,7 @@ class Member implements EtcdMember {
       node,
       machine: this.#machine,
       proposer: this.#proposer,
-      barrier: new ReadBarrier(node, this.#requestTimeoutMs, this.#clock),
+      barrier: new ReadBarrier(node, this.#requestTimeoutMs),
       lessor: this.#lessor,
       hub: this.#hub,
       membership: this.#membership,
