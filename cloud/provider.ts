@@ -1,2 +1,2 @@
-/** A stable import path for external cloud providers, which import this file from a checkout of Kuorum. */
+/** Cloud providers that were written for earlier releases import their types from this path. */
 export type * from '../controllers/cloud/provider.ts';

@@ -39,19 +39,21 @@ export class ConfiguredAuthorizer implements Authorizer {
   readonly #options: ConfiguredAuthorizerOptions;
   #settings: readonly AuthorizerSetting[] = [];
   #authorizers: readonly Authorizer[] = [];
+  #union = new UnionAuthorizer([]);
 
   constructor(options: ConfiguredAuthorizerOptions) {
     this.#options = options;
   }
 
-  #current(): readonly Authorizer[] {
+  #current(): Authorizer {
     const settings = this.#options.settings();
     if (settings !== this.#settings) {
       this.close();
       this.#settings = settings;
       this.#authorizers = settings.map((setting) => this.#authorizerOf(setting));
+      this.#union = new UnionAuthorizer(this.#authorizers);
     }
-    return this.#authorizers;
+    return this.#union;
   }
 
   #authorizerOf(setting: AuthorizerSetting): Authorizer {
@@ -62,7 +64,7 @@ export class ConfiguredAuthorizer implements Authorizer {
   }
 
   authorize(user: User, info: RequestInfo): Promise<Decision> {
-    return new UnionAuthorizer(this.#current()).authorize(user, info);
+    return this.#current().authorize(user, info);
   }
 
   close(): void {

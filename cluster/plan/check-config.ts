@@ -11,7 +11,7 @@ import { refuseRemoved } from '../state/config/machine-table.ts';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { fieldsWithoutEffect, readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { checkPorts, listenError } from '../processes/ports.ts';
+import { checkPortsFree, listenError } from '../processes/ports.ts';
 import { readSchedulerFile } from '../state/layout/scheduler-configuration.ts';
 import { checkSameCluster } from '../state/layout/state.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
@@ -119,5 +119,5 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   const isNew = existing?.config.nodes.runtime !== runtime;
   if (isNew && count > 0 && runtime !== 'auto') await chooseRuntime(runtime);
   await checkStore(config, existing, say);
-  await checkPorts(layout, existing !== undefined);
+  await checkPortsFree(layout, existing !== undefined);
 }

@@ -71,7 +71,7 @@ export function portAdvice(layout: Layout, taken: readonly TakenPort[], hasData:
 }
 
 /** Throws if another program uses a port that one of our stopped components needs. */
-export async function checkPorts(layout: Layout, hasData: boolean): Promise<void> {
+export async function checkPortsFree(layout: Layout, hasData: boolean): Promise<void> {
   const taken = await takenPorts(layout);
   if (taken.length === 0) return;
   const list = taken.map(({ port, purpose }) => `port ${port} (${purpose})`).join(', ');

@@ -7,6 +7,6 @@ void t.test('the error for a truncated snapshot names the command that has --ski
   const folder = t.testdir({ 'cut.db': 'x'.repeat(4096) });
   const config = { ...parseClusterConfig('', 'c.yaml'), dataDir: join(folder, 'data') };
   await t.rejects(beginWithSnapshotFile(config, join(folder, 'cut.db')), {
-    message: /was cut off.*if it was copied, use it with the command `kuorum restore --skip-hash-check`$/,
+    message: /was cut off.*if it was copied, pass --skip-hash-check to `kuorum restore`/,
   });
 });

@@ -36,9 +36,7 @@ export async function beginWithSnapshotFile(config: ClusterConfig, file: string)
   for (const replica of layout.replicas) {
     const bootstrap = bootstrapOf(storeFlagsOf(layout, replica));
     await restoreBackup({ file, dataDir: replica.dir, bootstrap, salt }).catch((error: unknown) => {
-      throw new UserError(messageOf(error).replace('pass --skip-hash-check', `use it${restoreAdvice}`), 1, {
-        cause: error,
-      });
+      throw new UserError(messageOf(error), 1, { cause: error });
     });
   }
   saveState(config);
