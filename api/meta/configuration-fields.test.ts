@@ -7,3 +7,10 @@ void t.test('unknownFields reports a map in place of a list, and a list in place
   t.strictSame(unknownFields({ rules: { claim: 'a' }, issuer: [{ url: 'b' }] }, shape), ['rules.claim', 'issuer[0]']);
   t.end();
 });
+
+void t.test('unknownFields reports names that every JavaScript object inherits', (t) => {
+  for (const name of Object.getOwnPropertyNames(Object.prototype)) {
+    t.strictSame(unknownFields({ [name]: 'x' }, {}), [name]);
+  }
+  t.end();
+});

@@ -21,6 +21,6 @@ export function unknownFields(value: unknown, known: Shape | true | undefined, p
   if (known === undefined) return [path];
   if (Array.isArray(value)) return value.flatMap((item, i) => unknownFields(item, known['[]'], `${path}[${i}]`));
   return Object.entries(fieldsOf(value)).flatMap(([name, field]) =>
-    unknownFields(field, known[name], path === '' ? name : `${path}.${name}`),
+    unknownFields(field, Object.hasOwn(known, name) ? known[name] : undefined, path === '' ? name : `${path}.${name}`),
   );
 }
