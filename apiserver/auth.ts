@@ -77,7 +77,7 @@ const cacheTimeMs = (): number => systemClock.monotonicMs();
 function certificateAuthenticators({ requestHeader, clientCa, kubeletClient, nowMs }: AuthOptions): Authenticator[] {
   const found: Authenticator[] = [];
   if (requestHeader !== undefined) found.push(new RequestHeaderAuthenticator(requestHeader, nowMs));
-  // with a front proxy, TLS trusts the proxy's CA too, so we must check that the client CA signed a user's certificate
+  // TLS also accepts certificates from a front proxy's CA, so check that a user's certificate is from the client CA
   if (clientCa !== undefined) {
     const authorities = requestHeader === undefined ? undefined : authoritiesOf(clientCa);
     found.push(new X509Authenticator(nowMs, authorities, () => kubeletClient && clientPemNow(kubeletClient).cert));

@@ -18,12 +18,12 @@ export const changeGatePath = '/kuorum/change-gate';
 const closedMsMax = 10_000;
 /** How long closing the gate waits for writes that are in flight. */
 const drainMsMax = 1_000;
-/** How long to wait for watch clients to process the restored state. It is fixed, as we cannot see their progress. */
+/** A fixed delay that lets watch clients process the restored state, because we cannot see their progress. */
 const watchersCatchUpMs = 20;
 const cachesCatchUpMs = 5_000;
 
 const changingVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
-/** API groups of reviews, which are never stored. The gate also lets token requests and Lease renewals through. */
+/** The gate lets these API groups through, as their objects are never stored. Token requests and Leases pass too. */
 const unstoredGroups: ReadonlySet<string> = new Set(['authentication.k8s.io', 'authorization.k8s.io']);
 
 const changesObjects = (info: RequestInfo): boolean =>

@@ -56,7 +56,7 @@ function refuse(ctx: RequestContext, error: unknown, log: Log): void {
   try {
     sendStatus(ctx, status.status);
   } catch (failure) {
-    // no caller handles this error, so an exception would end the process
+    // only log the failure: no caller would catch it, so throwing would end the process
     log.error({ err: failure, requestId: ctx.requestId }, 'could not send an error response');
   }
 }

@@ -33,7 +33,7 @@ export interface DispatchOptions {
 
 const collectionVerbs: ReadonlySet<string> = new Set(['list', 'watch', 'deletecollection']);
 const writeVerbs: ReadonlySet<string> = new Set(['create', 'update', 'patch', 'delete']);
-/** Spreads bursts of writes over several event loop turns. All servers of this process share it. */
+/** Spreads bursts of writes over several event loop turns. All API servers in this process share this instance. */
 const writeTurns = new SharedTurns();
 /** The text is copied from kube-apiserver. */
 const notInstalled = 'the request has been made before all known HTTP paths have been installed, please try again';
@@ -106,7 +106,7 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 }
 
 /**
- * True if the request addresses the Namespace object of its own namespace. `/api/v1/namespaces/x` is parsed as name x
+ * True if the request is for a Namespace object itself. `/api/v1/namespaces/x` is parsed as name x
  * in namespace x, so that administrators of x are authorized for it. The result must be false for `…/x/namespaces/y`
  * and for the list `…/x/namespaces`, because they would expose other namespaces. With the field selector
  * `metadata.name=x`, that list request would be parsed as name x too, so the result is also false for any request with
@@ -115,7 +115,7 @@ async function answerRoute(routes: RouteTable, ctx: RequestContext): Promise<voi
 const isNamespaceItself = ({ group, resource, namespace, name, fieldSelector }: RequestInfo): boolean =>
   group === '' && resource === 'namespaces' && name === namespace && fieldSelector === undefined;
 
-/** Returns false if there is no such resource. */
+/** Handles a request for a resource. Returns false if there is no such resource. */
 async function answerResource(options: DispatchOptions, ctx: RequestContext): Promise<boolean> {
   const { group, version, resource, subresource, namespace, verb } = ctx.info;
   const { services, catalog } = options;
@@ -143,8 +143,8 @@ async function answerResource(options: DispatchOptions, ctx: RequestContext): Pr
 }
 
 /**
- * Waits until all CRDs are loaded, or throws 503. An earlier response could be a 404 for a custom object that exists,
- * and the garbage collector would then delete that object's dependents.
+ * Waits until all CRDs are loaded, or throws 503. Without this wait, the server could return 404 for a custom object
+ * that exists, and the garbage collector would then delete that object's dependents.
  */
 export async function catchUp(catalog: ResourceCatalog): Promise<void> {
   if (!(await catalog.synced())) throw unavailable(notInstalled);

@@ -1,6 +1,6 @@
 /**
- * Replays requests that were recorded against a real 1.32 server, in order.
- * Our responses must match the recorded ones, whose error messages were updated to print values as 1.37 does.
+ * Replays, in order, requests that were recorded against kube-apiserver 1.32. Our responses must match the recorded
+ * ones. The recorded error messages were edited to format values as 1.37 does.
  */
 import t from 'tap';
 import { isObject } from '../api/meta/clone.ts';
@@ -15,7 +15,7 @@ interface Exchange {
   warning?: string;
 }
 
-/** Values that differ from one server to the next, wherever they appear. */
+/** Placeholders for values that differ between servers. They are substituted in every string. */
 const replacements: readonly (readonly [RegExp, string])[] = [
   [/10\.0\.0\.0\/16/g, '<range>'],
   [/\b10\.(0|96)\.\d+\.\d+(\/16)?\b/g, '<ip>'],
@@ -27,10 +27,10 @@ const normal = (text: string): string => replacements.reduce((out, [from, to]) =
 
 /** Node ports differ between servers. Conditions come from a scheduler, and this test runs none. */
 const ignoredKeys: ReadonlySet<string> = new Set(['nodePort', 'conditions']);
-/** The volume of service account tokens, which this test server does not project. */
+/** Matches the service account token volume, which this test server does not add to pods. */
 const tokenVolume = /^kube-api-access-/;
 
-/** Pods have had a generation since 1.33, and StatefulSets a default `maxUnavailable` since 1.37. */
+/** Keys newer than the recording: a pod's `generation` (1.33), and a StatefulSet's default `maxUnavailable` (1.37). */
 const newerKeys = new Set(['generation', 'maxUnavailable']);
 
 /** Drops ignored keys and replaces server-specific values. A `*` in the expected value matches anything. */
@@ -57,7 +57,7 @@ void t.test('responses match those recorded from a real server', async (t) => {
   t.teardown(() => server.stop());
   for (const exchange of readTestdata<Exchange[]>('exchanges.json')) {
     const { title, request, status, response, warning } = exchange;
-    // the response describes the user who made the recording
+    // skip these, because the recorded response describes the user who made the recording
     if (title.includes('selfsubject')) continue;
     await t.test(title, async (t) => {
       const { method, path, contentType, body } = request;

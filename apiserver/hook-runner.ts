@@ -48,7 +48,7 @@ export class HookRunner {
       } catch (error) {
         if (signal.aborted) return;
         if (error instanceof EtcdError && error.kind === 'no-space') {
-          // The store is full, and clients need this server to delete objects.
+          // The store is full, and clients can free space only by deleting objects through this server.
           // So report ready, and retry the hook later.
           this.#done.add(hook.name);
           sleep(fullStoreDelayMs, systemClock, signal).then(

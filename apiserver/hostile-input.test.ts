@@ -65,7 +65,7 @@ const cases: readonly Case[] = [
     { code: 400, message: /document is too long/ },
   ],
   [
-    'YAML that merges a number',
+    'YAML whose merge key (<<) has a number as its value',
     'POST',
     nodes,
     { body: '<<: 3\nkind: Node\n', contentType: 'application/yaml' },

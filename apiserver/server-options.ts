@@ -14,7 +14,7 @@ import type { AuthSettings } from './authorization/auth-settings.ts';
  * Names and defaults follow kube-apiserver's flags unless noted.
  */
 export interface ApiServerOptions extends AuthSettings, ServedApi {
-  /** the URLs of the store, beginning with this server's own member */
+  /** the URLs of the store's members. The first is the member that runs next to this server */
   readonly etcdServers: readonly string[];
   /** returns the store's current URLs, for failover to another member. Set it if the store's members can change */
   readonly currentEtcdServers?: () => readonly string[];
@@ -48,11 +48,11 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly serviceClusterIpRange?: string;
   /** the cluster's range of pod addresses; by default the server uses each Node's `spec.podCIDRs` */
   readonly podCidr?: string;
-  /** opens the outgoing connections. Pass one if other code needs it before the server is created */
+  /** opens outgoing connections. By default the server creates its own; pass one to share it with other code */
   readonly egress?: Egress;
-  /** both ends included; default 30000 to 32767 */
+  /** the inclusive range of node ports; default 30000 to 32767 */
   readonly serviceNodePorts?: { readonly first: number; readonly last: number };
-  /** changes to the default admission plugins, and settings for some of them */
+  /** which admission plugins to enable or disable, and settings for some plugins */
   readonly admission?: PluginChoice & Pick<AdmissionServices, 'podSecurity' | 'tolerationSeconds' | 'manifests'>;
   /** the limits on requests in flight; by default API Priority and Fairness with 400 + 200 seats */
   readonly limits?: {

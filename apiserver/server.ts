@@ -71,7 +71,7 @@ const readyPollMs = 100;
 
 async function connectToMembers(options: ApiServerOptions, log: Log): Promise<EtcdClient> {
   const { etcdServers: servers, currentEtcdServers: current, etcdTls: tls, ownMember, egress } = options;
-  // The history check detects a store that was restored to older data. A member in this process cannot be restored
+  // The history check detects a store that was restored to older data. An in-process store member cannot be restored
   // while this server runs, so it needs no check.
   const checksHistory = ownMember === undefined;
   const proxy = egress?.proxyTo('etcd');

@@ -7,7 +7,7 @@ const list = (item: Shape): Shape => ({ '[]': item });
 const prefixedClaim = leaves('claim', 'prefix', 'expression');
 const cipher = { keys: list(leaves('name', 'secret')) };
 
-/** The known fields of each configuration file, by the flag that names it. `apiVersion` and `kind` are implied. */
+/** The known fields of each configuration file, besides `apiVersion` and `kind`, keyed by the file's flag. */
 const shapes = {
   'admission-control-config-file': { plugins: list(leaves('name', 'path', 'configuration')) },
   'audit-policy-file': {
@@ -58,7 +58,7 @@ const shapes = {
   },
 } satisfies Record<string, Shape>;
 
-/** Logs each unknown field of a configuration file. It does not throw, because earlier releases accepted them. */
+/** Logs each unknown field of a configuration file. Never throws, because earlier releases accepted such fields. */
 export function warnOfUnknownFields(
   flag: keyof typeof shapes,
   document: unknown,

@@ -27,7 +27,7 @@ export const untilAborted = (signal: AbortSignal): Promise<void> =>
     else signal.addEventListener('abort', () => resolve(), { once: true });
   });
 
-/** Settles like `work`, or rejects with the signal's reason once it is aborted. The work itself continues. */
+/** Settles like `work`, or rejects with the signal's reason if the signal aborts first. The work itself continues. */
 export const unlessAborted = <T>(work: Promise<T>, signal: AbortSignal): Promise<T> =>
   new Promise((resolve, reject) => {
     const abort = (): void => reject(signal.reason as Error);

@@ -162,9 +162,8 @@ export const inBackground = (periodMs: number, action: () => void): (() => void)
 const afterBeatMs = 5;
 
 /**
- * Returns the first monotonic time at or after `fromMs` when the process wakes anyway for periodic work (a whole
- * second).
- * Use it for one-off timers that need not be exact, so that they cause no extra wake-up.
+ * Rounds the monotonic time `fromMs` up to the next whole second, when the process wakes anyway for periodic work. Use
+ * it for one-off timers that need not be exact, so that they cause no extra wake-up.
  */
 export const nextWakeUpMs = (fromMs: number): number =>
   Math.ceil((fromMs + originMs) / 1000) * 1000 - originMs + afterBeatMs;

@@ -10,10 +10,9 @@ const lastBusyTriesMax = 100;
 const isBusy = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'EAGAIN';
 
 /**
- * Writes lines to a file or a pipe in the background. If the disk is full, lines wait for the next attempt, and are
- * dropped if there are too many.
- * A full disk therefore neither blocks the process nor keeps it from exiting. (pino's own destination retries forever
- * at exit.)
+ * Writes lines to a file or a pipe in the background. If the disk is full, lines are buffered for the next attempt, and
+ * dropped once the buffer is full. A full disk therefore neither blocks the process nor keeps it from exiting. (pino's
+ * own destination retries forever at exit.)
  */
 export class LineWriter {
   readonly #fd: number;

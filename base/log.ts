@@ -14,7 +14,7 @@ export interface Log {
   child(bindings: Record<string, unknown>): Log;
 }
 
-/** `text` is human-readable */
+/** `json` is for programs, `text` for people */
 export type LogFormat = 'json' | 'text';
 
 const streams: Readonly<Record<string, number>> = { default: 2, stderr: 2, stdout: 1 };
@@ -46,8 +46,8 @@ function targetTo(name: string, format: LogFormat | undefined): Target {
 type Bindings = Readonly<Record<string, unknown>>;
 
 /**
- * A logger that writes each field once, with its last value. pino alone would repeat a field for each child logger that
- * sets it, but a JSON object must not repeat a key.
+ * A wrapper around pino that avoids duplicate keys in a JSON line. If a parent logger, a child logger or a call set the
+ * same field, pino would write it several times; this class writes only the last value.
  */
 class BoundLog implements Log {
   readonly #root: Logger;

@@ -4,7 +4,7 @@ import { readableLine } from './readable-log.ts';
 const line = (fields: object): string =>
   `${JSON.stringify({ level: 30, time: '2026-01-02T03:04:05.678Z', component: 'etcd', ...fields })}\n`;
 
-void t.test('readableLine puts the time, the level, the part and the message first', (t) => {
+void t.test('readableLine starts with the time, the level, the part or component, and the message', (t) => {
   t.equal(
     readableLine(line({ part: 'store', port: 2379, name: 'a b', msg: 'ready' }), false),
     '03:04:05.678 INFO  store: ready port=2379 name="a b"\n',

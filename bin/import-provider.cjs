@@ -1,9 +1,9 @@
 'use strict';
-/** Imports a user's module. The bundle cannot do that: its build turns each import() into require(). */
+/** Imports a user's module. This file is not bundled, because the bundler turns each import() into require(). */
 const { createRequire } = require('node:module');
 const { pathToFileURL } = require('node:url');
 
-/** Older versions of Node.js run TypeScript only with the package tsx. */
+/** Loads a TypeScript file with the package tsx, for older versions of Node.js that cannot run TypeScript. */
 function requireTypeScript(file) {
   for (const from of [file, __filename]) {
     let tsx;

@@ -60,7 +60,7 @@ const whyNotBuilt = () =>
       '`prepack`. Run `npm ci && npm pack` in a clone of Kuorum, and install the resulting .tgz file';
 
 async function main() {
-  // checking for changed sources takes as long as a command. Callers that run many commands set KUORUM_NO_BUILD
+  // the check for changed sources doubles a command's run time; callers that run many commands set KUORUM_NO_BUILD
   if (process.env.KUORUM_NO_BUILD === undefined && existsSync(builder)) await buildCheckout();
   if (!existsSync(wholeProgram)) refuse(`${wholeProgram} is missing. ${whyNotBuilt()}`);
   await run();

@@ -26,7 +26,7 @@ const apiserverProgram = join(dist, 'apiserver.cjs');
 const controllersProgram = join(dist, 'controllers.cjs');
 /** `kuorum dashboard` has its own small bundle to save memory, because it runs for hours. */
 const dashboardProgram = join(dist, 'dashboard.cjs');
-/** For a cluster's processes other than the replicas. They need less than half of the whole program. */
+/** The bundle for a cluster's processes other than the replicas. They need less than half of the program's code. */
 const nodeProgram = join(dist, 'node.cjs');
 /** For the threads of the controllers and the scheduler. */
 const loopsProgram = join(dist, 'control-loops.cjs');
@@ -52,8 +52,8 @@ const helpWords = ['--help', '-h', 'help', '--version', '-V', 'envtest'];
 const mayWantHelp = ([, , ...args]) => args.length === 0 || args.some((arg) => helpWords.includes(arg));
 
 /**
- * These commands use the large code cache, because they load most of the program. Other commands and the balancer
- * (`front`) would waste time reading cached code that they never run.
+ * These commands use the large `components` code cache, because they load most of the program. Other commands and the
+ * balancer (`front`) would waste time reading cached code that they never run.
  */
 const componentCommands = [
   'host-cluster',
@@ -124,7 +124,7 @@ function readAsFunction(bundle) {
   }
 }
 
-/** V8 accepts a code cache only under the flags it was created with. This list resets each flag that we change. */
+/** V8 accepts a code cache only under the flags it was created with. These are the defaults of flags we change. */
 const flagsOfCaches = [
   '--flush-bytecode',
   '--memory-reducer',

@@ -10,9 +10,9 @@ import { guide, guideFiles } from './testing/guide-files.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-void t.test('the scenarios of the guide pass and fail as it shows', async (t) => {
+void t.test('each scenario passes or fails as the guide shows', async (t) => {
   const cwd = t.testdir(guideFiles);
-  // a short path, because a cluster has sockets in its folder
+  // keep the path short: a cluster creates Unix sockets in it, and their paths have a length limit
   const TMPDIR = mkdtempSync(join(tmpdir(), 'kuorum-guide-'));
   t.teardown(() => rmSync(TMPDIR, { recursive: true, force: true }));
   const { command, args, env } = kuorumProgram([]);

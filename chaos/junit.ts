@@ -1,4 +1,4 @@
-/** The parts of JUnit XML that chaos and shake share. */
+/** Helpers for the JUnit XML reports of `kuorum chaos` and `kuorum shake`. */
 import { escapeText } from '../base/text/html-page.ts';
 
 /** Escapes text for XML. Control characters become `?`, because XML cannot represent them. */

@@ -20,7 +20,7 @@ async function passedRun(t: Test, name: string): Promise<RunResult> {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-chaos-nodes-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
-  // keep the load light, because it takes most of the CPU time
+  // send few requests, because they account for most of this test's CPU time
   const light = ['--replicas', '1', '--clients', '1', '--period', '250ms'];
   const args = ['--scenario', join(folder, name), '--seed', '2', ...light, '--report', folder];
   const { code, stdout, stderr } = await kuorum(['chaos', ...args], 700_000);

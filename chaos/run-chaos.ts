@@ -33,7 +33,7 @@ export interface ChaosOptions extends RunEnvironment {
   readonly seed: number;
   /** the length of the run; Infinity to run until the user's command exits or the last listed fault has ended */
   readonly durationMs: number;
-  /** the user's command that generates load. The load may come from our own `clients` instead, or there may be none */
+  /** the user's command that generates load; empty if our own `clients` generate it, or if the run has no load */
   readonly command: readonly string[];
   readonly clients?: ClientOptions;
   /** the command line that repeats the run */
@@ -43,7 +43,7 @@ export interface ChaosOptions extends RunEnvironment {
 
 export interface ChaosOutcome {
   readonly result: ChaosResult;
-  /** all calls of our own clients */
+  /** all requests that our own clients sent, with their outcomes */
   readonly history?: History;
 }
 
@@ -73,7 +73,7 @@ class ChaosRun {
     return this.#runner?.records ?? [];
   }
 
-  /** Runs the set-up, the faults and the checks. Rejects soon after an interruption. */
+  /** Runs the set-up, the faults and the checks. Rejects promptly if the user interrupts the run. */
   async perform(): Promise<void> {
     const { signal, sampler, client, tell } = this.run;
     sampler.start();

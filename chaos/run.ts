@@ -9,7 +9,7 @@ import type { Check, Entry } from './report/run-result.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { until } from './waits.ts';
 
-/** A part of a chaos run: a load or an expectation. It runs concurrently with the faults, and checks their effect. */
+/** A load generator or an expectation in a chaos run. It runs concurrently with the faults, and checks their effect. */
 export interface Part {
   afterFault?(record: FaultRecord): Promise<void>;
   /** called when all faults are healed, unless the run was interrupted */
@@ -18,11 +18,11 @@ export interface Part {
 }
 
 export interface RunEnvironment {
-  /** for the user's commands */
+  /** the environment variables for the user's commands */
   readonly env: NodeJS.ProcessEnv;
   readonly progress: (line: string) => void;
   readonly onEntry: (entry: Entry) => void;
-  /** aborts if the user interrupts the run */
+  /** is aborted if the user interrupts the run */
   readonly signal: AbortSignal;
 }
 
@@ -31,7 +31,7 @@ const lineCharactersMax = 2000;
 const recoveryMs = 60_000;
 const readyzMs = 2000;
 
-/** The cluster, the clock and the timeline, which all parts of a run share. */
+/** The state that all parts of a run share: the cluster, the clock and the timeline. */
 export class Run {
   readonly scenario: Scenario;
   readonly cluster: ChaosCluster;

@@ -3,7 +3,7 @@ import type { History, MemberState, Operation } from './history.ts';
 import type { Findings } from './report.ts';
 
 export interface LivenessLimits {
-  /** The maximum time from the end of the last fault to the first answered write after it, in units of Time. */
+  /** The maximum time from the end of the last fault to the next answered write, in the history's time unit. */
   readonly recoveryMax: number;
   /** The maximum latency of operations that begin at least `recoveryMax` after the last fault. Unchecked if absent. */
   readonly answerMax?: number;

@@ -21,7 +21,7 @@ for (const [name, change] of Object.entries(wrongAnswers)) {
       if (violations.some(({ operations }) => operations.includes(broken.id))) named++;
       if (violations.length > 0) continue;
       missed++;
-      t.fail(`seed ${seed}: operation ${broken.id} was changed, nothing was found`);
+      t.fail(`seed ${seed}: operation ${broken.id} was corrupted, but no violation was reported`);
     }
     t.ok(corrupted > 20, `${corrupted} histories were changed`);
     t.equal(named, corrupted, 'the violation names the changed operation');
@@ -35,9 +35,7 @@ const changedAt = (watch: Watch, i: number, response: Partial<WatchResponse>): W
   responses: watch.responses.map((other, j) => (i === j ? { ...other, ...response } : other)),
 });
 
-/**
- * Ways to corrupt a watch. None omits the last response, because that would leave no visible gap.
- */
+/** Ways to corrupt a watch. The last response is never the one left out, because no checker could notice that. */
 const watchChanges: Readonly<Record<string, (watch: Watch, place: number) => Watch>> = {
   'a response left out': (watch, place) => ({ ...watch, responses: watch.responses.filter((_, i) => i !== place) }),
   'a duplicated response': (watch, place) => ({
@@ -72,7 +70,7 @@ for (const [name, change] of Object.entries(watchChanges)) {
       const { violations } = checkHistory({ ...history, watches: [wrong] }, { searchOperationsMax: 0 });
       if (violations.some(({ watches = [] }) => watches.includes(watch.id))) continue;
       missed++;
-      t.fail(`seed ${seed}: ${name} in watch ${watch.id}, nothing was found`);
+      t.fail(`seed ${seed}: ${name} in watch ${watch.id}, but no violation was reported`);
     }
     t.ok(corrupted > 60, `${corrupted} watches were changed`);
     t.equal(missed, 0);

@@ -79,6 +79,6 @@ export function resultDifference(expected: Result, found: Result | Response): st
     const granted = expected.lease === noLease || expected.lease === found.lease;
     return granted ? undefined : `should grant lease ${expected.lease}, grants ${found.lease}`;
   }
-  // compare only the kind: a lease's remaining time depends on clocks, and lease-times.ts checks whether it exists
+  // compare only the kind: a lease's remaining TTL depends on clocks, and lease-times.ts checks if the lease exists
   return expected.kind === found.kind ? undefined : `should answer a ${expected.kind}, answers a ${found.kind}`;
 }

@@ -22,7 +22,7 @@ import type {
 
 /**
  * True if `[key, rangeEnd)` contains the candidate.
- * No end means the key alone; the end `'\0'` means all keys from `key` on.
+ * Without `rangeEnd`, the range is just `key`. If `rangeEnd` is `'\0'`, it is all keys from `key` on.
  */
 export function inRange(candidate: Key, key: Key, rangeEnd: Key | undefined): boolean {
   if (rangeEnd === undefined || rangeEnd === '') return candidate === key;
@@ -172,7 +172,7 @@ class Run {
     return { succeeded, steps };
   }
 
-  /** Makes all checks before the first change. */
+  /** Validates all steps before any of them changes the state. */
   #checkPlan(plan: Plan): void {
     for (const { step, nested } of plan.steps) {
       if (nested !== undefined) this.#checkPlan(nested);

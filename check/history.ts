@@ -12,7 +12,7 @@
 
 /**
  * A simulation step, or microseconds on one monotonic clock for all clients. Operation `a` ended before `b`
- * began only if `a.return < b.call`. Equal times count as concurrent, so a simulator should use each number once.
+ * began only if `a.return < b.call`. Equal times count as concurrent, so a simulator should never reuse a time.
  */
 export type Time = number;
 
@@ -166,7 +166,7 @@ export type Result =
   | CompactResult;
 export type Response = Result & { readonly revision: number };
 
-/** Errors that depend on the store's state, and so reveal some of it. Other errors are `failed` or `unknown`. */
+/** Errors that depend on the store's state, and so tell us about that state. Other errors are `failed` or `unknown`. */
 export type StateError =
   | 'compacted' // mvcc: required revision has been compacted
   | 'future-revision' // mvcc: required revision is a future revision
@@ -284,8 +284,8 @@ export interface LockTaken {
   readonly name: string;
   readonly key: Key;
   /**
-   * the revision of the response, or a later one. If it is a later one, set `created` too, because the key may already
-   * be deleted at that revision
+   * the revision of the response that granted the lock. A later revision is allowed if `created` is set too, because
+   * the key may be deleted by then
    */
   readonly revision: number;
   /** the key's create revision */
@@ -294,7 +294,7 @@ export interface LockTaken {
 }
 
 export interface History {
-  /** units of Time in a second; absent if lease times are not to be checked */
+  /** how many units of `Time` make one second. If absent, lease TTLs are not checked */
   readonly unitsPerSecond?: number;
   /** the state before the first operation; the default is revision 1 without keys */
   readonly initial?: { readonly revision: number; readonly kvs: readonly Kv[]; readonly compactRevision?: number };
@@ -309,7 +309,7 @@ export interface History {
    * operations.
    */
   readonly revisions?: readonly RevisionRecord[];
-  /** the final state of each member, after it has had time to catch up from the faults */
+  /** the final state of each member, after it has had time to recover from the faults and catch up */
   readonly members?: readonly MemberState[];
   /** when the last fault ended, for the liveness check */
   readonly faultsEndedAt?: Time;

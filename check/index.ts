@@ -22,8 +22,8 @@ export type { Violation } from './report.ts';
 
 export interface CheckOptions {
   /**
-   * The linearizability search is skipped for histories with more operations than this; 0 disables it. The limit is ten
-   * times as high if the check by revisions is undecided.
+   * The linearizability search is skipped for histories with more operations than this; 0 disables the search. The
+   * limit is ten times as high if `stats.byRevision` is `undecided`.
    */
   readonly searchOperationsMax?: number;
   /** the number of steps after which the search gives up */
@@ -43,7 +43,7 @@ export interface CheckStats {
   readonly watchEvents: number;
   readonly revisions: number;
   /**
-   * The results of the check by revisions and of the linearizability search. `skipped` and `undecided` are not
+   * The results of the revision-based check and of the linearizability search. `skipped` and `undecided` are not
    * violations.
    */
   readonly byRevision: 'checked' | 'undecided';
@@ -58,8 +58,8 @@ export interface Report {
 
 /**
  * Runs every check for which the history has the data. If `history.revisions` is absent, the revisions are derived from
- * the acknowledged writes, and watches are skipped if any of them saw a later revision. Deriving fails if unanswered
- * writes left gaps. In that case `stats.byRevision` is `undecided`, and the checks that need revisions are skipped.
+ * the acknowledged writes, and the watch checks are skipped if a watch saw a later revision. If unanswered writes left
+ * gaps in the revisions, `stats.byRevision` is `undecided`, and the checks that need revisions are skipped.
  */
 export function checkHistory(history: History, options: CheckOptions = {}): Report {
   const findings = new Findings();
@@ -101,7 +101,7 @@ function fill(timeline: Timeline, history: History, findings: Findings): boolean
 const highestWatchedRevision = ({ watches = [] }: History): number =>
   watches.flatMap(({ responses }) => responses).reduce((high, { revision }) => Math.max(high, revision), 0);
 
-/** Runs the search. It is skipped if another check has found a violation, because the other checks are more precise. */
+/** Runs the linearizability search, unless another check has found a violation: those reports are more precise. */
 function runSearch(
   history: History,
   options: CheckOptions,

@@ -5,8 +5,8 @@ import type { History, LeaseName, Operation, Request, StateError } from './histo
 import type { LeaseTimes } from './lease-times.ts';
 
 /**
- * Checks responses that depend on compactions or leases, which the revision-based checks cannot see. It reports only
- * responses that no order of operations can explain, so it has no false positives but may miss violations. The
+ * Checks responses that depend on compactions or leases, whose state the revision-based checks do not track. It reports
+ * only responses that no order of operations can explain, so it has no false positives but may miss violations. The
  * linearizability search does the complete check.
  */
 export class Refusals {
@@ -66,7 +66,7 @@ export class Refusals {
     switch (error) {
       case 'compacted': {
         if (this.#compactedByOthers) return undefined;
-        // at the compacted revision itself, the store refuses another compaction but allows a read
+        // after a compaction to revision r, the store refuses a second compaction to r, but allows a read at r
         const highest = Math.max(
           this.#compactedBefore,
           ...this.#compacts.filter((c) => c.call <= end && c !== operation).map(compactTo),
@@ -75,7 +75,7 @@ export class Refusals {
         return wrong ? `refused as compacted, but no compaction went beyond ${Math.max(...revisions)}` : undefined;
       }
       case 'future-revision': {
-        if (request.kind === 'range' && request.serializable === true) return undefined; // its member may lag behind
+        if (request.kind === 'range' && request.serializable === true) return undefined; // the member may lag
         const known = this.#knownAt(operation.call);
         return revisions.every((r) => r <= known)
           ? `refused as a future revision, though an earlier response already had revision ${known}`

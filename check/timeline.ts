@@ -91,8 +91,8 @@ export class Timeline {
   }
 
   /**
-   * Returns the state as if every lease existed and nothing was compacted.
-   * Revisions record neither leases nor compactions, so other checks cover them.
+   * Returns the state at `revision`, as if every lease existed and nothing was compacted. The timeline records neither
+   * leases nor compactions; other checks cover them.
    */
   view(revision: number): View {
     return {

@@ -535,7 +535,7 @@ for (const [subject, cases] of Object.entries({ operations: operationCases, watc
   });
 }
 
-void t.test('an expired lease may delete its keys at any later time', (t) => {
+void t.test('the keys of a lease may be deleted at any time after the lease has expired', (t) => {
   const story = buildStory();
   Object.assign(operation(story, 7).request, { ttlSeconds: 1 });
   Object.assign(answer(story, 7), { ttlSeconds: 1 });

@@ -15,9 +15,9 @@ import type {
 } from './history.ts';
 
 /**
- * Converts a history's requests to etcd's messages, and etcd's responses to a history's results. Absent fields are
- * written as undefined, and no field follows a spread. Otherwise Node.js 20 gives each object its own V8 hidden class,
- * which slows down all code that reads them.
+ * Converts a history's requests to etcd's messages, and etcd's responses to a history's results. In object literals
+ * here, set absent fields to undefined, and put spreads last. Otherwise Node.js 20 gives each object its own V8 hidden
+ * class, which slows down all code that reads them.
  */
 
 export const bytesOf = (text: string): Uint8Array => {
@@ -28,7 +28,7 @@ export const bytesOf = (text: string): Uint8Array => {
 
 export const textOf = (bytes: Uint8Array = new Uint8Array()): string => latin1Of(bytes);
 
-/** The sort order of a range. The history does not record it, because it says nothing about the state. */
+/** The sort order of a range. The history omits it, because it does not affect the consistency checks. */
 export interface Sorting {
   readonly sortOrder: number;
   readonly sortTarget: number;
@@ -219,8 +219,8 @@ export const stateErrorOf = (text: string): StateError | undefined =>
   stateErrors.find(([part]) => text.includes(part))?.[1];
 
 /**
- * Errors that prove that a request had no effect: it was refused before it was proposed to Raft, or when its entry was
- * applied.
+ * Errors that prove that a request had no effect: the member refused it, either before proposing it to Raft or while
+ * applying its entry.
  */
 const refusals = [
   'too many requests',

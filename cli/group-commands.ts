@@ -40,7 +40,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     invite: 'print the command for another machine to join',
     join: 'add this machine to a cluster',
     leave: 'take this machine out of its cluster',
-    machine: 'remove a machine, or find the others again',
+    machine: 'remove a machine, or find machines at new addresses',
   },
   Maintain: {
     doctor: 'find out why a cluster does not start or work',

@@ -3,8 +3,8 @@ import { createProgram } from './program.ts';
 const endQuietly = (): never => process.exit(0);
 
 /**
- * Prints help texts and versions from a small bundle (dist/help.cjs), which starts faster than the full program. Any
- * other command fails in that bundle at its first `import()`, before it has a side effect. After any error this
+ * Prints help texts and versions from a small bundle (dist/help.cjs), which starts faster than the full program. In the
+ * small bundle, any other command fails at its first `import()`, before it has a side effect. After any error this
  * function returns false, and the full program parses the same arguments again.
  */
 export async function printHelp(argv: readonly string[]): Promise<boolean> {

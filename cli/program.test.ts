@@ -45,7 +45,7 @@ void t.test('every command suggests the right flag after a typo', async (t) => {
   }
 });
 
-void t.test('--version prints the version of Kuorum, or of etcd after `kuorum etcd`', async (t) => {
+void t.test('`kuorum --version` prints the Kuorum version, and `kuorum etcd --version` the etcd version', async (t) => {
   t.equal(await printed('--version'), `kuorum ${version}\n`);
   t.match(await printed('etcd', '--version'), `etcd Version: ${etcdVersion}\n`);
 });

@@ -16,7 +16,7 @@ import { groupCommands } from './group-commands.ts';
 import { closest } from '../base/text/suggest.ts';
 import { version } from '../base/version.ts';
 
-/** Suggests the right name for `--replcas=3`. commander does that only for `--replcas 3`. */
+/** Adds "Did you mean" for typos such as `--replcas=3`. commander itself handles only the form `--replcas 3`. */
 function suggestFlags(command: Command): void {
   const known = (): string[] => command.options.flatMap(({ long }) => long?.slice(2) ?? []);
   command.configureOutput({

@@ -71,7 +71,7 @@ void t.test('discoverResources reads aggregated discovery in two requests', asyn
   t.strictSame(paths, ['/apis', '/api']);
 });
 
-void t.test('discoverResources asks older servers for each group', async (t) => {
+void t.test('discoverResources requests each group version if the server lacks aggregated discovery', async (t) => {
   const groups = [
     { name: 'a.io', versions: [{ groupVersion: 'a.io/v2', version: 'v2' }] },
     { name: 'b.io', versions: [{ groupVersion: 'b.io/v1', version: 'v1' }] },

@@ -23,8 +23,8 @@ const isAggregated = (answer: { readonly kind?: string }): answer is APIGroupDis
   answer.kind === 'APIGroupDiscoveryList';
 
 /**
- * Returns each resource (no subresources) once, in the first version of its group that has it.
- * The group's preferred version comes first, but it need not have all resources of the group.
+ * Returns each resource (no subresources) once, in its API group's preferred version. A resource that the preferred
+ * version lacks is returned in the first version that has it.
  */
 export async function discoverResources(client: KubeClient, signal?: AbortSignal): Promise<Discovery> {
   const ask = <T>(path: string): Promise<T | APIGroupDiscoveryList> =>
@@ -57,7 +57,7 @@ function summaryOf(groups: readonly APIGroupDiscovery[]): Discovery {
         continue;
       }
       for (const { resource = '', responseKind, scope, verbs = [], singularResource, shortNames } of resources) {
-        // an entry without a kind only holds subresources
+        // an entry without a kind is not a resource; it exists only to list subresources
         const kind = responseKind?.kind;
         if (!kind) continue;
         const aliases = aliasesOf(singularResource, shortNames);

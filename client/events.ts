@@ -41,14 +41,14 @@ export interface EventRecorder {
 
 export interface EventRecorderOptions {
   readonly client: KubeClient;
-  /** `deployment-controller`, `kubelet` */
+  /** the source of the events, such as `deployment-controller` or `kubelet` */
   readonly component: string;
   readonly host?: string;
   readonly clock?: Clock;
   readonly log?: Log;
 }
 
-/** A written event. Repetitions only increase its count. */
+/** An Event that is already in the API. If the same event occurs again, we only increase its count. */
 interface Written {
   readonly name: string;
   readonly namespace: string;

@@ -51,7 +51,7 @@ function withProgram(test: Test, script: string) {
 }
 
 void t.test(
-  'a credential plugin gets the cluster’s exec extension, and the request timeout starts after it has run',
+  'a credential plugin gets the cluster’s exec extension, and its run time does not count toward the timeout',
   async (t) => {
     const { url } = await serve(t, echo);
     const { write, runs } = withProgram(t, `echo '{"status":{"token":"t"}}'`);

@@ -213,7 +213,7 @@ void t.test(
       await client.close();
       await server.close();
     });
-    // an RBAC role from before an upgrade lacks this resource
+    // imitate an RBAC role from before an upgrade, which does not yet allow this resource
     server.intercept = (_, path) =>
       path.endsWith('/podgroups') ? new FakeStatus(403, 'Forbidden', 'podgroups is forbidden') : undefined;
     const informer = factory.informer(podGroups, { mayBeUnknown: true });

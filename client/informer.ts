@@ -18,7 +18,7 @@ import type {
   ResourceRef,
 } from './types.ts';
 
-/** The retry interval for a resource that the server does not serve. An upgrade may add it. */
+/** The retry interval for a resource that the server does not serve. A server upgrade may add the resource. */
 const unknownResourceMs = 60_000;
 
 export interface InformerFilter {
@@ -47,8 +47,8 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
 
 export interface InformerEnvironment extends ListWatchEnvironment {
   /**
-   * Checks whether the server serves the resource. A 403 does not answer that question, because the server also answers
-   * 403 for an unknown resource that no RBAC role lists.
+   * Checks whether the server serves the resource. Needed after a 403, because a request for an unserved resource also
+   * gets 403, not 404, if no RBAC role allows it.
    */
   readonly isServed?: () => Promise<boolean>;
   readonly log?: Log;

@@ -161,7 +161,7 @@ void t.test('parseKubeconfig reads embedded certificates, and names the problem 
 });
 
 void t.test('client notices a paused server, and ends its requests', async (test) => {
-  // Answers requests until it is frozen; then its sockets stay open and silent.
+  // This server answers requests until `frozen` is set. After that, its sockets stay open but silent.
   let frozen = false;
   const server = createServer((request, response) => {
     if (frozen) return;

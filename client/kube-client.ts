@@ -38,7 +38,7 @@ const metadataAccept = {
 const tableType = 'application/json;as=Table;g=meta.k8s.io;v=v1,application/json';
 const tableAccept = { object: tableType, list: tableType };
 
-/** Creates a client with one identity and keep-alive TLS connections. It fails over between the configured servers. */
+/** Creates a client for one user. It keeps TLS connections alive, and fails over between the configured servers. */
 export function createKubeClient(config: ClientConfig, clock: Clock = systemClock): KubeClient {
   const transport = new Transport(config, clock);
   return clientOf(transport, undefined, () => transport.close());

@@ -108,7 +108,7 @@ function kubeconfigIn(text: string, path: string): Kubeconfig {
   }
 }
 
-/** `path` is for messages and relative file names. */
+/** `path` is used only in error messages and to resolve relative file names. */
 export function parseKubeconfig(text: string, path: string, contextName?: string): ClientConfig {
   return connectionOf(kubeconfigIn(text, path), path, contextName);
 }
@@ -177,7 +177,7 @@ function programOf(
   return { credentials, current: () => credentials.pem(ca) };
 }
 
-/** The credential plugins that replace the auth providers that kubectl has removed. */
+/** For each auth provider that was removed from kubectl, the credential plugin that replaces it. */
 const successors = lookupTable<string>({ gcp: 'gke-gcloud-auth-plugin', azure: 'kubelogin' });
 
 function providerOf(

@@ -178,7 +178,7 @@ void t.test('a leader that cannot renew steps down before another may lead, and 
   await eventually('the first leads again', () => leading.has(first.identity));
 });
 
-void t.test('a leader that renews too slowly gets a longer lease', async (test) => {
+void t.test('a leader whose renewals are slow increases its lease duration', async (test) => {
   const server = new FakeApiServer([leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
   const slow = Object.create(client) as KubeClient;

@@ -14,7 +14,7 @@ import type { KubeClient } from './types.ts';
 
 export interface LeaderElectionOptions {
   readonly client: KubeClient;
-  /** the Lease, for example `kube-system` and `kube-scheduler` */
+  /** the namespace and name of the Lease, for example `kube-system` and `kube-scheduler` */
   readonly namespace: string;
   readonly name: string;
   /** unique among all candidates, even across restarts */
@@ -51,14 +51,14 @@ const jitterFactor = 1.2;
  */
 const witnessedReleaseMs = 1000;
 /**
- * `#durationFactor` stretches a lease up to this duration, client-go's default. A configured duration may be longer.
+ * `#durationFactor` lengthens a lease to at most this (client-go's default). `leaseDurationMs` itself may exceed it.
  */
 const durationMsMax = 15_000;
-/** each quick renewal multiplies `#durationFactor` by this */
+/** each renewal within half of `renewDeadlineMs` multiplies `#durationFactor` by this */
 const durationFactorDecay = 0.95;
 
 /**
- * Campaigns for the Lease until it is stopped. While it holds the Lease, `lead(signal)` runs. `signal` aborts when the
+ * Campaigns for the Lease until `stop()`, and runs `lead(signal)` while it holds the Lease. `signal` aborts when the
  * lease is lost or on stop, and no new campaign starts before `lead` has returned. Like client-go's leaderelection
  * package, it never compares another machine's clock with ours: a lease has expired when *we* have seen it unchanged
  * for its duration.
@@ -93,8 +93,8 @@ class Campaign {
   /**
    * The factor by which a lease lasts longer than configured. On a very busy machine, a leader may be unable to renew
    * in time, and would start and stop its work forever. So this factor doubles when the lease is lost without another
-   * candidate taking it, and quick renewals reduce it to 1. The factor never grows while this candidate leads, because
-   * other candidates wait for the duration that is recorded in the Lease.
+   * candidate taking it, and quick renewals shrink it back towards 1. The factor never grows while this candidate
+   * leads, because other candidates wait for the duration that is recorded in the Lease.
    */
   #durationFactor = 1;
   #observedLease: Lease | undefined;
@@ -159,10 +159,7 @@ class Campaign {
     return holderIdentity !== '' && holderIdentity !== this.#options.identity && this.#isValid();
   }
 
-  /**
-   * Waits until the lease is released or expires. It watches the Lease instead of polling it.
-   * Returns earlier if it cannot watch.
-   */
+  /** Watches the Lease until it is released or expires. Returns early if the watch fails. */
   async #follow(): Promise<void> {
     const { client, namespace, name } = this.#options;
     const { controller: over, unlink } = linkedAbort([this.abort.signal]);
@@ -238,7 +235,7 @@ class Campaign {
   async #tryAcquireOrRenew(): Promise<boolean> {
     const startedMs = this.#clock.monotonicMs();
     try {
-      // While we lead, our copy of the Lease should be current. If it is not, the update fails with a conflict.
+      // A leader skips the GET and uses its own copy of the Lease: if that is outdated, the update gets a conflict.
       const held = this.isLeader() && this.#observedLease !== undefined;
       // A waiting candidate may read from the server's cache: if the record is outdated, the update gets a conflict.
       const isWaiting = this.#observedLease !== undefined && !this.#leading;

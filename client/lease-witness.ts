@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import { linkedAbort, untilAborted } from '../base/abort.ts';
 
 /**
- * Detects that a Lease's holder is gone before the Lease expires, so that Leases can be long and renewals rare:
+ * Detects a lost holder without waiting for its Lease to expire, so that Leases can be long and renewals rare:
  *
  *     holder     is cut off ──▶ stops its work
  *     others                     ──▶ consider it gone ──▶ take the Lease before it expires
@@ -10,7 +10,7 @@ import { linkedAbort, untilAborted } from '../base/abort.ts';
 export interface LeaseWitness {
   /** True if the holder has stopped working, so its Lease is free. */
   isGone(holder: string): boolean;
-  /** True if the others may soon consider this candidate gone, so it must not lead. Called once per check. */
+  /** True if the others may soon consider this candidate gone, so it must not lead. Called every `witnessCheckMs`. */
   isCutOff(): boolean;
 }
 
@@ -18,7 +18,7 @@ export const witnessCheckMs = 1000;
 
 /**
  * Waits until the next renewal, at a multiple of `periodMs`, so that the renewals of several Leases share one write.
- * Returns true early if this leader is cut off. A suspended process also returns early: it may have lost the Lease.
+ * Returns true early if this leader is cut off. Also returns early after a process pause: the Lease may be lost.
  */
 export async function waitForWitnessedRenewal(
   witness: LeaseWitness,

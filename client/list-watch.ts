@@ -22,7 +22,7 @@ const watchIdleMsMax = 130_000;
 export interface Follower<T> {
   /** A list begins: the first one, or a relist after the resource version has expired. */
   begin?(): void;
-  /** Returns false if it wants no more pages. */
+  /** Receives one page. Return false to skip the remaining pages. */
   page(list: KubeList<T>): boolean | Promise<boolean>;
   complete?(resourceVersion: string): void | Promise<void>;
   event(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void | Promise<void>;
@@ -109,7 +109,7 @@ export class ListWatch<T extends KubeObject> {
         if (isExpired(error)) this.#resourceVersion = '';
         this.#failingSinceMs ??= this.#clock.monotonicMs();
         waitMs = await this.#follower.failed?.(error);
-        // if the follower returns a delay, the error was expected (e.g. an unserved resource) and is not counted
+        // if the follower returns a delay, it expected the error (e.g. an unserved resource), so reset `failingMs`
         if (waitMs !== undefined) this.#failingSinceMs = undefined;
       }
       await sleep(waitMs ?? this.#backoff.nextMs(), this.#clock, signal).catch(() => {});

@@ -5,7 +5,7 @@ type IndexValues<T> = (object: T) => string[];
 
 /**
  * Maps each index value to a single object, or to a Map of objects by key.
- * Most values have one object, and a Map for each would take 200 bytes.
+ * Most values have only one object, and storing it directly saves a Map of 200 bytes.
  */
 type Index<T> = Map<string, T | Map<string, T>>;
 
@@ -41,7 +41,7 @@ export class ObjectCache<T extends KubeObject> implements Lister<T> {
     for (const [key, object] of this.#objects) for (const value of valuesOf(object)) put(index, value, key, object);
   }
 
-  /** Returns the previous object. */
+  /** Adds or replaces an object, and returns the one that it replaced. */
   set(object: T): T | undefined {
     const key = keyOf(object);
     const previous = this.delete(key);

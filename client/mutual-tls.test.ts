@@ -102,7 +102,7 @@ void t.test('the next request uses a renewed certificate, while older requests c
   listener.close();
 });
 
-void t.test('a failed handshake is retried if there is no other server', async (test) => {
+void t.test('a stalled TLS handshake is retried on the same server if there is no other', async (test) => {
   const ca = await authority('ours');
   const answering = createServer(await ca.issue('CN=kube-apiserver', '02'), (_, response) => response.end('here'));
   const silent: Socket[] = [];

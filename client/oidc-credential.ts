@@ -17,7 +17,7 @@ function isValid(idToken: string): boolean {
 }
 
 /**
- * The `auth-provider` named `oidc` of a kubeconfig. Like kubectl, it renews an expired token at the issuer and writes
+ * Implements a kubeconfig's `oidc` auth-provider. Like kubectl, it renews an expired token at the issuer and writes
  * the new tokens into `file`, because issuers may accept a refresh token only once.
  */
 export function oidcCredential(initial: OidcSettings, file: string, user: string): CredentialSource {

@@ -78,8 +78,8 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
 }
 
 /**
- * Returns the kubeconfig's text with the user's new tokens. Comments and other entries stay. All scalars are parsed as
- * strings, so that they are written back unchanged.
+ * Returns the kubeconfig's text with the user's new tokens. Comments and other entries are preserved. All scalars are
+ * parsed as strings, so that they are written back unchanged.
  */
 function withTokens(text: string, user: string, tokens: Tokens): string {
   const document = parseDocument(text, { schema: 'failsafe', uniqueKeys: false });

@@ -8,7 +8,7 @@ import { timeoutSignal } from '../base/time/timeout.ts';
 
 export interface RestOptions extends Pick<ClientPem, 'ca' | 'cert' | 'key'> {
   readonly server: string;
-  /** the limit of TCP connections. With 1, requests wait for each other */
+  /** the maximum number of TCP connections. With 1, requests are sent one at a time */
   readonly connections?: number;
 }
 
@@ -51,7 +51,7 @@ function jsonOf(text: string): KubeObject {
   }
 }
 
-/** Sends HTTP/1.1 requests without retries, so that tests and `kuorum chaos` see the server's unchanged responses. */
+/** Sends HTTP/1.1 requests without retries, so that tests and `kuorum chaos` see every response as it is. */
 export class RestClient {
   readonly #server: string;
   readonly #agent: Agent;

@@ -37,7 +37,7 @@ export interface TransportRequest {
 /** The body of a watch response. Iterating over it throws if the connection breaks or the request is aborted. */
 export type ByteStream = AsyncIterable<Uint8Array>;
 
-/** Error codes of undici and the system for failures before the request was sent. */
+/** Error codes, of undici or the operating system, which mean that the request was never sent. */
 const notSentCodes = new Set([
   'ECONNREFUSED',
   'ENOTFOUND',
@@ -92,8 +92,8 @@ export class Transport {
   }
 
   /**
-   * Gets a token before the request's timeout starts, because a login may wait for user input. After a 401, tries once
-   * more with a new token.
+   * Sends the request, but gets the token before the timeout starts, because a login may wait for user input. After a
+   * 401, tries once more with a new token.
    */
   async #afterLogin(request: TransportRequest, credentials: CredentialSource): Promise<unknown> {
     for (let attempt = 1; ; attempt++) {
@@ -153,7 +153,7 @@ export class Transport {
   }
 
   async #exchange(request: TransportRequest, signal: AbortSignal): Promise<Answer> {
-    // Retry an interrupted read once, if possible on another server. Reads change nothing.
+    // Retry an interrupted GET once, if possible on another server. That is safe, because a GET changes nothing.
     for (let attemptsLeft = request.method === 'GET' ? 2 : 1; ; attemptsLeft--) {
       let finish = (): void => {};
       try {
@@ -294,7 +294,7 @@ function parseBody(answer: HttpAnswer, body: Buffer): unknown {
   return text === '' ? undefined : (JSON.parse(text) as unknown);
 }
 
-/** Reads `Warning: 299 - "text"`. Header values arrive as Latin-1, so it decodes them again as UTF-8. */
+/** Returns the texts of `Warning: 299 - "text"` headers, converted from Latin-1 (as they arrive) to UTF-8. */
 const warningsOf = ({ headers }: HttpAnswer): string[] =>
   [...String(headers['warning'] ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)].map(([, text = '']) =>
     Buffer.from(text.replaceAll(/\\(.)/g, '$1'), 'latin1').toString(),

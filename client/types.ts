@@ -35,7 +35,7 @@ export interface ResourceRef<T = KubeObject> {
   readonly resource: string;
   readonly kind: string;
   readonly namespaced: boolean;
-  /** never set; only for the type, so that `client.resource(pods)` is a `ResourceClient<Pod>` */
+  /** never set; it only carries the type `T`, so that `client.resource(pods)` is a `ResourceClient<Pod>` */
   readonly objectType?: T;
 }
 
@@ -64,7 +64,7 @@ export interface DeleteOptions {
   preconditions?: { uid?: string; resourceVersion?: string };
 }
 
-/** `apply` is server-side apply with the field manager `kuorum` and force */
+/** `apply` is server-side apply, with `fieldManager=kuorum` and `force=true` */
 export type PatchType = 'json' | 'merge' | 'strategic' | 'apply';
 
 export type WatchEvent<T> =
@@ -123,7 +123,7 @@ export interface KubeClient {
   resource<T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, options?: ResourceOptions): ResourceClient<T>;
   /** sends JSON to any path, for example `/version`. `accept` names the wanted formats; default JSON */
   request<R>(method: string, path: string, body?: unknown, signal?: AbortSignal, accept?: string): Promise<R>;
-  /** GETs any path whose response is not JSON, or does not end, such as a container's log */
+  /** GETs a path and streams the response. For responses that are endless or not JSON, such as a container's log */
   stream?(path: string, signal?: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** returns a client with the same connections, whose requests end when `signal` aborts. Its `close` does nothing */
   scoped?(signal: AbortSignal): KubeClient;
@@ -132,11 +132,11 @@ export interface KubeClient {
 
 /** The options of `createKubeClient`; `loadKubeconfig(path)` in kubeconfig.ts reads them from a file. */
 export interface ClientConfig extends ClientPem {
-  /** the client tries them in turn if one is unreachable */
+  /** the URLs of the API servers; if one is unreachable, the client tries the next */
   readonly servers: readonly string[];
   /**
-   * returns the current certificates, as the same object until they change.
-   * With HTTP/2, the next request uses the new ones
+   * returns the current certificates. It must return the same object until they change. With HTTP/2, changed
+   * certificates take effect at the next request
    */
   readonly current?: () => ClientPem;
   readonly token?: string;
@@ -177,7 +177,7 @@ export interface Lister<T extends KubeObject> {
   readonly size: number;
   get(name: string, namespace?: string): T | undefined;
   list(namespace?: string): T[];
-  /** objects under an index added with `Informer.addIndex` */
+  /** the objects that have `value` in the index `index`, which was added with `Informer.addIndex` */
   byIndex(index: string, value: string): T[];
   /** objects whose controller owner has this uid */
   ownedBy(uid: string): T[];

@@ -24,7 +24,7 @@ const kubeconfig = (server: string, user: object, more: object = {}): string =>
     ...more,
   });
 
-void t.test('loadUsersCluster merges files like kubectl: the first that sets a name wins', (t) => {
+void t.test('loadUsersCluster merges files like kubectl: the first file that defines an entry wins', (t) => {
   const dir = folder(t);
   mkdirSync(join(dir, 'sub'));
   writeFileSync(join(dir, 'sub', 'token'), 'secret\n');
@@ -53,7 +53,7 @@ void t.test('a client runs its kubeconfig’s credential plugin to get a token, 
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.teardown(() => server.close());
-  // prints t1, then t2, …
+  // a credential plugin that returns the token t1 on its first run, t2 on its second, …
   const program = join(dir, 'login');
   writeFileSync(
     program,

@@ -20,7 +20,7 @@ const byName = <T extends { name: string }>(lists: readonly (readonly T[] | null
   return [...merged.values()];
 };
 
-/** Merges kubeconfigs like kubectl: the first file that sets a name or the current context wins. */
+/** Merges kubeconfigs like kubectl: for each named entry, and for the current context, the first file wins. */
 const mergeKubeconfigs = (configs: readonly Kubeconfig[]): Kubeconfig => ({
   'current-context': configs.map((config) => config['current-context']).find((name) => name),
   clusters: byName(configs.map(({ clusters }) => clusters)),

@@ -74,7 +74,7 @@ void t.test('work queue uses the shortest of several delays for one key', async 
   queue.addAfter('a', 60_000);
   queue.addAfter('a', 5);
   queue.addAfter('a', 60_000);
-  await eventually('a', () => seen.length === 1);
+  await eventually('the key is processed', () => seen.length === 1);
   test.ok(queue.isIdle);
   await queue.stop();
 });

@@ -6,8 +6,8 @@ import { isConflict, messageOf } from './api-errors.ts';
 
 const workersDefault = 5;
 /**
- * The base delay of client-go's rate limiter.
- * We do not use client-go's maximum of 1000 s, which is too long for interactive use.
+ * The first retry delay, as in client-go. Our maximum delay is shorter than client-go's 1000 s, which is too long for
+ * interactive use.
  */
 const baseDelayMsDefault = 5;
 const maxDelayMsDefault = 60_000;
@@ -91,7 +91,7 @@ export class WorkQueue {
     this.#dispatch();
   }
 
-  /** If a key gets several delays, the earliest wins. */
+  /** Adds the key after a delay. If the key is already scheduled, the earlier of the two times applies. */
   addAfter(key: string, delayMs: number): void {
     if (delayMs <= 0) {
       this.add(key);

@@ -1,2 +1,2 @@
-/** A stable import path: the tests of cloud providers import this file from a checkout. */
+/** Keep this path stable: the tests of external cloud providers import this file from a checkout of Kuorum. */
 export * from '../controllers/cloud/provider-conformance.ts';

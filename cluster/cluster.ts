@@ -1,6 +1,6 @@
 /**
  * Runs clusters on this machine.
- * To start one: wanted and observed state ──plan──▶ steps ──run──▶ processes and objects (see plan/).
+ * Starting a cluster: wanted and observed state ──plan──▶ steps ──run──▶ processes and objects (see plan/).
  *
  * This is the main entry point. files.ts, process.ts and host.ts are separate entry points, because importing an entry
  * point loads all of its modules.

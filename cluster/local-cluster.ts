@@ -35,7 +35,7 @@ import type { ClusterStatus } from './members/status/cluster-status.ts';
 const quiet = (): void => {};
 
 /**
- * A cluster on this machine: a folder, and processes that outlive the one that started them. Components are named as in
+ * A cluster on this machine: a data folder and detached background processes. Components are named as in
  * `kuorum status`: `replica-1`, `front`, `node-1`.
  * This class takes no lock: callers serialize changes with members/changes/cluster-lock.ts.
  */
@@ -95,8 +95,7 @@ export class Cluster {
     return withRun(layout, { ...options, what: '`kuorum upgrade`' }, async (run) => {
       if (observe(layout, layout).outdated.length > 0) {
         await run.lease.hold().catch((error: unknown) => {
-          // without a majority nobody can take the lease, but the cluster is not serving either, so a restart does no
-          // harm
+          // without a quorum the lease cannot be taken, but the cluster is already down, so a restart does no harm
           if (allowsOutage) return run.say(`Other machines will not wait for this upgrade: ${messageOf(error)}`);
           throw new UserError(`Nothing was changed: ${messageOf(error)}. To restart anyway, add --allow-outage`);
         });
@@ -193,12 +192,12 @@ export class Cluster {
     return leaders.sort((a, b) => (b.term ?? 0) - (a.term ?? 0))[0]?.name;
   }
 
-  /** Deletes the files of a stopped cluster. Other files in its folder stay. */
+  /** Deletes the files of a stopped cluster. Unrelated files in its folder stay. */
   async delete(): Promise<void> {
     const { dataDir, stateFile } = this.layout;
     const own = readdirSync(dataDir).filter((name) => isOfCluster(name) && join(dataDir, name) !== stateFile);
     const nodes = own.filter((name) => name.startsWith('node-')).map((name) => join(dataDir, name));
-    // unmount pods' volumes first. A disk mounted at a replica's folder stays mounted, so that its data is deleted too
+    // unmount pods' volumes first. Leave a disk mounted at a replica's folder, so that the loop below can empty it
     for (const name of own) {
       const inside = /^replica-\d+$/.test(name) ? namesIn(join(dataDir, name)) : [''];
       for (const each of inside) await unmountBelow(join(dataDir, name, each));
@@ -212,8 +211,8 @@ export class Cluster {
   }
 
   /**
-   * Halts a node of a fleet (simulated nodes that share one process), or resumes it if `halt` is undefined. That
-   * process simulates the signal. Returns false if the component has its own process.
+   * Simulates a kill, pause or stop of a node in a fleet (simulated nodes that share one process). An undefined `halt`
+   * resumes the node. Does nothing and returns false if the component has its own process.
    */
   #halt(name: string, halt: Halt | undefined): boolean {
     if (!isInFleet(this.layout, name)) return false;

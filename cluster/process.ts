@@ -1,4 +1,4 @@
-/** How Kuorum's processes start and end. Every command and the library load this module, so it must stay light. */
+/** How Kuorum's processes start and end. Every command and the library load this module, so keep its imports few. */
 export {
   type AdmitKeys,
   type ComponentOptions,

@@ -39,7 +39,7 @@ export interface Finding extends Named {
   readonly what: string;
   readonly why: string;
   readonly advice: string;
-  /** the path of the field that the user should check in the named object */
+  /** the path of the object's field that the user should check */
   readonly field?: string;
   /** RFC 3339 */
   readonly since: string;
@@ -65,9 +65,9 @@ export interface Diagnosis {
 export interface Scope {
   /** '' for all */
   readonly namespace: string;
-  /** only the problems that concern this object */
+  /** if set, only problems that concern the object with this uid are reported */
   readonly uid?: string;
-  /** problems that the API does not show, such as those of replicas */
+  /** additional problems that the API does not show, such as those of control plane replicas */
   readonly more?: readonly Problem[];
 }
 
@@ -133,7 +133,7 @@ async function findingOf(
 }
 
 /**
- * True if `link` is one of these: the object with `uid`, an object that it owns, a Service that selects its pods, or an
+ * True if `link` is one of these: the object with `uid`, one of its dependents, a Service that selects its pods, or an
  * object with the same name, such as its autoscaler.
  */
 function concerns(record: ClusterRecord, uid: string, link: ObjectLink): boolean {

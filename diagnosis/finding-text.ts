@@ -10,7 +10,7 @@ const eventsMax = 10;
 const lineMax = 1000;
 const marks = { broken: '✗', warning: '!', note: '·' } as const;
 
-/** Truncates a line, and makes it safe to print: strings from the cluster must not send escapes to the terminal. */
+/** Truncates a line, and makes it safe to print: strings from the cluster must not inject escape sequences. */
 const clean = (line: string): string =>
   printable(plainText(line.length > lineMax ? `${line.slice(0, lineMax)}…` : line));
 

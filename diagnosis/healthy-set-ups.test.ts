@@ -122,7 +122,7 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
     service({ selector: { ...labels, role: 'replica' } }),
   ],
   "an operator's Service that waits for its pods": [custom({}), service({}, ownedBy('Database', 'main'))],
-  'a Service that monitors a hosted control plane': [service({ clusterIP: 'None' }, { namespace: 'kube-system' })],
+  'a metrics Service for a hosted control plane': [service({ clusterIP: 'None' }, { namespace: 'kube-system' })],
   'a headless Service with neither a selector nor endpoints': [service({ selector: undefined, clusterIP: 'None' })],
   'a Service for the pods of a Job that has ended': [
     service(),

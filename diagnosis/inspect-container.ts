@@ -43,7 +43,7 @@ function withoutSecrets(lines: readonly string[], sources: readonly Source[]): s
 
 /**
  * Searches a failing container's log, ConfigMaps and Secrets for the mistake that explains a diagnosed `Cause`.
- * The Secrets' values do not leave this function: they are redacted from the log that it returns.
+ * It never returns the Secrets' values, and redacts them from the returned log lines.
  */
 export async function inspectContainer(
   client: KubeClient,

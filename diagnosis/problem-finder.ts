@@ -15,9 +15,9 @@ const recentChangeMs = 120_000;
 const verdictMsMax = { young: 5000, old: 60_000 } as const;
 
 interface Verdict {
-  /** undefined if the object works */
+  /** the object's problem; undefined if the object is healthy */
   readonly broken: Broken | undefined;
-  /** what the verdict depends on: kinds whose objects were read, and UIDs of objects whose Events were read */
+  /** the verdict's inputs: the kinds that the check read, and the UIDs of the objects whose Events it read */
   readonly read: readonly string[];
   readonly stamp: string;
   readonly atMs: number;
@@ -62,7 +62,7 @@ export class ProblemFinder {
       if (verdict.broken !== undefined) broken.push(verdict.broken);
       if (slices.isOver) await slices.next();
     }
-    // filter by namespace only after grouping, because a cause may lie outside it, such as a node that does not answer
+    // group by cause before filtering by namespace, because a cause, such as a dead node, may be outside the namespace
     const problems = problemsOf(broken).filter((problem) =>
       problem.broken.some((link) => isInNamespace(link, namespace)),
     );

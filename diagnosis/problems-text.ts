@@ -11,7 +11,7 @@ const shownMax = 5;
 export async function problemsText(client: KubeClient, reading: Reading, scope: Scope): Promise<string> {
   const nowMs = systemClock.nowMs();
   const { problems, notes } = await diagnose(client, reading, scope, nowMs);
-  // include the notes about suspicious settings: a test has failed, and one of them may be the reason
+  // include the notes about suspicious settings, because such a setting may be why the test has failed
   const findings = [...problems, ...notes.filter(({ isGuess }) => isGuess || scope.uid !== undefined)];
   const more = findings.length - shownMax;
   const texts = findings.slice(0, shownMax).map((finding) => findingText(finding, nowMs));

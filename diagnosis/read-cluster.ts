@@ -56,7 +56,7 @@ async function readKind(
 
 /**
  * Lists the kinds that the dashboard watches.
- * A kind that the user may not list in all namespaces is listed in `namespace`.
+ * If the user may not list a kind cluster-wide, it lists that kind only in `namespace`.
  */
 export async function readCluster(client: KubeClient, namespace: string): Promise<Reading> {
   const { resources, failures } = await discoverResources(client);

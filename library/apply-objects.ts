@@ -9,7 +9,7 @@ import type { KubeClient, KubeObject, ResourceRef } from '../client/types.ts';
 import type { FoundObject } from './read-manifests.ts';
 import { differences } from './testkit/differences.ts';
 
-/** How long to wait for the API to serve a new CRD, which does not happen at once. */
+/** How long to wait until the API serves the kind of a newly created CRD. */
 const servedWithinMs = 10_000;
 const pollMs = 25;
 
@@ -48,7 +48,7 @@ async function resourceOf(client: KubeClient, { object }: FoundObject, mayAppear
   }
 }
 
-/** Removes the server-set metadata from a copy of a stored object, so that it applies even if the original changed. */
+/** Drops the server-set metadata of an object read from the API, so it can be applied after the stored one changed. */
 const withoutIdentity = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, uid: undefined, resourceVersion: undefined, managedFields: undefined },
@@ -90,8 +90,8 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
 }
 
 /**
- * Applies the objects in their order, but namespaces and CRDs first.
- * Errors and warnings name the object and its file. `connect` returns a client that passes on the API's warnings.
+ * Applies namespaces and CRDs first, then the other objects in the given order. Errors and warnings name the object and
+ * its file. `connect` returns a client that passes the API's warnings to `onWarning`.
  */
 export async function applyObjects(
   connect: (onWarning: (text: string) => void) => KubeClient,

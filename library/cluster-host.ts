@@ -15,7 +15,7 @@ const notInherited = { NODE_OPTIONS: undefined, NODE_V8_COVERAGE: undefined };
 
 const linesRead = 50;
 /**
- * Finds in the cluster's log why it exited. The log may be missing: a temporary cluster deletes its folder.
+ * Reads from the log why the cluster exited. The log may be missing: a temporary cluster deletes its folder.
  */
 function exitReasonIn(logFile: string): string {
   const lines = existsSync(logFile) ? readFileSync(logFile, 'utf8').trimEnd().split('\n') : [];
@@ -32,7 +32,7 @@ export class ClusterHost {
   constructor(log: number, logFile: string) {
     const { file, flags } = ownProgram();
     this.#process = spawn(process.execPath, [...flags, file, 'host-cluster'], {
-      detached: true, // Ctrl-C goes only to the tests; the cluster notices when they exit
+      detached: true, // Ctrl-C reaches only the parent; the cluster stops when the parent exits
       stdio: ['ignore', log, log, 'ipc'],
       env: { ...process.env, ...componentEnvironment, ...notInherited },
     });

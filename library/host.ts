@@ -28,7 +28,7 @@ import type { Manifest, ScaleOptions } from './types.ts';
 
 const leaderWithinMs = 30_000;
 const pollMs = 20;
-/** Timestamps of RFC 3339 have four digits for the year. */
+/** The clock advances by at most 1000 years at once, because RFC 3339 years have only four digits. */
 const advanceMsMax = 1000 * 366 * dayMs;
 
 const warn = (warning: string): void => void (process.connected && process.send?.({ warning } satisfies Warning));
@@ -111,7 +111,7 @@ class HostedCluster implements HostCalls {
 
   async scale({ replicas, nodes, drainTimeoutMs }: ScaleOptions): Promise<void> {
     const config = withChoices(this.#multiProcess.layout.config, { replicas, nodes }, 'names', false);
-    await this.#opened?.close(); // close it, because it has the old list of replicas
+    await this.#opened?.close(); // this `Snapshots` has the old list of replicas
     this.#opened = undefined;
     await this.#run(await Cluster.plan({ config }), { drainTimeoutMs });
   }
@@ -198,7 +198,7 @@ class HostedCluster implements HostCalls {
 
   async end(): Promise<void> {
     await this.#opened?.close();
-    // the data is deleted next, so a clean shutdown is not needed
+    // a temporary cluster needs no clean shutdown, because its data is deleted next
     await this.#processes?.stop(undefined, this.#isTemporary ? 0 : undefined);
     await this.#network?.close();
     if (!this.#isTemporary || this.#layout === undefined) return;

@@ -46,7 +46,7 @@ export interface Answer {
   readonly value?: unknown;
   /** the error message, if the call failed */
   readonly error?: string;
-  /** the fields of an API error, which an Error would lose between processes */
+  /** the code and reason of an API error. They are sent separately, because an Error loses its own fields in IPC */
   readonly refusal?: { readonly code: number; readonly reason: string };
 }
 

@@ -7,15 +7,15 @@ export interface ShakeOptions {
   /** Environment variables for the operator, in addition to those of this process. */
   readonly env?: Readonly<Record<string, string>>;
   /**
-   * Ends the run within this time, unless the first run without faults takes longer. Default: no limit, so all fault
-   * plans run.
+   * The time limit for the whole test. The first fault-free run always finishes, even if it exceeds the limit. Default:
+   * no limit, so all fault plans run.
    */
   readonly time?: string;
-  /** Runs only these plans: ids, or prefixes such as `crash` or `crash:2`. */
+  /** Runs only these fault plans. Each item is a plan's id, or a prefix of ids such as `crash` or `crash:2`. */
   readonly plans?: readonly string[];
   /** The number of plans that run in parallel. */
   readonly jobs?: number;
-  /** A file that lists the fields to leave out of the comparison. */
+  /** A file that lists the fields to ignore when a run's objects are compared with those of the fault-free runs. */
   readonly ignore?: string;
   /**
    * `NAMESPACE/NAME` of the operator's ServiceAccount, or `none` to give the operator full permissions. Default: the
@@ -30,7 +30,7 @@ export interface ShakeOptions {
   readonly patience?: string;
   /** The folder for recordings. Default: a temporary one. */
   readonly recordings?: string;
-  /** A file for results in JUnit XML format. */
+  /** The file to which the results are written as JUnit XML. */
   readonly junit?: string;
   /** Aborting this signal ends the run, and `shake()` returns the results so far. */
   readonly signal?: AbortSignal;
@@ -45,7 +45,7 @@ export interface ShakeFinding {
   readonly differences: readonly string[];
   /** The ids of all plans with this symptom. The other fields describe the first of these plans. */
   readonly plans: readonly string[];
-  /** A file for `kuorum replay`. */
+  /** The path of the run's recording, which `kuorum replay` opens. */
   readonly recording: string;
   /** The command that repeats the plan. */
   readonly repeat: string;
@@ -60,8 +60,8 @@ export interface ShakePlan {
    */
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
   /**
-   * The duration of the plan's first run, split among the plans that shared that run.
-   * Several plans can share one run, if their faults are in different steps.
+   * This plan's share of the duration of its first run. Plans whose faults are in different steps can run together, and
+   * the duration of that run is divided among them.
    */
   readonly durationMs: number;
   /**
@@ -72,7 +72,7 @@ export interface ShakePlan {
 }
 
 export interface ShakeResult {
-  /** The number of plans that did not run. These plans may have failures that `findings` does not list. */
+  /** The number of plans that did not run. If it is above 0, `findings` may be incomplete. */
   readonly notRun: number;
   /**
    * Problems that occur even when no fault is injected: failed requests, errors in the operator's output, steps without
@@ -86,7 +86,7 @@ export interface ShakeResult {
 }
 
 /**
- * Runs an operator with one fault at a time, and compares the results with those of clean runs.
+ * Runs an operator with one fault at a time, and compares the results with those of fault-free runs.
  * If the test cannot be run at all, it rejects with an error that says why.
  * @example
  * const { findings } = await shake({ steps: 'test/scenario', command: ['node', 'operator.js'] });

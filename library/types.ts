@@ -6,7 +6,7 @@ import type { ObjectHelpers } from './testkit/types.ts';
 export interface ClusterOptions {
   /** 1 (default), 3, 5 or 7. With three or more, the cluster survives the loss of a replica. */
   readonly replicas?: number;
-  /** Number of nodes, 1 by default, or 0 with `controllers: false`. Without nodes, pods stay pending. */
+  /** Number of nodes. The default is 1, or 0 if `controllers` is `false`. Without nodes, pods stay pending. */
   readonly nodes?: number;
   /**
    * `false` starts only the API server and its store, as envtest does: nothing creates pods for a Deployment, and
@@ -53,7 +53,7 @@ export type Manifest = string | object;
 
 export interface ClusterClock {
   /**
-   * Lets time pass for CronJobs, deadlines and everything else that depends on the cluster's wall clock.
+   * Moves the clock forward for CronJobs, deadlines and everything else that depends on the cluster's wall clock.
    * Nodes stay ready, and tokens and certificates stay valid. Your own program's clock does not change.
    * @param duration such as `90s`, `1h30m` or `720h`
    */
@@ -80,16 +80,16 @@ export interface RunningCluster extends ObjectHelpers {
   readonly dataDir: string;
   /**
    * Applies manifests: files, folders with `.yaml`, `.yml` and `.json` files, kustomization folders, and objects,
-   * including those that `get` has returned. Namespaces and CustomResourceDefinitions come first. Resolves when the API
-   * has accepted all of them, and rejects with an `ApiFailure` at the first one that it refuses.
+   * including those that `get` has returned. Namespaces and CustomResourceDefinitions are applied first. Resolves when
+   * the API has accepted all of them, and rejects with an `ApiFailure` at the first one that it refuses.
    */
   apply(...manifests: readonly Manifest[]): Promise<void>;
   /** The cluster's clock. Only a cluster that runs in a single process has a clock that you can advance. */
   readonly clock: ClusterClock;
   /**
-   * Saves all objects of the cluster in memory, so that `restore()` can return to them. Waits until the nodes are
-   * ready, each namespace has its ServiceAccount `default` and `kube-root-ca.crt`, and nothing has changed for 0.2 s. A
-   * cluster can have several snapshots; each takes as much memory as its objects.
+   * Saves all objects of the cluster in memory, so that `restore()` can return to them. First waits until the nodes are
+   * ready, each namespace has the ServiceAccount `default` and the ConfigMap `kube-root-ca.crt`, and nothing has
+   * changed for 0.2 s. A cluster can have several snapshots; each takes as much memory as its objects.
    */
   snapshot(): Promise<Snapshot>;
   /**
@@ -126,8 +126,8 @@ export interface ReplicatedCluster extends RunningCluster {
   pause(component?: string): Promise<string>;
   resume(component: string): Promise<void>;
   /**
-   * Cuts the store member of a replica, by default the leader, off from the other members.
-   * The others elect a new leader. Needs three replicas. Resolves with the replica's name, for `heal()`.
+   * Disconnects a replica's store member from the other members. The default is the leader, which makes the others
+   * elect a new one. Needs at least three replicas. Resolves with the replica's name, for `heal()`.
    */
   partition(replica?: string): Promise<string>;
   /** Reconnects a replica to the others. */

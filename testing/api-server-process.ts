@@ -11,7 +11,7 @@ export interface KubeApiserver extends LoggedProcess {
   readonly url: string;
   /** the path of an administrator's kubeconfig */
   readonly kubeconfig: string;
-  /** the path of the CA certificate, which pods get */
+  /** the path of the CA certificate with which pods verify the server */
   readonly caFile: string;
   /** the time from the start of the process until it was ready */
   readonly readyMs: number;

@@ -11,7 +11,7 @@ import { startApiServer, type ApiServer, type ApiServerOptions } from '../apiser
 import { MemoryEtcd } from '../apiserver/storage/memory-etcd.ts';
 import { TestCa, type KeyPair } from './certificates.ts';
 
-/** Long enough for a busy machine. */
+/** How long to wait for the server to become ready. It allows for a busy machine. */
 const timeoutMs = 60_000;
 const adminSubject = 'O=system:masters,CN=admin';
 

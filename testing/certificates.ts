@@ -58,7 +58,7 @@ export class TestCa {
     return new TestCa(keys, await x509.X509CertificateGenerator.createSelfSigned({ ...fields, ...validity() }));
   }
 
-  /** Returns the CA's own self-signed certificate. */
+  /** Returns the CA's own certificate and private key. */
   async own(): Promise<KeyPair> {
     return { cert: this.cert, key: await pemOfKey(this.#keys.privateKey) };
   }

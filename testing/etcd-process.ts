@@ -59,8 +59,7 @@ async function start(
   program: string,
   flags: readonly string[],
 ): Promise<EtcdMemberProcess> {
-  // `npm run test:grpc-js` sets ETCD_GRPC_SERVER; unset it if a flag sets the same option, because
-  // the two would conflict
+  // `npm run test:grpc-js` sets ETCD_GRPC_SERVER; unset the variable if --grpc-server is given, or the two conflict
   const env = flags.some((flag) => flag.startsWith('--grpc-server=')) ? { ETCD_GRPC_SERVER: undefined } : {};
   const member = new LoggedProcess(program, program === 'kuorum' ? ['etcd', ...flags] : flags, { env });
   await member.untilReady(`${name} of ${program}`, () => ready.test(member.log()));
@@ -96,7 +95,7 @@ export async function startEtcd(options: EtcdProcessesOptions): Promise<EtcdProc
   return { members, urls: members.map(({ url }) => url), stop };
 }
 
-/** Starts a single member that ends with the test. */
+/** Starts a single member, and stops it when the test ends. */
 export async function startMember(
   t: { teardown(fn: () => unknown): unknown },
   options: Partial<EtcdProcessesOptions> = {},

@@ -25,7 +25,7 @@ export interface Outcome {
 /** Longer timeouts for etcdctl. Its defaults, 2 s to connect and 5 s to answer, are too short for a busy machine. */
 export const etcdctlTimeouts = { ETCDCTL_DIAL_TIMEOUT: '60s', ETCDCTL_COMMAND_TIMEOUT: '60s' };
 /**
- * Returns the timeout variables unless flags set a timeout, because etcdctl refuses a setting given both ways.
+ * Returns `etcdctlTimeouts`, unless `args` set a timeout: etcdctl refuses a setting given as both flag and variable.
  */
 const timeoutsBeside = (args: readonly string[]): Record<string, string> =>
   args.some((arg) => /--(dial|command)-timeout/.test(arg)) ? {} : etcdctlTimeouts;
@@ -59,7 +59,7 @@ export async function execute(
   }
 }
 
-/** True if the program is already built, as when the test runner runs many files. */
+/** True if the program is already built. The test runner builds it once for all test files. */
 let built = process.env['KUORUM_NO_BUILD'] !== undefined;
 
 /** Builds once for a whole test file, so that later edits do not change the tested program. */
@@ -158,7 +158,7 @@ class Cluster implements LocalCluster {
       if (accept(status)) return status;
       if (Date.now() > deadline)
         throw new Error(`not within ${timeoutMs} ms: ${what}\n${JSON.stringify(status, null, 1)}`);
-      await pause(400); // poll slowly, because each status call costs every replica two handshakes
+      await pause(400); // poll slowly, because each status call costs every replica two TLS handshakes
     }
   }
 

@@ -28,7 +28,7 @@ const isFree = (port: number): Promise<boolean> =>
     probe.listen(port, '127.0.0.1', () => probe.close(() => resolve(true)));
   });
 
-/** Draws sets of ports until one set is free, and returns its first port. Prefers ports not returned before. */
+/** Tries random sets of ports until one set is free, and returns its first port. Prefers ports not returned before. */
 async function choose(portsFrom: () => readonly number[]): Promise<number> {
   for (let attempt = 0; attempt < 2 * triesForNew; attempt++) {
     const ports = portsFrom();
@@ -41,7 +41,7 @@ async function choose(portsFrom: () => readonly number[]): Promise<number> {
   throw new Error('no free ports');
 }
 
-/** Returns a base port whose block for a cluster (one port for the balancer, and three for each replica) is free. */
+/** Finds free ports for a cluster (one for the balancer, and three for each replica). Returns the first of them. */
 export const freePortBlock = (replicas: number): Promise<number> =>
   choose(() => {
     const base = anyBlock();

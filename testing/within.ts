@@ -1,8 +1,8 @@
 import { systemClock } from '../base/clock.ts';
 
 /**
- * Limits the wait for a promise.
- * Rejects with `what` after the limit, so that a test does not hang until its file times out.
+ * Waits for a promise for at most `timeoutMs`, and then rejects with an error that mentions `what`. This keeps a test
+ * from hanging until the whole test file times out.
  */
 export async function within<T>(promise: Promise<T>, what: string, timeoutMs = 120_000): Promise<T> {
   let cancel = (): void => {};

@@ -19,7 +19,7 @@ const renewMs = 2000;
 const staleMs = 30_000;
 const retryMs = 100;
 
-/** Returns the paths of all files below a folder, which may be missing. */
+/** Returns the paths of all files below a folder; none if the folder does not exist. */
 export function filesIn(folder) {
   if (!existsSync(folder)) return [];
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) =>
@@ -53,7 +53,7 @@ export function replaceFiles(folder, files, isKept) {
 function isAbandoned(lock) {
   try {
     if (Date.now() - statSync(lock).mtimeMs > staleMs) return true;
-    // a lock file that was just created is still empty. That gives pid 0, for which `kill` succeeds: the lock is held
+    // a new lock file may still be empty, which reads as pid 0. `kill` succeeds for 0, so the lock counts as held
     process.kill(Number(readFileSync(lock, 'utf8')), 0);
     return false;
   } catch (error) {

@@ -35,7 +35,7 @@ const libraryTypes = {
 const notices = join(dist, 'THIRD-PARTY-NOTICES.txt');
 const stamp = join(dist, 'kuorum.stamp.json');
 /**
- * A separate stamp for the few sources of dist/help.cjs, because checking all sources would take
+ * Holds the fingerprint of only the few sources of dist/help.cjs, because checking all sources for changes would take
  * longer than printing a help text.
  */
 const helpStamp = join(dist, 'help.stamp.json');
@@ -151,7 +151,7 @@ const onlyHelp = {
   },
 };
 
-/** Bundles only the `wanted` commands, which are named by their import paths in cli/commands. */
+/** Bundles only the `wanted` commands. Each is given as the path by which cli/commands imports it. */
 const onlyCommand = (...wanted) => ({
   name: 'only-command',
   setup(build) {
@@ -187,7 +187,7 @@ async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
     entryPoints: [source],
     outfile,
     plugins: [shellPrograms, ...plugins],
-    // V8 matches a code cache to its source only by length, so this build id ties the cache to this exact bundle
+    // a build id that ties a code cache to this exact bundle, because V8 itself checks only the source's length
     banner: { js: `/* build ${createHash('sha256').update(wanted).digest('hex').slice(0, 16)} */` },
   });
   const files = outputFiles.map((file) =>
@@ -220,7 +220,7 @@ async function recordingBundler() {
 
 const nodeCommands = ['../../cluster/components/local-component.ts', '../../cluster/processes/runtime/node-trial.ts'];
 
-/** Returns all files of dist/ except V8's code caches and the main stamp. */
+/** Builds all files for dist/ in memory, except V8's code caches and kuorum.stamp.json. */
 async function bundleAll(wanted) {
   const esbuild = await recordingBundler();
   const files = [...(await nativeModules(esbuild, join(dist, 'native'))), ...(await buildPage(esbuild, root))];

@@ -11,9 +11,9 @@ import { external as nativeModules } from './build.mjs';
 const external = [...nativeModules, 'etcd3', 'esbuild', 'playwright-core', 'reflect-metadata'];
 
 /**
- * Replaces `import.meta.url` with the URL of the source file, because tests find their data and programs relative to
- * it. Also removes a file's `t.setTimeout`: it would apply to all files in the same process, and the runner's timeout
- * is longer.
+ * Replaces `import.meta.url` with the URL of the source file, because tests locate data and programs from that URL.
+ * Also removes a file's `t.setTimeout`: it would apply to all files in the same process, and the runner's timeout is
+ * longer.
  */
 const sourceUrls = {
   name: 'own-sources',
@@ -27,7 +27,7 @@ const sourceUrls = {
 };
 
 /**
- * Uses the single-file build of @peculiar/x509, because its forty modules take as long to load as all other code.
+ * Uses the single-file build of @peculiar/x509: its default build, forty modules, loads as slowly as all other code.
  * The library needs reflect-metadata to be imported first.
  */
 const certificates = {
@@ -65,7 +65,7 @@ function removeLeftovers(dist) {
 
 /**
  * Removes the `sourceMappingURL` comment from chunks that contain only npm packages.
- * Node.js reads the map of each file that it loads, and these maps are the largest.
+ * This saves time: Node.js reads the source map of each file that it loads, and these maps are the largest.
  */
 function dropMapsOfPackages(root, { outputs }) {
   for (const [name, { inputs }] of Object.entries(outputs)) {

@@ -1,7 +1,7 @@
 /**
  * Generates apiserver/authorization/bootstrap-objects.generated.ts from api/data/kubernetes-bootstrap.json: the roles,
- * bindings, priority classes and flow schemas of a new Kubernetes cluster. Each aggregated role already gets the rules
- * of the roles that it selects. In Kubernetes, a controller fills in these rules later.
+ * bindings, priority classes and flow schemas of a new Kubernetes cluster. This tool also fills each aggregated role
+ * with the rules of the roles that it selects; in Kubernetes, a controller does that at run time.
  * Run: npx tsx tools/generate-bootstrap-policy.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,5 @@
-// Hides Linux-only paths by patching node:fs. Unmounting /proc instead would break ps and Node.js itself. Each Node.js
-// process of like-macos.mjs loads this file first.
+// Hides Linux-only paths by patching node:fs. Unmounting /proc instead would break ps and Node.js itself.
+// like-macos.mjs preloads this file in each Node.js process.
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');
 

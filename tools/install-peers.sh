@@ -39,8 +39,8 @@ install_debian() {
   RUNLEVEL=1 DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends "${missing[@]}"
 }
 
-# `go install` refuses modules with `replace` directives, so we build such a program from our own module that requires
-# it. Usage: go_build MODULE-FOLDER NAME PACKAGE [LDFLAGS]
+# `go install` refuses modules with `replace` directives, so we build such a program inside a small module that depends
+# on it. Usage: go_build MODULE-FOLDER NAME PACKAGE [LDFLAGS]
 go_build() {
   local folder=$1 name=$2 package=$3 ldflags=${4:-}
   say "building $name ($package)"
@@ -73,7 +73,7 @@ install_etcd() {
   [ -e "$bin/etcdutl" ] || ln -s "etcdutl-${etcd_releases[0]%.*}" "$bin/etcdutl"
 }
 
-# Copies a module to $bin/../FOLDER, because its tests read files beside their packages. Removes `replace` directives
+# Copies a module to $bin/../FOLDER, because its tests read files in its source tree. Removes `replace` directives
 # and the unpublished module etcd/cache from its go.mod. Usage: copy_module MODULE FOLDER
 copy_module() {
   local folder=$bin/../$2
@@ -163,7 +163,7 @@ GO
   go_build "$work/effective-uid" effective-uid .
 }
 
-# Builds a newer runc, because that of Debian 12 does not support ID-mapped mounts.
+# Builds a newer runc, because Debian 12's runc does not support ID-mapped mounts.
 install_runc() {
   local name=runc-${runc_release%.*}
   [ -x "$bin/$name" ] && return
@@ -264,7 +264,7 @@ install_kubernetes() {
   for program in "$@"; do
     [ -x "$bin/$program" ] && continue
     kubernetes_module "$kubernetes_release" "$folder"
-    (cd "$folder" && go get "k8s.io/kubernetes/cmd/$program@v$kubernetes_release") # adds the sums of its own imports
+    (cd "$folder" && go get "k8s.io/kubernetes/cmd/$program@v$kubernetes_release") # adds the program's imports to go.sum
     go_build "$folder" "$program" "k8s.io/kubernetes/cmd/$program" "$(kubernetes_stamp)"
   done
 }

@@ -16,7 +16,7 @@ const {
   evaluate,
 } = runBundle;
 
-/** Runs a short command. If it exits with `endsWith`, saves the code cache for the code that it loaded. */
+/** Runs a short command. If its exit code is `endsWith`, saves the code cache for the code that it loaded. */
 function keepComponents(program, compiled, args, endsWith = 0) {
   // otherwise V8 would drop the bytecode of functions that have not run for a while
   setFlagsFromString('--no-flush-bytecode');
@@ -28,7 +28,7 @@ function keepComponents(program, compiled, args, endsWith = 0) {
 }
 
 /**
- * Saves two caches: one for CLI commands, before any code has run, and one for components, after they have loaded.
+ * Saves the cache for CLI commands before any code has run, and the cache for components after they have loaded.
  */
 function keepBoth(program, command) {
   const compiled = compile(program);

@@ -23,8 +23,8 @@ interface RecordFile {
 }
 
 /**
- * Matches the records of kinds that are never stored, or that are stored in another stable version. They get no
- * constant for clients.
+ * Matches the records of kinds that are never stored, or that are converted to another stable API version for storage.
+ * These records get no constant for clients.
  */
 const servedElsewhere = /^ {2}(stored: false|conversion: \{\n {4}group: '.*',\n {4}version: 'v\d+',)/m;
 
@@ -50,7 +50,7 @@ function recordFiles(root: string): RecordFile[] {
     .flatMap((path) => readRecord(root, path));
 }
 
-/** Returns the source of the list of kinds. If two share a name, the second is prefixed with its folder's name. */
+/** Returns the source of the list of kinds. If two constants share a name, the second gets its folder as a prefix. */
 function listText(records: readonly RecordFile[]): string {
   const taken = new Set<string>();
   const imports: string[] = [];

@@ -1,4 +1,4 @@
-/** How files and constants of a kind are named. */
+/** Derives file paths and constant names from a Kubernetes kind. */
 import type { ResourceInfo } from '../api/schema/resources.ts';
 
 /** `CSIDriver` → `CSI`, `Driver` */

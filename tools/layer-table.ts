@@ -131,7 +131,7 @@ export const unshipped: readonly string[] = ['bench/compare', 'e2e', 'testing'];
 /**
  * The only files of cluster/ that cli/, library/ and chaos/ may import.
  * The four entry points come first.
- * The rest are needed by few commands; exporting them from an entry point would slow the startup of all other commands.
+ * Few commands need the other files, and exporting those from an entry point would slow every command's startup.
  */
 export const clusterEntries: readonly string[] = [
   'cluster.ts',
@@ -159,8 +159,8 @@ export const clusterEntries: readonly string[] = [
 export const pure: readonly string[] = ['raft/core', 'store/mvcc', 'store/auth', 'api', 'check'];
 
 /**
- * The ordered subfolders (rooms) of a folder, from the lowest to the highest: each may import only those before it.
- * Files directly in the folder connect the rooms, and no room may import them.
+ * Each folder's subfolders ("rooms"), lowest layer first. A subfolder may import only the subfolders listed before it.
+ * Files directly in the folder wire the subfolders together, so no subfolder may import those files.
  */
 export const rooms: Readonly<Record<string, readonly string[]>> = {
   dashboard: ['model', 'page', 'proxy'],

@@ -1,5 +1,5 @@
 /**
- * Checks that folders import each other in the order of layer-table.ts, and without cycles. Run: npm run ok layers
+ * Checks that imports between folders follow layer-table.ts, and form no cycles. Run: npm run ok layers
  */
 import { readFileSync } from 'node:fs';
 import { fileCycles, folderCycles, importsOf, isTestFile, sources, type Import } from './import-graph.ts';

@@ -14,7 +14,7 @@ const cases: Record<string, [source: string, lines: number[]]> = {
 for (const [name, [source, lines]] of Object.entries(cases))
   void t.test(`loosePatterns: ${name}`, async (t) => t.strictSame(loosePatterns(source), lines));
 
-void t.test('loosePatterns finds expected names that `t.match` would also accept as a substring', async (t) => {
+void t.test('loosePatterns reports a name given as a string, which `t.match` treats as a substring', async (t) => {
   t.strictSame(loosePatterns("t.match(a, {\n  code: 1,\n  reason: 'Ready' });"), [3]);
   t.strictSame(loosePatterns("t.hasStrict(a, { reason: 'Ready' });"), []);
   t.strictSame(loosePatterns("t.match(of({ name: 'a' }), { reason: /^Ready$/, message: 'not found' });"), []);

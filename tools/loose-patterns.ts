@@ -9,7 +9,7 @@ const call = /\b(?:t|test)\.(?:match|has|hasStrict|rejects|throws|resolveMatch)\
 const token =
   /\/\/.*|(['"`])(?:\\[^]|(?!\1)[^\\])*\1|(?<=[(,:[]\s*)\/(?:\\.|\[(?:\\.|[^\]\\])*\]|[^/\\\n])+\/|(?<=[,:[]\s*)(?:\[\]|\{\})|[()[\]{},]/g;
 
-/** These keys hold identifiers, so a test wants an exact match, not a substring. */
+/** The values of these keys are identifiers, so a test should match them exactly, not as substrings. */
 const nameKey = /\b(reason|type|phase|status|state|kind|name): $/;
 const word = /^'[\w-]+'$/;
 

@@ -1,5 +1,5 @@
-// Copies the modules with native code into dist/native/, so that they need not be dependencies: npm warns about
-// dependencies with install scripts. Each copy includes the binaries for all systems that Kuorum supports.
+// Copies the modules with native code into dist/native/. As ordinary dependencies, they would make npm warn about their
+// install scripts. Each copy includes the binaries for all systems that Kuorum supports.
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, relative } from 'node:path';

@@ -1,5 +1,5 @@
 // Runs all checks: `npm run ok -- [--no-tests] [NAME...]`. With names, it runs only those checks.
-// The static checks run in parallel, since several use only one CPU. The tests run after them.
+// The static checks run in parallel, because several of them are single-threaded. The tests run after them.
 import { spawn } from 'node:child_process';
 import { resolve as resolvePath } from 'node:path';
 import { refuseUsage, scriptFlags } from '../base/testing/script-flags.mjs';
@@ -16,10 +16,10 @@ const { values: flags, positionals: names } = scriptFlags(import.meta.url, {
   options: { 'no-tests': { type: 'boolean' } },
 });
 const known = [...Object.keys(commands), 'tests'];
-if (names.some((name) => !known.includes(name))) refuseUsage(`the checks are ${known.join(', ')}`);
+if (names.some((name) => !known.includes(name))) refuseUsage(`unknown check; valid checks: ${known.join(', ')}`);
 const isWanted = (name) => names.length === 0 || names.includes(name);
 const checks = Object.keys(commands).filter(isWanted);
-// tsc and the linter are Go programs, whose garbage collector takes much of their time
+// raise GOGC, because tsc and the linter are Go programs that spend much of their time in garbage collection
 const env = { GOGC: '400', ...process.env, PATH: `${resolvePath('node_modules/.bin')}:${process.env.PATH}` };
 
 /** Runs a check, prints its output when it ends, and resolves with true if it passed. */

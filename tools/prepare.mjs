@@ -1,6 +1,6 @@
 // Builds the package. npm runs this after `npm ci`, before `npm pack`, and in its temporary clone during
-// `npm install git+…`. It is hooked to `postprepare` and `prepack`, because npm warns the users of a package that has a
-// `prepare` or `install` script.
+// `npm install git+…`. It is hooked to `postprepare` and `prepack`, because a `prepare` or `install` script would make
+// npm show a warning to the package's users.
 import { execFileSync } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';

@@ -13,8 +13,8 @@ const needsOwnProcess =
 const topFolder = (file) => file.split('/')[0];
 
 /**
- * Splits the files, in order, into groups that each share a process. Shared groups take longer, so they come before
- * single files. A file runs alone if `isAlone` returns true for it, or if its text matches `needsOwnProcess`.
+ * Splits the files, in order, into groups that each share a process. Groups of several files take longer, so they are
+ * listed first. A file runs alone if `isAlone` returns true for it, or if its text matches `needsOwnProcess`.
  */
 export function groupTests(root, files, isAlone) {
   const groups = [];

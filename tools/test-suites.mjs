@@ -18,8 +18,8 @@ export const quickEndToEnd = [
 ];
 
 /**
- * All other tests belong to `quick`, except these files and folders: randomized tests, tests with misbehaving peers,
- * and variants of a quick test.
+ * Tests that are not end-to-end belong to `quick`, except these files and folders: randomized tests, tests with
+ * misbehaving peers, and variants of a quick test.
  */
 export const longUnits = [
   'apiserver/admission/webhook/connections',

@@ -3,8 +3,8 @@
 //     node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [--like-macos] [path ...]
 //
 // test-suites.mjs defines the suites. Without `--suite`, a folder argument runs that folder's `quick` and `long`
-// suites. Many files mostly wait for a cluster, an election or a timeout, so the runner starts more files while the
-// CPUs are partly idle.
+// suites. Many tests spend most of their time waiting for a cluster, an election or a timeout, so the runner starts
+// more files while the CPUs are partly idle.
 import { spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
@@ -186,7 +186,7 @@ function report(result) {
 }
 
 if (files.some(startsClusters)) {
-  // build once here, so that `kuorum` can skip its check for changed sources, which doubles a short command's time
+  // build once here, so that `kuorum` need not check for changed sources. That check doubles a short command's time
   await build();
   environment.KUORUM_NO_BUILD = '1';
 }

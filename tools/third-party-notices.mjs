@@ -1,5 +1,5 @@
 // Writes dist/THIRD-PARTY-NOTICES.txt.
-// Bundling strips the licence comments of packages, so this file ships their licences instead.
+// Bundling strips the licence comments of packages, so we ship their licences in that file instead.
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -60,7 +60,7 @@ const rules: readonly Rule[] = [
   },
   {
     pattern: /\b(const|let) \[[^=]*\] = \[(?!\.\.\.)(?!.*\]\.\w+\().*\];/,
-    what: 'hides which value belongs to which name; write one declaration per line',
+    what: 'destructures an array literal, which is hard to read; write one declaration per line',
     except: () => false,
   },
   {
@@ -71,7 +71,7 @@ const rules: readonly Rule[] = [
   },
   {
     pattern: /\bt\.only\(|\.only\(/,
-    what: 'runs only a part of the tests',
+    what: '.only() skips the other tests',
     except: (file) => file.startsWith('tools/'),
   },
   {
@@ -96,7 +96,7 @@ const problems: string[] = [];
 for (const file of files) {
   const text = readFileSync(file, 'utf8');
   const lines = text.split('\n');
-  if (grabBag.test(file)) problems.push(`${file}: a name that says nothing about its content`);
+  if (grabBag.test(file)) problems.push(`${file}: the file name is too generic; name it after its content`);
   if (lines.length > fileLinesMax && !isTest(file))
     problems.push(`${file}: ${lines.length} lines, more than ${fileLinesMax}`);
   for (const rule of rules) {

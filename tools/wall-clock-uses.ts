@@ -101,10 +101,10 @@ const corrected = [
   'node/simulator/container-times.ts',
 ];
 
-/** These files align periodic work across processes. A clock jump cannot make them wait much longer than one period. */
+/** These files make all processes run periodic work together. A clock jump delays it by about one period at most. */
 const phases = ['client/lease-witness.ts', 'node/kubelet/node/node-agent.ts'];
 
-/** These files compute a date for other code or another process. */
+/** These files may add a duration to the wall clock, because they compute a date for other code or another process. */
 const makeDates = [
   'base/time/wall-clock-shift.ts',
   'cluster/machines/',

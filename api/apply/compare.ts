@@ -73,7 +73,7 @@ class Walk {
   #maps(left: unknown, right: unknown, schema: MapSchema): boolean {
     const mapLeft = isObject(left) ? left : undefined;
     const mapRight = isObject(right) ? right : undefined;
-    // two empty values are a leaf, because null and {} differ
+    // compare two empty values as a whole, because otherwise null and {} would look equal
     if (schema.atomic || (isEmptyValue(mapLeft) && isEmptyValue(mapRight))) return this.#leaf(left, right);
     for (const key in mapLeft) {
       const fieldSchema = valueSchema(schema, key);

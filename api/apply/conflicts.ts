@@ -10,7 +10,7 @@ export interface Conflict {
   readonly path: readonly PathElement[];
 }
 
-/** Thrown by an apply without force. */
+/** Thrown if an apply has conflicts and `force` is not set. */
 export class ApplyConflict extends Error {
   override name = 'ApplyConflict';
   readonly conflicts: readonly Conflict[];

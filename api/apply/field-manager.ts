@@ -1,6 +1,6 @@
 /**
- * Updates an object's managedFields for a request (apimachinery, managedfields). It merges and timestamps the entries
- * of updates, strips fields that no manager can own, and caps the number of entries. updater.ts computes which manager
+ * Updates an object's managedFields for a request, like apimachinery's package managedfields. It merges and timestamps
+ * the `Update` entries, caps their number, and strips fields that no manager can own. updater.ts computes which manager
  * owns which field.
  */
 import { clone, isObject } from '../meta/clone.ts';
@@ -32,7 +32,7 @@ const updateManagersMax = 10;
 const ancientManager = 'ancient-changes';
 const beforeFirstApply = 'before-first-apply';
 const unknownManager = 'unknown';
-/** Only this manager's server-side applies update the `last-applied-configuration` annotation. */
+/** A server-side apply updates the `last-applied-configuration` annotation only for this field manager. */
 const kubectl = 'kubectl';
 
 const metadata = 'f:metadata';

@@ -51,7 +51,7 @@ void t.test('path elements are normalized, printed and ordered as in Kubernetes'
     'i:9',
     'i:10',
   ]);
-  t.ok(compareElements('f:\u{1f600}', 'f:\uffee') > 0, 'by code points, not by units of UTF-16');
+  t.ok(compareElements('f:\u{1f600}', 'f:\uffee') > 0, 'ordered by code points, not by UTF-16 code units');
   t.end();
 });
 
@@ -61,7 +61,7 @@ void t.test('FieldSet operations treat a path and the paths below it as separate
   t.strictSame(texts(a), ['.spec', '.spec.replicas', '.spec.template.metadata']);
   t.ok(hasPath(a, [spec]));
   t.notOk(hasPath(a, [spec, 'f:template']), 'a parent of members is not itself a member');
-  t.notOk(hasPath(a, []), 'nobody owns the whole object');
+  t.notOk(hasPath(a, []), 'the empty path is not a member');
 
   t.strictSame(difference(a, setOf([spec])), { 'f:spec': { 'f:replicas': {}, 'f:template': { 'f:metadata': {} } } });
   t.strictSame(recursiveDifference(a, setOf([spec])), {}, 'descendants are removed too');

@@ -6,8 +6,8 @@
  *
  * contains .spec.replicas, .spec.template (because of its ".") and .spec.template.metadata, but not .spec.
  *
- * A node is in the set if it has a "." or is empty; the root never is. Each node except the root has a member
- * at or below it. Sets are immutable.
+ * A node is a member of the set if it has a "." or is empty. The root is never a member. Every other node is a member
+ * or has one among its descendants. Sets are immutable.
  */
 import { isObject } from '../meta/clone.ts';
 import { canonicalElement, compareElements, PathElementError, type PathElement } from './path-element.ts';
@@ -64,7 +64,7 @@ export function setOf(...paths: readonly (readonly PathElement[])[]): FieldSet {
   return set;
 }
 
-/** Creates a node from its parts; undefined if it would be empty. */
+/** Creates a node with the children `below`. Undefined if it is not a member and has no children. */
 function nodeOf(member: boolean, below: FieldSet): FieldSet | undefined {
   if (isEmptySet(below)) return member ? leaf : undefined;
   return member ? { [self]: leaf, ...below } : below;
@@ -129,7 +129,7 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   return result;
 }
 
-/** Returns the node without its "." entry, so with only its children. */
+/** Returns the node's children, without its "." entry. */
 function below(node: FieldSet): FieldSet {
   if (!Object.hasOwn(node, self)) return node;
   const { [self]: _, ...rest } = node;
@@ -147,7 +147,7 @@ export function* pathsOf(set: FieldSet, prefix: readonly PathElement[] = []): Ge
 
 const order = (a: PathElement, b: PathElement): number => (a === self ? -1 : b === self ? 1 : compareElements(a, b));
 
-/** Returns the set in Kubernetes' order. */
+/** Returns the set with its keys in the order in which Kubernetes writes them. */
 export function sortedSet(set: FieldSet): FieldSet {
   const elements = Object.keys(set);
   let last: string | undefined;

@@ -60,7 +60,7 @@ function lastAppliedOf(config: Json): string {
   return `${sortedJson(noted)}\n`;
 }
 
-/** Returns the object with the annotation for `config`, or without it if the annotations would be too large. */
+/** Sets the last-applied annotation to `config`, or drops it if the annotations' total size would be too large. */
 export function withLastApplied(object: Json, config: Json): Json {
   const annotations: Record<string, unknown> = { ...annotationsOf(object) };
   setOwn(annotations, lastAppliedAnnotation, lastAppliedOf(config));

@@ -26,7 +26,7 @@ export type ManagerId = string;
 
 export interface VersionedSet {
   readonly set: FieldSet;
-  /** the same object as `set` if `set` is already in Kubernetes' order; `writeManaged` then skips sorting */
+  /** a set known to be in Kubernetes' order. While it is the same object as `set`, `writeManaged` skips sorting */
   readonly sorted?: FieldSet;
   readonly apiVersion: string;
   readonly applied: boolean;
@@ -78,8 +78,8 @@ function checkEntry(entry: ManagedFieldsEntry, index: number): void {
 }
 
 /**
- * Parses `entries`. `trusted` are the stored object's entries, which this server wrote: a set of fields that equals a
- * trusted one is not validated again. Throws ManagedFieldsError.
+ * Parses `entries`. `trusted` holds the stored object's entries, which this server wrote; field sets that equal one of
+ * those are not validated again. Throws ManagedFieldsError if an entry is invalid.
  */
 export function readManaged(
   entries: readonly ManagedFieldsEntry[] | undefined,

@@ -1,6 +1,6 @@
 /**
  * Merges an applied configuration into an object (structured-merge-diff, typed/merge.go).
- * The result shares unchanged parts with the object, so later comparisons skip them.
+ * The result shares unchanged parts with the object, so that later comparisons can skip them by identity.
  */
 import { isObject, setOwn } from '../meta/clone.ts';
 import { isEmptyValue } from './compare.ts';
@@ -43,7 +43,7 @@ interface Indexed {
   readonly items: ReadonlyMap<PathElement, unknown>;
 }
 
-/** Indexes items by key. A duplicate item counts as null, because it cannot be merged. */
+/** Indexes items by key. A key that occurs more than once maps to null, because its items cannot be merged. */
 function indexed(schema: ListSchema, list: readonly unknown[]): Indexed {
   const items = new Map<PathElement, unknown>();
   const elements = list.map((item) => {

@@ -55,7 +55,7 @@ class Walk {
     for (const element of elements) counts.set(element, (counts.get(element) ?? 0) + 1);
     for (const [i, element] of elements.entries()) {
       this.#below(element, () => {
-        // fields below duplicate items have no owner
+        // if several items have the same key, no field manager owns the fields inside them
         if (counts.get(element) === 1) this.visit(value[i], schema.element());
         this.#add();
       });

@@ -6,7 +6,7 @@
  *     v:"example.com/finalizer"                  the item of a set that has this value
  *     i:0                                        the item at an index
  *
- * Steps can be compared as strings, because keys are sorted and values are always encoded as Kubernetes does.
+ * Equal steps are equal strings, because keys are sorted and values are always encoded as in Kubernetes.
  */
 import { memoized } from '../../base/memoized.ts';
 import { isObject } from '../meta/clone.ts';
@@ -102,7 +102,7 @@ function compareValues(a: unknown, b: unknown): number {
 const kinds = 'fkvi';
 const fieldCode = 'f'.charCodeAt(0);
 
-/** The order in FieldsV1: fields, then items by keys, by value, and by index. */
+/** The order in FieldsV1: first `f:` elements, then `k:`, `v:` and `i:`. */
 export function compareElements(a: PathElement, b: PathElement): number {
   if (a === b) return 0;
   if (a.charCodeAt(0) === fieldCode && b.charCodeAt(0) === fieldCode) return compareText(a, b);

@@ -1,11 +1,11 @@
-/** Removes fields from an object (structured-merge-diff, typed/remove.go). The result shares unchanged parts. */
+/** Removes fields from an object, like typed/remove.go in structured-merge-diff. Unchanged parts are not copied. */
 import { isObject, setOwn } from '../meta/clone.ts';
 import { childOf, hasBelow, isMember, type FieldSet } from './field-set.ts';
 import { itemElement } from './list-items.ts';
 import { fieldElement } from './path-element.ts';
 import { kindOfValue, valueSchema, type ListSchema, type MapSchema, type TypedSchema } from './typed-schema.ts';
 
-/** Returns null if nothing is left. An atomic map or list cannot lose single fields, so it becomes null as a whole. */
+/** Returns `value` without `fields`; null if nothing is left. An atomic map or list can only be removed as a whole. */
 function without(value: unknown, fields: FieldSet, schema: TypedSchema): unknown {
   const kind = kindOfValue(schema, value);
   if (kind === 'map') return isObject(value) ? mapWithout(value, fields, schema.map as MapSchema) : null;

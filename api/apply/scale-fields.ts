@@ -7,7 +7,7 @@ import type { PathElement } from './path-element.ts';
 const scaleVersion = 'autoscaling/v1';
 const replicasOfScale: readonly PathElement[] = ['f:spec', 'f:replicas'];
 
-/** Returns the path of the replicas in a version of the workload; undefined for an unknown version. */
+/** Returns the path of the replicas field in an API version of the workload; undefined for an unknown version. */
 export type ReplicasPath = (apiVersion: string) => readonly PathElement[] | undefined;
 
 type Entries = ManagedFieldsEntry[] | undefined;
@@ -25,7 +25,7 @@ export function scaleEntries(parent: Entries, pathOf: ReplicasPath): Entries {
   return writeManaged(result);
 }
 
-/** Returns the workload's entries after a change of its Scale's entries. `apiVersion` is that of the request. */
+/** Returns the workload's `managedFields` after those of its Scale have changed. `apiVersion` is the request's. */
 export function parentEntries(parent: Entries, scale: Entries, apiVersion: string, pathOf: ReplicasPath): Entries {
   const managed = readManaged(parent);
   const ofScale = readManaged(scale).fields;
@@ -38,7 +38,7 @@ export function parentEntries(parent: Entries, scale: Entries, apiVersion: strin
       result.fields.set(id, versioned);
       continue;
     }
-    // another manager has taken the replicas
+    // another manager has taken ownership of the replicas field
     const set = difference(versioned.set, setOf(path));
     if (!isEmptySet(set)) result.fields.set(id, { ...versioned, set });
   }

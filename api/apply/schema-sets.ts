@@ -17,7 +17,7 @@ function schemaBelow(schema: TypedSchema | undefined, element: string): TypedSch
   return element.startsWith('k:') ? schema.list?.element() : undefined;
 }
 
-/** Returns the set plus each field that the schema declares and that has a descendant in the set. */
+/** Returns the set plus the ancestors of its members, but only ancestors that are named fields in the schema. */
 export function withNamedFields(set: FieldSet, schema: TypedSchema | undefined): FieldSet {
   const result: GrowingFieldSet = {};
   for (const element of Object.keys(set)) {

@@ -2,8 +2,8 @@ import { isEmptySet, self, type FieldSet, type GrowingFieldSet } from './field-s
 import type { PathElement } from './path-element.ts';
 
 /**
- * Collects paths during a walk over an object.
- * It remembers the nodes along the current path, so adding that path needs no traversal from the root.
+ * Builds a field set (a tree of paths) during a walk over an object. It remembers the tree nodes along the current
+ * path, so adding that path needs no traversal from the root.
  */
 export class SetBuilder {
   readonly #root: GrowingFieldSet = {};
@@ -27,13 +27,13 @@ export class SetBuilder {
         parent[element] = made;
         this.#nodes.push(made);
       } else {
-        // a leaf that gets children stays in the set only if it has a "." entry
+        // a leaf is about to get children: add a "." entry, so that its own path stays in the set
         if (d < depth && isEmptySet(known)) known[self] = {};
         this.#nodes.push(known);
       }
     }
     const node = this.#nodes[depth] as GrowingFieldSet;
-    this.leave(depth); // so that the loop above gives this node its "." when a child is added
+    this.leave(depth); // forget this node, so that the loop above revisits it and adds its "." if it gets a child
     if (!isEmptySet(node) && !Object.hasOwn(node, self)) node[self] = {};
   }
 

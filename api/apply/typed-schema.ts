@@ -56,8 +56,8 @@ export const deducedSchema: TypedSchema = {
 export type AtomKind = 'map' | 'scalar' | 'list';
 
 /**
- * Chooses one of the schema's kinds for a value. For a missing, null or mismatched value, it prefers map, then scalar,
- * then list.
+ * Decides whether to treat a value as a map, a scalar or a list, among those that the schema allows. For a missing,
+ * null or mismatched value, it prefers map, then scalar, then list.
  */
 export function kindOfValue(schema: TypedSchema, value: unknown): AtomKind | undefined {
   if (value !== undefined && value !== null) {

@@ -18,7 +18,7 @@ const withContainers = (...names: string[]): object => ({ spec: { containers: na
 const namesOf = (object: object): string[] =>
   (object as { spec: { containers: { name: string }[] } }).spec.containers.map(({ name }) => name);
 
-void t.test('mergeObjects keeps the right side’s order for common items', (t) => {
+void t.test('mergeObjects orders the items that both lists contain as the right list does', (t) => {
   const cases: [title: string, left: string[], right: string[], merged: string[]][] = [
     ['left-only items stay near their neighbors', ['a', 'b', 'c', 'd'], ['d', 'b', 'x'], ['a', 'c', 'd', 'b', 'x']],
     ['nothing shared', ['a', 'b'], ['x', 'y'], ['a', 'b', 'x', 'y']],
@@ -32,7 +32,7 @@ void t.test('mergeObjects keeps the right side’s order for common items', (t) 
   t.end();
 });
 
-void t.test('mergeObjects returns a new object that shares exactly the unchanged parts', async (t) => {
+void t.test('mergeObjects returns a new object, and reuses exactly the unchanged parts of the live one', async (t) => {
   const random = seededRandom(5);
   const names = ['a', 'b', 'c'];
   const podOf = (chosen: string[]) => ({
@@ -164,7 +164,7 @@ void t.test('apply accepts and keeps unknown fields at any depth below x-kuberne
   t.end();
 });
 
-void t.test('a field has changed if a map replaces its scalar or list', (t) => {
+void t.test('a field counts as changed if its scalar or list value is replaced by a map', (t) => {
   for (const old of ['text', 0, false, [], [1]]) {
     const { changed } = compareObjects({ c: old }, { c: { x: 1 } }, deducedSchema);
     t.strictSame(changed, setOf(['f:c'], ['f:c', 'f:x']), JSON.stringify(old));

@@ -24,7 +24,7 @@ import type { TypedSchema } from './typed-schema.ts';
 
 type Json = Record<string, unknown>;
 
-/** The versions of a kind. An object's version is its `apiVersion`. */
+/** Access to the API versions of a kind. An object's version is its `apiVersion`. */
 export interface Versions {
   /** undefined if the version no longer exists */
   schemaOf(apiVersion: string): TypedSchema | undefined;
@@ -71,7 +71,7 @@ interface Step {
   readonly own: ManagerId;
 }
 
-/** Takes changed fields away from other managers. Without `force`, throws ApplyConflict instead. */
+/** Ends other managers' ownership of the changed fields. Without `force`, throws ApplyConflict if they own any. */
 function takeOver({ versions, before, after, apiVersion, own }: Step, managers: Managers, force: boolean): Comparison {
   const comparisons = new Map([[apiVersion, compareIn(versions, before, after, apiVersion)]]);
   const conflicts: Managers = new Map();
@@ -184,7 +184,7 @@ function withOwned({ versions, managers }: Pruning, merged: Json, cut: Json, cut
   return pruned;
 }
 
-/** Restores fields that were never applied, but were removed together with their list item. */
+/** Restores the fields that pruning removed together with their list item, although the manager never applied them. */
 function withDangling(versions: Versions, merged: Json, pruned: Json, last: VersionedSet): Json {
   const schema = schemaFor(versions, last.apiVersion);
   const left = withNamedFields(fieldsOfObject(versions.convert(pruned, last.apiVersion), schema), schema);

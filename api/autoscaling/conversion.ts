@@ -180,7 +180,7 @@ export function autoscalerFromV1(object: V1.HorizontalPodAutoscaler): V2.Horizon
     status: {
       ...counts,
       ...(currentReplicas && { currentReplicas }),
-      // Go always writes this field: it is null if there are no metrics
+      // kube-apiserver never omits this field: it is null if there are no metrics
       currentMetrics: currentMetrics ?? (null as unknown as V2.MetricStatus[]),
       ...(conditions && { conditions }),
     },

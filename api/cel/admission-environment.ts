@@ -1,4 +1,4 @@
-/** Compiles expressions of admission policies, with their variables and error messages. */
+/** Compiles the CEL expressions of admission policies, and declares the variables that they can use. */
 import { compile, refusalText, type Program } from './cel.ts';
 import type { Environment } from './environment.ts';
 import { kubernetesEnvironment } from './kubernetes-environment.ts';

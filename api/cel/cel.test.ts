@@ -165,7 +165,7 @@ void t.test('compile reports each syntax error once', async (t) => {
   t.match('error' in many && many.error, /error recovery attempt limit exceeded: 30/);
 });
 
-void t.test('compile refuses conversions and patterns that can never work, as cel-go does', async (t) => {
+void t.test('compile refuses invalid constants in conversions and regular expressions, like cel-go', async (t) => {
   const cases = [
     ['int("a") == 1', "type conversion error from 'string' to 'int'"],
     ['object.find("(") == ""', 'error parsing regexp: missing closing ): `(`'],
@@ -201,7 +201,7 @@ void t.test('compile refuses expressions that are too long or too deeply nested'
   }
   t.notOk(
     'error' in compile(Array.from({ length: 2000 }, () => 'true').join(' && '), environment),
-    'a long chain does not count as deep nesting',
+    'a long chain of && does not count as deep nesting',
   );
 });
 
@@ -278,7 +278,7 @@ void t.test('values get their CEL types from an OpenAPI schema', async (t) => {
   t.match('error' in mistyped && mistyped.error, "found no matching overload for '_==_' applied to '(int, string)'");
 });
 
-void t.test('escapeProperty returns names that expressions can use', async (t) => {
+void t.test('escapeProperty turns property names into valid CEL identifiers', async (t) => {
   t.equal(escapeProperty('namespace'), '__namespace__');
   t.equal(escapeProperty('a-b.c/d__e'), 'a__dash__b__dot__c__slash__d__underscores__e');
   t.equal(escapeProperty('1a'), undefined);

@@ -65,7 +65,7 @@ export const compile = (expression: string, environment: Environment): Compiled 
   }
 };
 
-/** Formats a compile error as Kubernetes does. Kubernetes uses a different format only for a `messageExpression`. */
+/** Formats a compile error as Kubernetes does. Not for a `messageExpression`, whose errors have another format. */
 export const refusalText = ({ error, stage }: Refusal): string =>
   `${stage === 'compilation' ? 'compilation' : 'program instantiation'} failed: ${error}`;
 

@@ -26,7 +26,7 @@ export const formatTimestamp = ({ nanos, offsetSeconds }: CelTimestamp): string 
   return `${whole}${fraction}${offsetText(offsetSeconds)}`;
 };
 
-/** `5400s`, `0.5s` */
+/** Formats a duration in seconds: `5400s`, `0.5s`. */
 export const formatDuration = ({ nanos }: CelDuration): string => {
   const sign = nanos < 0n ? '-' : '';
   const size = nanos < 0n ? -nanos : nanos;

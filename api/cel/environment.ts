@@ -2,7 +2,7 @@ import type { CelType } from './types.ts';
 import { parseType, splitTopLevel, typeOf } from './types.ts';
 import type { CelValue } from './values.ts';
 
-/** The code of a function. Throws an EvaluationError. */
+/** The code of a CEL function. It reports a failure by throwing an EvaluationError. */
 export type Implementation = (...args: CelValue[]) => CelValue;
 
 /** The cost of a call, excluding the cost of evaluating its arguments; the default is 1. */
@@ -32,7 +32,7 @@ export interface StructDeclaration {
   readonly construct?: (fields: ReadonlyMap<string, CelValue>) => CelValue;
 }
 
-/** Finds a type by name. It is a function because some names cannot be listed, such as `Object.<any field path>`. */
+/** Finds a type by name. A map would not do, because there are infinitely many names like `Object.<field path>`. */
 export type StructLookup = (name: string) => StructDeclaration | undefined;
 
 /** A set of functions, types and constants. */

@@ -1,6 +1,6 @@
 /**
- * An error of an expression's evaluation: `no such key: x`. `&&` and `||` ignore it if their other operand decides the
- * result.
+ * A runtime error in an expression, such as `no such key: x`. The operators `&&` and `||` ignore it if their other
+ * operand decides the result.
  */
 export class EvaluationError extends Error {
   override readonly name = 'EvaluationError';

@@ -50,7 +50,7 @@ class JsonMap extends CelMap {
   }
 }
 
-/** Converts JSON without a schema. Numbers without a fraction become ints. */
+/** Converts JSON that has no schema to a CEL value. Numbers without a fraction become ints. */
 export const fromJson = (value: unknown): CelValue => {
   switch (typeof value) {
     case 'number':

@@ -76,7 +76,7 @@ export const objectJson = (value: CelValue): unknown => {
   return toJson(value);
 };
 
-/** Converts the `value` of a JSON patch. The value's own type name may be any field path, such as `Object.spec`. */
+/** Converts the `value` of a JSON patch. Unlike in `objectJson`, the top-level type may be e.g. `Object.spec`. */
 const valueJson = (value: CelValue): unknown => {
   if (value instanceof CelObject) check(value, value.type.name);
   return toJson(value);

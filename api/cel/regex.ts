@@ -7,7 +7,7 @@ import { EvaluationError } from './errors.ts';
 const compiledMax = 256;
 const compiled = new Map<string, RE2JS>();
 
-/** Compiles a pattern. Throws an error with Go's message. */
+/** Compiles a pattern. If it is invalid, throws an error with the same message as Go. */
 export const compilePattern = (pattern: string): RE2JS => {
   const known = compiled.get(pattern);
   if (known !== undefined) return known;
@@ -30,7 +30,7 @@ export const findPattern = (pattern: string, text: string): string => {
   return matcher.find() ? (matcher.group() ?? '') : '';
 };
 
-/** Returns all matches, or the first `limit` ones. */
+/** Returns the first `limit` matches, or all if `limit` is negative. */
 export const findAllPattern = (pattern: string, text: string, limit: number): string[] => {
   const matcher = compilePattern(pattern).matcher(text);
   const found: string[] = [];

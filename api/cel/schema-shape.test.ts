@@ -41,7 +41,7 @@ void t.test('hasShape is true exactly when shapeOf returns a shape', (t) => {
   t.end();
 });
 
-void t.test('a value with a schema equals its copy and no other value', (t) => {
+void t.test('a CEL value built from a schema equals its copy and no other value', (t) => {
   const text = { type: 'string', nullable: true };
   const setOf = (format: string): SchemaNode => ({
     type: 'array',

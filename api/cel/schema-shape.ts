@@ -4,7 +4,7 @@
  *     {type: string, format: date-time}    timestamp
  *     {type: integer}                      int
  *     {x-kubernetes-int-or-string: true}   dyn: int or string
- *     {type: object, properties: …}        a separate type with escaped field names
+ *     {type: object, properties: …}        its own struct type, with escaped field names
  */
 import { escapeProperty } from './escaping.ts';
 import { reservedWords } from './syntax/reserved-words.ts';
@@ -126,7 +126,7 @@ const stringShape = (node: SchemaNode): Shape => {
     default: {
       const choices = (node.enum ?? []).filter((value) => typeof value === 'string');
       const enumMax = choices.length === 0 ? longest : Math.max(...choices.map((choice) => choice.length));
-      // maxLength counts code points, which have up to four bytes
+      // the size bound is in bytes, but maxLength counts code points, which have up to four bytes each
       return scalar('string', stringType, node, length === undefined ? enumMax : length * 4, stringBytesMin);
     }
   }

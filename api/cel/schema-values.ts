@@ -183,7 +183,7 @@ class SchemaMap extends CelMap {
   }
 }
 
-/** An object with escaped field names. Fields without a schema matter only in comparisons. */
+/** An object whose fields CEL reads by their escaped names. Fields outside the schema only affect equality. */
 class SchemaObject extends CelMap {
   readonly #shape: ObjectShape;
   readonly json: Json;

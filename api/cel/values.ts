@@ -78,7 +78,7 @@ export abstract class CelList {
   }
 }
 
-/** A list that may share its backing array with others. Appending copies nothing if the list spans the whole array. */
+/** Lists may share a backing array. A list that spans the whole array appends in place, without copying the array. */
 export class ArrayList extends CelList {
   readonly #backing: CelValue[];
   readonly size: number;
@@ -165,7 +165,7 @@ export class EntryMap extends CelMap {
     }
   }
 
-  /** returns a map that also has this new key */
+  /** returns a new map with this entry added; `key` must not be in this map yet */
   with(key: CelValue, value: CelValue): EntryMap {
     const isLast = this.#entries.size === this.size && this.size > 0;
     const entries = isLast ? this.#entries : new Map(Array.from(this.#entries).slice(0, this.size));

@@ -173,7 +173,7 @@ void t.test('YAML bodies decode like JSON; a duplicate key is a strict decoding 
   t.end();
 });
 
-void t.test('a patch whose result is not a valid object is Invalid', (t) => {
+void t.test('a patch fails with reason Invalid if its result cannot be decoded', (t) => {
   t.match(
     messageOf(() => decodePatched({ spec: { replicas: 'x' } }, deployment)),
     / "" is invalid: patch: Invalid value: .*json: cannot unmarshal string into Go struct field DeploymentSpec.spec.replicas/,

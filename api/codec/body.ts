@@ -185,7 +185,7 @@ function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
 /** Throws if the body's kind or version is not the expected one, with a separate message for a wrong version. */
 function checkExpected(gvk: GroupVersionKind, expected: GroupVersionKind): void {
   const schema = schemaOf(expected);
-  // apimachinery's types, such as DeleteOptions, are accepted under any apiVersion that has the same type
+  // an apimachinery type, such as DeleteOptions, is accepted under every apiVersion in which it is registered
   const isAnywhere = schema?.name.startsWith('io.k8s.apimachinery.') && schemaOf(gvk) === schema;
   if (gvk.kind === expected.kind && (isAnywhere || apiVersionOf(gvk) === apiVersionOf(expected))) return;
   if (gvk.kind === expected.kind && gvk.group === expected.group) {
@@ -248,7 +248,7 @@ export function decodePatched(
   }
 }
 
-/** Converts one of our own objects to Go's form. Throws DecodeError or similar for wrong types. */
+/** Converts an object that our own code has built to Go's form. Throws DecodeError or similar for wrong types. */
 export function normalizeObject(value: unknown, gvk: GroupVersionKind): JsonObject {
   const schema = schemaOf(gvk);
   if (schema === undefined) throw new DecodeError(notRegistered(gvk));

@@ -1,7 +1,7 @@
 /**
- * Decides which fields Go's encoding/json writes. Other comments call the result "Go's form". Objects always have
- * exactly this form, so our responses match those of a real server: no nulls, no empty optional lists, but `status: {}`
- * and a required `containers: null`.
+ * Decides which fields Go's encoding/json writes. Other comments call the result "Go's form". We keep all objects in
+ * this form, so that our responses match kube-apiserver's. Null or empty optional fields are left out, but an empty
+ * struct (`status: {}`) and an empty required list (`containers: null`) are written.
  */
 import type { SchemaField, StructSchema, TypeNode } from '../schema/schema.ts';
 import { structOf } from '../schema/schema.ts';
@@ -31,7 +31,7 @@ const zeroValues: Partial<Record<TypeNode['kind'], unknown>> = {
   duration: '0s',
 };
 
-/** The largest double in the int64 range. Go clients would fail to decode an object with a larger number. */
+/** The largest JS number that fits in an int64. Go clients would fail to decode an object with a larger number. */
 const writableMax = 2 ** 63 - 1024;
 
 export const writableInteger = (value: number): number => Math.max(-writableMax, Math.min(writableMax, value));
@@ -61,7 +61,7 @@ export function fieldValue(field: SchemaField, value: unknown): unknown {
   // Kubernetes stores protobuf, where an empty list and no list are the same
   if (Array.isArray(is) && is.length === 0 && !omitempty) return null;
   if (!omitempty || structLike.has(field.node.kind)) return is;
-  // keep an empty `managedFields` list, which clients send to delete all managers. In stored objects it is never empty
+  // keep `managedFields: []`, which clients send to delete all managers. Stored objects never have this empty list
   if (field.name === 'managedFields' && Array.isArray(value)) return value;
   return isEmpty(is) ? omitted : is;
 }

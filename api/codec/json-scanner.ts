@@ -1,6 +1,6 @@
 /**
- * A JSON reader that keeps duplicate keys and the exact text of numbers. JSON.parse loses both, but Kubernetes'
- * messages need them. Errors have the messages of Go's encoding/json.
+ * A JSON reader that keeps duplicate keys and the exact text of numbers. JSON.parse loses both, but Kubernetes' error
+ * messages need them. Syntax errors have the messages of Go's encoding/json.
  */
 import { JsonCursor, stringEnd } from '../../base/text/json-cursor.ts';
 import { JsonSyntaxError, refuseJson } from '../../base/text/json-splitter.ts';
@@ -100,7 +100,7 @@ export function scanJson(text: string): ScannedJson {
   } catch {
     refuseJson(text);
   }
-  // JSON.parse has lost nothing if there are no duplicate keys, and only exact integers as numbers
+  // JSON.parse has lost nothing if there are no duplicate keys and all numbers are safe integers
   if (keysOf(value, 0) === countKeys(text)) return { value, duplicates: noDuplicates };
   const duplicates = new Map<object, Set<string>>();
   return { value: readValue(new JsonCursor(text), duplicates, 0), duplicates };

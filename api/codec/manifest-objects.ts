@@ -99,5 +99,5 @@ export function objectsIn(text: string, file: string, onDuplicate?: (text: strin
   }
 }
 
-/** The files of a folder that `kubectl apply -f` reads: those with these extensions, not including subfolders. */
+/** True for the file names that `kubectl apply -f <folder>` reads. That command does not descend into subfolders. */
 export const isManifestName = (name: string): boolean => /\.(ya?ml|json)$/i.test(name);

@@ -190,7 +190,7 @@ function readSpecial(node: SpecialNode, bytes: Uint8Array, embedded: DecodeEmbed
   }
 }
 
-/** Reads a union of a JSON schema and a list or a bool. Its fields 1 and 2 are (schema, list) or (bool, schema). */
+/** Reads a union of a JSON schema and a list or a bool. Wire fields 1 and 2 are (schema, list) or (bool, schema). */
 function readSchemaOr(
   node: TypeNode & { kind: 'schemaOr' },
   bytes: Uint8Array,

@@ -36,7 +36,7 @@ void t.test('objects are encoded byte for byte like in k8s.io/api', (t) => {
 
 void t.test('protobuf from k8s.io/api decodes to the same JSON as in Go', (t) => {
   for (const { json, hex, input } of vectors) {
-    // Go reads a required list without items as nil
+    // Go decodes an empty required list as nil (null in JSON), so the comparison treats null as []
     const decoded = decodeObject(fromHex(hex));
     t.strictSame(nullAsEmpty(decoded), nullAsEmpty(json), input.slice(0, 80));
     t.equal(toHex(encodeObject(decoded, kindOf(json))), hex, 're-encoding gives the same bytes');

@@ -107,7 +107,7 @@ export function decodeObject(bytes: Uint8Array): Record<string, unknown> {
   return decodeRaw(raw, { ...parseGroupVersion(apiVersion), kind });
 }
 
-/** Decodes an embedded object, which is JSON or protobuf according to its first bytes. */
+/** Decodes an embedded object. Its first bytes tell whether it is JSON or protobuf. */
 const decodeEmbedded = (bytes: Uint8Array): unknown =>
   hasProtobufPrefix(bytes) ? decodeObject(bytes) : decodeRawJson(bytes);
 

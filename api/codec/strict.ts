@@ -1,6 +1,6 @@
 /**
- * Decodes JSON values by the type table, like Kubernetes' typed JSON decoder: wrong types are errors with
- * Go's messages, unknown and duplicate fields are listed, and the result has Go's form (see go-values.ts).
+ * Decodes JSON values against the API's type schemas, like Kubernetes' typed JSON decoder. A wrong type throws Go's
+ * error. Unknown and duplicate fields are reported. The result is normalized as in Go (see go-values.ts).
  */
 import { isObject, setOwn } from '../meta/clone.ts';
 import { largeIntegerOf } from '../meta/large-integer.ts';
@@ -101,7 +101,7 @@ function decodeNode(value: unknown, node: TypeNode, place: Place, context: Conte
     case 'schemaOr':
       return decodeSchemaOr(value, node, place, context);
     case 'fieldsV1':
-      // no numbers to convert: a valid FieldsV1 has none, and readFieldSet checks its form
+      // skip `plain`, which converts numbers: a valid FieldsV1 has none, and readFieldSet validates it
       if (node.go === 'v1.FieldsV1') return value;
       return plain(value);
     case 'any':
@@ -125,7 +125,7 @@ function decodeSchemaOr(
     if (typeof value === 'boolean') return value;
     throw new DecodeError('boolean or JSON schema expected');
   }
-  // Go ignores other values here without an error.
+  // Go silently ignores a value that is neither an object nor an array.
   if (!Array.isArray(value)) return undefined;
   if (node.other === 'strings') return plain(value);
   return value.map((item, i) => decodeNode(item, jsonSchema, below(place, i), context) ?? {});
@@ -167,7 +167,7 @@ function decodeMap(value: unknown, node: TypeNode & { kind: 'map' }, place: Plac
     if (duplicates?.has(key)) strict(context, 'duplicate', place, key);
     const at = node.element.kind === 'struct' ? below(place, key) : place;
     const decoded = decodeNode(value[key], node.element, at, context);
-    // null becomes '' in a map of bytes, because Kubernetes stores objects as protobuf, which has no null there
+    // null becomes '' in a map of bytes, because Kubernetes stores objects as protobuf, where bytes cannot be null
     const zero = node.element.kind === 'bytes' ? '' : zeroOf(node.element);
     setOwn(map, key, decoded === undefined ? zero : decoded);
   }

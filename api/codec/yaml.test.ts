@@ -50,8 +50,8 @@ void t.test('parseYaml reads merges, aliases and loose indentation as kubectl do
     ['keys are resolved like other scalars', 'b: {on: 1, 010: 2, "<<": 3}', { true: 1, 8: 2, '<<': 3 }],
     ['an anchor defined again', 'a: [&x 1, &l [*x], &x 2]\nb: [*l, *x]', [[1], 2]],
     ['an anchor used often', `a: &x 1\nb: [${'*x, '.repeat(300)}]`, Array.from({ length: 300 }, () => 1)],
-    ['brackets', 'b:\n  c: [\n  1,\n2\n]\n  d: 3', { c: [1, 2], d: 3 }],
-    ['quotes', 'b:\n  c: "one\ntwo"\n  d: 3', { c: 'one two', d: 3 }],
+    ['under-indented lines in brackets', 'b:\n  c: [\n  1,\n2\n]\n  d: 3', { c: [1, 2], d: 3 }],
+    ['under-indented lines in quotes', 'b:\n  c: "one\ntwo"\n  d: 3', { c: 'one two', d: 3 }],
   ];
   for (const [name, text, b] of cases) t.strictSame((parseYaml(text).value as { b: unknown }).b, b, name);
   t.end();

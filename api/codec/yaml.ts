@@ -1,5 +1,5 @@
 /**
- * The reader of all YAML that Kubernetes defines: requests, manifests, kubeconfigs and configuration files. It returns
+ * Reads all YAML in Kubernetes' formats: requests, manifests, kubeconfigs and configuration files. It returns
  * the same JSON values as sigs.k8s.io/yaml. The package `yaml` parses the syntax, and yaml-scalar.ts resolves unquoted
  * values.
  */
@@ -13,16 +13,16 @@ import { JsonSyntaxError, nestingMax, plain, scanJson } from './json-scanner.ts'
 import { plainScalar } from './yaml-scalar.ts';
 
 /**
- * The token limit of a request body. Parsing this many tokens already blocks a server for seconds. A typical manifest
- * of 3 MiB has fewer tokens.
+ * The maximum number of YAML tokens in a request body. Parsing this many tokens already blocks a server for seconds. A
+ * typical manifest of 3 MiB has fewer tokens.
  */
 const bodyTokensMax = 750_000;
-/** far larger than any API object */
+/** the maximum length of a YAML text; far larger than any API object */
 const fileLengthMax = 16 * 1024 * 1024;
 
 export interface ParsedYaml {
   value: unknown;
-  /** `line 3: key "a" already set in map`; `value` has the last occurrence of each duplicate key */
+  /** a message per duplicate key, such as `line 3: key "a" already set in map`; `value` keeps the last occurrence */
   duplicates: string[];
 }
 
@@ -168,7 +168,7 @@ function converted({ errors: [error], contents }: Document.Parsed, lineOf: (offs
 
 /**
  * Tries the faster JSON reader, because most clients send JSON as YAML.
- * Returns undefined if the text is not JSON, or needs YAML's error messages.
+ * Returns undefined if the text is not JSON, or has duplicate keys, which must be reported with YAML's messages.
  */
 function asJson(text: string): ParsedYaml | undefined {
   if (!/^\s*\{/.test(text)) return undefined;
@@ -223,7 +223,7 @@ export function readYamlFile(text: string): unknown {
   return first?.value ?? null;
 }
 
-/** Strings that only go-yaml reads as numbers. */
+/** Matches strings that go-yaml reads as numbers but the package `yaml` does not, so that `writeYaml` quotes them. */
 const goNumber: ScalarTag = {
   tag: '!go',
   default: true,

@@ -45,7 +45,7 @@ export function selectorText(selector: LabelSelector | undefined, empty = none):
   return terms.length === 0 ? empty : terms.map(([, text]) => text).join(',');
 }
 
-/** Names and images of the containers, each joined with a comma. */
+/** Returns two comma-separated lists: the containers' names and their images. */
 export function containerCells(template: PodTemplateSpec | undefined): [string, string] {
   const containers: readonly Container[] = template?.spec?.containers ?? [];
   return [containers.map((c) => c.name).join(','), containers.map((c) => c.image ?? '').join(',')];

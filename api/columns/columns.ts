@@ -5,7 +5,7 @@ export type Cell = string | number | boolean | null;
 /** A column's description: a string, or the API field to copy it from, such as `['core.v1.PodSpec', 'nodeName']`. */
 export type ColumnText = string | readonly [type: string, field: string];
 
-/** The cells that `kubectl get` shows for a kind. The type table has the names and types of the columns. */
+/** Computes the cells that `kubectl get` shows for a kind. The columns' names and types come from the type table. */
 export interface Columns<T> {
   /** the cells of a row, in the order of the type table's columns, wide ones included */
   cells(object: T, nowMs: number): Cell[];

@@ -5,7 +5,7 @@
  *     119 s → 119s    125 s → 2m5s    10 min 7 s → 10m    4 h 20 min → 4h20m    3 d 5 h → 3d5h    9 d → 9d    3 y 4 d → 3y4d
  */
 interface Step {
-  /** this step applies to durations below this many `major` units */
+  /** the step's upper limit (exclusive), in `major` units */
   readonly below: number;
   readonly major: Unit;
   /** the remainder is shown in this unit, unless it is zero */

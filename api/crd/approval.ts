@@ -47,7 +47,7 @@ const reasons: Record<State, string> = {
   bypassed: 'UnapprovedAnnotation',
 };
 
-/** Returns the approval condition; undefined if the group is not protected. */
+/** Returns the approval condition; undefined unless the API group is in k8s.io or kubernetes.io. */
 export function approvalCondition(definition: CustomResourceDefinition): CustomResourceDefinitionCondition | undefined {
   if (!isProtected(definition.spec.group)) return undefined;
   const { state, reason } = approvalOf(definition);

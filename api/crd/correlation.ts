@@ -2,7 +2,7 @@ import { deepEqual } from '../meta/deep-equal.ts';
 import { getOwn, isObject } from '../meta/clone.ts';
 import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
-/** The value at the same path in the object before the update. If there was none, callers pass undefined instead. */
+/** The value at the same path in the object before the update. If there was none, callers pass no OldValue. */
 export interface OldValue {
   readonly value: unknown;
 }
@@ -12,7 +12,7 @@ export function oldField(old: OldValue | undefined, schema: SchemaProps, key: st
   return fieldSchemaOf(schema, key) === undefined ? undefined : { value: old.value[key] };
 }
 
-/** Returns a lookup for the old versions of a list's items, which works only for `x-kubernetes-list-type: map`. */
+/** Returns a function that finds a list item's old version. It finds one only for `x-kubernetes-list-type: map`. */
 export function oldItems(old: OldValue | undefined, schema: SchemaProps): (item: unknown) => OldValue | undefined {
   if (old === undefined || !Array.isArray(old.value) || schema[listType] !== 'map') return () => undefined;
   const keys = schema[listMapKeys] ?? [];
@@ -27,7 +27,7 @@ export function oldItems(old: OldValue | undefined, schema: SchemaProps): (item:
   return (item) => (isObject(item) ? byKey.get(keyOf(item)) : undefined);
 }
 
-/** As in Kubernetes, the order of items is ignored in lists of the type `map`. */
+/** True if `value` equals the old value. As in Kubernetes, the order of items is ignored in lists of type `map`. */
 export function isUnchanged(value: unknown, old: OldValue | undefined, schema: SchemaProps = {}): boolean {
   if (old === undefined) return false;
   const before = old.value;

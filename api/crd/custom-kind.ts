@@ -55,7 +55,7 @@ export class CustomKind {
   readonly gvk: GroupVersionKind;
   readonly schema: SchemaProps | undefined;
   readonly #options: CustomKindOptions;
-  /** compiled on the first write, because many definitions never get objects */
+  /** the CEL rules; compiled on the first write, because many CRDs never have any objects */
   #rules: { readonly run: RuleRunner | undefined } | undefined;
 
   constructor(options: CustomKindOptions) {
@@ -110,8 +110,8 @@ export class CustomKind {
   }
 
   /**
-   * Returns the stored form: apiVersion and kind first, and metadata in Go's form (see codec/go-values.ts). The rest is
-   * shared with `object`.
+   * Returns the stored form: apiVersion and kind first, and metadata in Go's form (see codec/go-values.ts). The other
+   * fields are shared with `object`, not copied.
    */
   normalized(object: JsonObject): JsonObject {
     const { kind, apiVersion, metadata, ...rest } = object;

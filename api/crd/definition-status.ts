@@ -20,7 +20,7 @@ export const conditionOf = (definition: CustomResourceDefinition, type: string):
 export const isTrue = (definition: CustomResourceDefinition, type: string): boolean =>
   conditionOf(definition, type)?.status === 'True';
 
-/** Returns the status with this condition. The transition time changes only with the condition's status. */
+/** Returns the CRD status with this condition set. The transition time changes only if `condition.status` does. */
 export function withCondition(
   status: CustomResourceDefinitionStatus | undefined,
   condition: Condition,

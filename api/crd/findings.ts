@@ -1,8 +1,8 @@
 import type { FieldError } from '../meta/field-error.ts';
 
 /**
- * The results of checking one value against one schema. `matches` counts the checks that passed: if no schema of an
- * `anyOf` or `oneOf` is valid, the user sees the errors of the schema with the highest count.
+ * The results of checking one value against one schema. `matches` counts the checks that passed: if the value fails all
+ * schemas of an `anyOf` or `oneOf`, the user sees the errors of the schema with the most matches.
  */
 export class Findings {
   readonly errors: FieldError[] = [];

@@ -43,7 +43,7 @@ void t.test('a long string of digits is quickly refused as a duration', (t) => {
   t.end();
 });
 
-void t.test('formats equal those of Kubernetes', (t) => {
+void t.test('each format accepts and refuses the same strings as in Kubernetes', (t) => {
   for (const [format, [good, bad]] of Object.entries(rows)) {
     for (const text of good) t.equal(matchesFormat(format, text), true, `${format}: ${text}`);
     for (const text of bad) t.equal(matchesFormat(format, text), false, `${format}: ${text}`);

@@ -1,5 +1,5 @@
 /**
- * The part of kubectl's JSONPath that printer columns need:
+ * The subset of kubectl's JSONPath that printer columns need:
  *
  *     .spec.replicas   .spec['a.b']   .metadata.labels.app\.kubernetes\.io/name   .items[0]   .items[-1]   .items[*].name
  *     .items[0:2]   .status.conditions[?(@.type=="Ready")].status

@@ -1,4 +1,4 @@
-/** Checks `x-kubernetes-list-type` set and map, which forbid duplicate items. */
+/** Reports duplicate items in lists whose `x-kubernetes-list-type` is `set` or `map`. */
 import { isObject } from '../meta/clone.ts';
 import { canonicalJson } from '../meta/deep-equal.ts';
 import { duplicate, invalid, type FieldError } from '../meta/field-error.ts';

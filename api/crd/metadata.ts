@@ -29,7 +29,7 @@ const join = (path: string, key: string): string => (path === '' ? key : `${path
 
 /**
  * Converts the metadata of embedded objects to Go's form in place, and adds the paths of dropped fields to `unknown`.
- * Throws DecodeError for invalid metadata. The caller converts the top-level object's metadata.
+ * Throws DecodeError for invalid metadata. It skips the top-level object's metadata, which the caller converts.
  */
 export function coerceEmbedded(value: unknown, schema: SchemaProps | undefined, unknown: string[], path = ''): void {
   if (schema === undefined) return;

@@ -65,7 +65,7 @@ function pruneKept(value: unknown, schema: SchemaProps | undefined, path: string
   }
 }
 
-/** Removes nulls that the schema forbids, except those that a default will replace. Changes `value`. */
+/** Removes, in place, the nulls that the schema forbids, except those that a default will replace. */
 export function dropNulls(value: unknown, schema: SchemaProps | undefined): void {
   if (Array.isArray(value)) {
     for (const item of value) dropNulls(item, itemsOf(schema));

@@ -6,7 +6,7 @@ import type { CostCheck } from './rule-cost.ts';
 import { embedded, validations, type ValidationRule } from './schema-props.ts';
 import type { RuleCheck } from './validate-schema.ts';
 
-/** A rule as Go prints it. */
+/** Returns the rule with Go's field names, as Kubernetes' error messages show it. */
 const goRule = (rule: ValidationRule): object => ({
   Rule: rule.rule,
   Message: rule.message ?? '',

@@ -29,8 +29,8 @@ interface Node {
 }
 
 /**
- * Returns undefined if the schema has no rules at any depth. Only schemas with rules get a shape, because building one
- * is expensive.
+ * Builds the tree of a schema's rules; undefined if it has none at any depth. Only schemas with rules get a shape,
+ * because building one is expensive.
  */
 function nodeOf(schema: SchemaProps, isResource: boolean): Node | undefined {
   if (!hasShape(schema as never, isResource)) return undefined;

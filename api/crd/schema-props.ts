@@ -37,7 +37,7 @@ export interface SchemaProps {
   'x-kubernetes-list-map-keys'?: string[];
   'x-kubernetes-map-type'?: string;
   'x-kubernetes-validations'?: ValidationRule[];
-  // fields that are always refused
+  // validation refuses a CRD whose schema sets any of the following fields
   id?: string;
   $schema?: string;
   $ref?: string;

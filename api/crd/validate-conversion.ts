@@ -51,7 +51,7 @@ function validateClient(client: WebhookClientConfig | undefined, path: string, c
   return errors;
 }
 
-/** True if the text contains a PEM certificate. */
+/** True if the decoded bundle contains a PEM certificate. */
 export function isCaBundle(base64: string): boolean {
   let text: string;
   try {

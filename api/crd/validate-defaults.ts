@@ -12,7 +12,7 @@ const head = { apiVersion: 'validation/v1', kind: 'Validation' };
 /** Wraps a default value in its enclosing objects, because a metadata field can be validated only in a whole object. */
 type Surround = (value: unknown) => unknown;
 
-/** Checks that defaults match the schema and have no unknown fields. */
+/** Checks that the default values in a CRD's schema match that schema and have no unknown fields. */
 export function validateDefaults(schema: SchemaProps, path: string): FieldError[] {
   if (!schemasWithin(schema).some((one) => one.default !== undefined && one.default !== null)) return [];
   const root = { ...schema, [embedded]: true };

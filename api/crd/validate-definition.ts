@@ -111,7 +111,7 @@ function validateScope(scope: string): FieldError[] {
 const isShared = (versions: readonly Version[], of: (version: Version) => unknown): boolean =>
   versions.every((version) => deepEqual(of(version) ?? null, of(versions[0] as Version) ?? null));
 
-/** The versions as errors show them, without their long schemas. */
+/** Returns the versions in the form used in error messages, without their long schemas. */
 const goVersions = (versions: readonly Version[]): object[] | null =>
   versions.length === 0
     ? null
@@ -200,7 +200,7 @@ function validateVersionSchema(
 ): FieldError[] {
   const schema = schemaOfVersion(version);
   if (schema === undefined) return [];
-  // Accept an unchanged schema, even if the rules have become stricter since.
+  // Accept an unchanged schema, even if validation has become stricter since it was stored.
   const before = old?.spec.versions.find(({ name }) => name === version.name);
   if (before !== undefined && deepEqual(before.schema, version.schema)) return [];
   const at = `${path}.openAPIV3Schema`;

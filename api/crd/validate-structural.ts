@@ -173,7 +173,7 @@ function junctors(schema: SchemaProps, path: string, skipAnyOf: boolean, skipFir
   return errors;
 }
 
-/** fields that are forbidden below allOf, anyOf, oneOf and not, with their error messages */
+/** fields that are forbidden inside `allOf`, `anyOf`, `oneOf` and `not`, with their error messages */
 const forbiddenBelow: readonly (readonly [keyof SchemaProps, string])[] = [
   ['type', 'must be empty to be structural'],
   ['additionalProperties', 'must be undefined to be structural'],
@@ -190,7 +190,7 @@ const forbiddenBelow: readonly (readonly [keyof SchemaProps, string])[] = [
   [validations, 'must be empty to be structural'],
 ];
 
-/** Below allOf, anyOf, oneOf and not, only constraints are allowed. */
+/** Checks a schema inside `allOf`, `anyOf`, `oneOf` or `not`, which may contain only value constraints. */
 function nested(schema: SchemaProps, path: string, skipAnyOf = false): FieldError[] {
   const errors = junctors(schema, path, skipAnyOf, false);
   const items = itemsOf(schema);

@@ -16,7 +16,7 @@ const object = (properties: Record<string, SchemaProps>, more: SchemaProps = {})
 const rows: [title: string, value: unknown, schema: SchemaProps, expected: string[]][] = [
   ['nothing wrong', { a: 1 }, object({ a: { type: 'integer' } }), []],
   [
-    'a large integer that is nearly a multiple',
+    'a large integer that misses multipleOf by 1',
     { a: 10_000_000_001 },
     object({ a: { type: 'integer', multipleOf: 10 } }),
     ['a: Invalid value: 10000000001: a in body should be a multiple of 10'],

@@ -1,6 +1,6 @@
 /**
- * Validates values against OpenAPI schemas, with the errors of kube-openapi's validator. We need our own validator,
- * because errors in unchanged parts are ignored (ratcheting), so each step needs the old value too.
+ * Validates values against OpenAPI schemas, with the errors of kube-openapi's validator. We cannot use a library,
+ * because ratcheting (ignoring errors in unchanged parts) needs the old value at every level.
  */
 import { isObject } from '../meta/clone.ts';
 import { printedValue } from './json-path.ts';
@@ -84,7 +84,7 @@ function checked(exact: unknown, schema: SchemaProps, place: Place): Findings {
   return findings;
 }
 
-/** Validates a value, but ignores errors if it has not changed. */
+/** Validates a value, but ignores its errors if it equals its old value. */
 function ratcheted(value: unknown, schema: SchemaProps, place: Place): Findings {
   const findings = checked(value, schema, place);
   if (findings.isValid || !isUnchanged(value, place.old, schema)) return findings;

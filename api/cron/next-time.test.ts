@@ -12,7 +12,7 @@ void t.test('nextTimeMs finds the same times as robfig/cron', (test) => {
     ['0 0 29 2 *', 'UTC', '2026-01-01T00:00:00Z', '2028-02-29T00:00:00Z'],
     ['0 12 13 * 5', 'UTC', '2026-01-01T00:00:00Z', '2026-01-02T12:00:00Z'], // the 13th, or a Friday
     ['0 12 13 * *', 'UTC', '2026-01-01T00:00:00Z', '2026-01-13T12:00:00Z'],
-    ['0 12 */2 * 5', 'UTC', '2026-01-05T13:00:00Z', '2026-01-07T12:00:00Z'], // `*/2` does not count as `*`
+    ['0 12 */2 * 5', 'UTC', '2026-01-05T13:00:00Z', '2026-01-07T12:00:00Z'], // odd days, or a Friday (`*/2` is not `*`)
     ['@monthly', 'UTC', '2026-12-31T23:59:59Z', '2027-01-01T00:00:00Z'],
     ['@every 90s', 'UTC', '2026-01-01T00:00:10Z', '2026-01-01T00:01:40Z'],
     ['@every 1ms', 'UTC', '2026-01-01T00:00:10.5Z', '2026-01-01T00:00:11Z'],
@@ -38,7 +38,7 @@ void t.test('nextTimeMs finds the same times as robfig/cron', (test) => {
   return test.end();
 });
 
-void t.test('parseCronSchedule refuses the names of inherited properties', async (t) => {
+void t.test('parseCronSchedule refuses property names of Object.prototype', async (t) => {
   for (const text of Object.getOwnPropertyNames(Object.prototype))
     t.equal(
       parseCronSchedule(text, () => true),
@@ -46,7 +46,7 @@ void t.test('parseCronSchedule refuses the names of inherited properties', async
     );
 });
 
-void t.test('nextTimeMs finds the 1st of a month from any hour of a preceding month with a DST change', (t) => {
+void t.test('nextTimeMs finds the 1st of the next month from any hour of a month with a DST change', (t) => {
   const cases = [
     ['0 0 1 4 *', 'Europe/Berlin', '2026-03-31T22:00:00Z'],
     ['0 0 1 4 *', 'Europe/Berlin', '2024-03-31T22:00:00Z'], // clocks change on the month's last day

@@ -16,7 +16,7 @@ export interface CronSchedule {
   readonly days: ReadonlySet<number>;
   readonly months: ReadonlySet<number>;
   readonly weekdays: ReadonlySet<number>;
-  /** true if `days` or `weekdays` is `*`: a day must then match both. Otherwise it needs to match only one of them */
+  /** true if a date must match both `days` and `weekdays`, as when one of them is `*`; false if either is enough */
   readonly needsBothDays: boolean;
 }
 
@@ -109,7 +109,7 @@ function everyMsOf(text: string): number {
     const why = `time: invalid duration ${JSON.stringify(duration)}`;
     throw new ScheduleError(`failed to parse duration ${text}: ${why}`);
   }
-  // whole seconds, at least one
+  // round down to whole seconds, with a minimum of one second
   return Math.max(1000, duration.startsWith('-') ? 0 : ms - (ms % 1000));
 }
 

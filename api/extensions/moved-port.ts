@@ -1,6 +1,6 @@
 /**
- * A load balancer that cannot listen on the Service's port reports its actual port as an error in the port status:
- * `kuorum.dev/open-at-8080`
+ * If a load balancer cannot listen on the Service's port, it reports the port that it uses instead in the `error` field
+ * of the port's status: `kuorum.dev/open-at-8080`
  */
 const movedPortPrefix = 'kuorum.dev/open-at-';
 

@@ -1,6 +1,7 @@
 /**
- * Sets defaults for omitted fields, as a real server does on every decode. Defaults come from the type table and from
- * each kind's `defaults` and `partDefaults` functions. Both apply wherever a type appears, parents before children.
+ * Sets defaults for omitted fields, as a real server does on every decode. Defaults come from two sources: the
+ * generated type table, and each kind's `defaults` and `partDefaults` functions. A type gets its defaults wherever it
+ * is nested, and a parent gets them before its children.
  */
 import { isObject } from '../meta/clone.ts';
 import { formatQuantity, milliQuantityOf, millisOf, parseQuantity } from '../meta/quantity.ts';
@@ -62,7 +63,7 @@ function* defaultersOf(kinds: readonly Kind[]): Generator<readonly [typeName: st
   }
 }
 
-/** The defaults of these kinds, and of their nested types. */
+/** Applies the defaults of the kinds passed to the constructor, and of their nested types. */
 export class Defaults {
   readonly #defaulters: ReadonlyMap<string, Defaulter<never>>;
   readonly #plans = new Map<string, StructDefaults>();

@@ -1,5 +1,5 @@
 /**
- * While a feature gate is off, the server drops the feature's fields and refuses its values.
+ * While a feature gate is off, the server drops the feature's fields and refuses values that need the feature.
  * An update may keep the fields and values that the old object already has.
  */
 import { isObject } from '../meta/clone.ts';
@@ -9,7 +9,7 @@ import type { Feature, Features } from '../schema/features.ts';
 import type { HorizontalPodAutoscaler } from '../types/autoscaling-v2.ts';
 import type { Kind } from './kind.ts';
 
-/** A placeholder in `dropped` for every kind that contains a pod spec. Its paths start at the pod spec. */
+/** In `dropped`, this stands for every kind that contains a pod spec. The row's path is relative to the pod spec. */
 const podSpec = 'PodSpec';
 
 type Kinded = Pick<Kind, 'info' | 'podSpecOf'>;

@@ -51,7 +51,7 @@ const cases: [kind: string, group: string, subresource: string, spec: (pointer: 
   ],
 ];
 
-void t.test('in an immutable field, {} differs from an absent pointer but equals an absent map or struct', (t) => {
+void t.test('immutability checks treat {} as absent for a Go map or struct, but not for a pointer', (t) => {
   for (const [kind, group, subresource, spec] of cases) {
     const gvk = gvkOf(kind, group);
     const object = (pointer?: Json, plain?: Json): Json => completeObject(gvk, { spec: spec(pointer, plain) });

@@ -1,4 +1,4 @@
-/** Each built-in kind has one record, with everything that the API server needs beyond the type table. */
+/** Describes a built-in kind: all that the API server needs to know beyond the kind's schema in the type table. */
 import type { Columns } from '../columns/columns.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import type { FieldReader } from '../meta/fields.ts';
@@ -34,7 +34,7 @@ export interface KindRules<T> {
   readonly returnsDeleted?: boolean;
   /** a DELETE without a propagation policy orphans the dependents, which is the legacy behavior */
   readonly orphansByDefault?: boolean;
-  /** clients get this warning if their DELETE orphans the dependents by default */
+  /** clients get this warning if their DELETE orphans the dependents because of `orphansByDefault` */
   readonly deleteWarning?: string;
   /** clients get this warning with every request */
   readonly deprecation?: string;
@@ -47,15 +47,15 @@ export interface KindRules<T> {
    */
   readonly validate?: (object: T) => FieldError[];
   /**
-   * Validates an update, apart from the rules for metadata that all kinds share. The object has the old
-   * resourceVersion, uid and creationTimestamp if the client omitted them.
+   * Validates an update. It need not check the metadata rules that all kinds share. If the client omitted
+   * resourceVersion, uid or creationTimestamp, `object` has the old values.
    */
   readonly validateUpdate?: (object: T, old: T) => FieldError[];
   /** Validates an update through `/status`. The object has the old spec. Default: validates only the metadata. */
   readonly validateStatusUpdate?: (object: T, old: T) => FieldError[];
   /** validators by subresource, such as `approval`; default: `validateUpdate` */
   readonly validateSubresource?: Readonly<Record<string, (object: T, old: T) => FieldError[]>>;
-  /** asynchronous checks of a new object; clients see their errors before those of `validate` */
+  /** asynchronous checks of a new object; their errors are listed before those of `validate` */
   readonly checkNew?: (object: T) => Promise<FieldError[]>;
   /** like `checkNew`, for an update of the `stored` object; `subresource` is '' for the object itself */
   readonly checkChange?: (object: T, stored: T, subresource: string, nowMs: number) => Promise<FieldError[]>;
@@ -76,8 +76,8 @@ export interface KindRules<T> {
   /** like `prepareForUpdate`, for other subresources */
   readonly prepareForSubresource?: Readonly<Record<string, (object: T, old: T, context: WriteContext) => void>>;
   /**
-   * Fields that a request cannot change, so its field manager does not own them. Keyed by subresource, with '' for the
-   * object itself. Default: `status` for the object, `spec` for its status.
+   * Fields that a request cannot change, and that its field manager therefore never owns. Keyed by subresource, with ''
+   * for the object itself. Default: `status` for the object, `spec` for its status.
    */
   readonly resetFields?: Readonly<Record<string, readonly string[]>>;
 
@@ -102,9 +102,9 @@ export interface KindRules<T> {
    * rules compare them with `===`, so the server must link them again after a copy through JSON.
    */
   readonly sharedParts?: readonly [taker: readonly string[], owner: readonly string[]];
-  /** converts to and from the stored version, if that may differ from this version */
+  /** converts between this version and the stored one; absent if they are always the same */
   readonly conversion?: Conversion;
-  /** the version that kube-apiserver stores, if we do not serve that version: `apiextensions.k8s.io/v1beta1` */
+  /** kube-apiserver's storage version, such as `apiextensions.k8s.io/v1beta1`. Set only if we do not serve it */
   readonly storageVersion?: string;
   readonly scale?: ScaleAccess<T>;
 
@@ -143,7 +143,7 @@ export interface ScaleAccess<T> {
   replicas(object: T): number;
   statusReplicas(object: T): number;
   selector(object: T): string;
-  /** where the replicas are, as path elements; default .spec.replicas */
+  /** the path of the replica count, as managedFields elements; default `['f:spec', 'f:replicas']` */
   readonly replicasPath?: readonly string[];
   /** sets the replicas in the object; by default, sets `spec.replicas` */
   setReplicas?(object: T, replicas: number): void;
@@ -166,7 +166,7 @@ interface KindRecord<T> extends KindRules<T> {
   readonly plural: string;
 }
 
-/** The record of a kind. Scope, verbs, short names, subresources and columns come from the type table. */
+/** Defines a kind. Scope, verbs, short names, subresources and columns come from the type table. */
 export function kind<T extends object>({ group, version, plural, ...rules }: KindRecord<T>): Kind {
   const info = resourceFor(group, version, plural);
   if (info === undefined) throw new Error(`the type table has no ${plural}.${version}.${group}`);

@@ -16,7 +16,7 @@ export interface UnstableForm<Stable = KubeObject, Unstable = KubeObject> {
   readonly partDefaults?: Kind['partDefaults'];
 }
 
-/** Erases a form's type parameters. This is safe, because the server passes it only objects of its own kind. */
+/** Erases a form's type parameters. This is safe, because the server calls each form only with the matching kind. */
 export const unstableForm = <Stable, Unstable>(form: UnstableForm<Stable, Unstable>): UnstableForm =>
   form as unknown as UnstableForm;
 

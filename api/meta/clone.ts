@@ -7,7 +7,7 @@ export function clone<T>(value: T): T {
   return copy as T;
 }
 
-/** Sets a key as data, even `__proto__`, where an assignment would change the prototype. */
+/** Sets an own property, even for the key `__proto__`, for which an assignment would change the prototype. */
 export function setOwn(target: Record<string, unknown>, key: string, value: unknown): void {
   if (key === '__proto__') {
     Object.defineProperty(target, key, { value, writable: true, enumerable: true, configurable: true });

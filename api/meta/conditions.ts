@@ -5,5 +5,5 @@ interface WithConditions {
 export const isConditionTrue = ({ status }: WithConditions, type: string): boolean =>
   status?.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
 
-/** Pods, nodes and other kinds have the condition Ready. */
+/** True if the condition Ready is True. Works for pods, nodes and any other kind with that condition. */
 export const isReady = (object: WithConditions): boolean => isConditionTrue(object, 'Ready');

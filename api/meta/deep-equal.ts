@@ -33,7 +33,7 @@ export const semanticEqual = (a: unknown, b: unknown): boolean => equalIgnoring(
 /**
  * Compares specs like Kubernetes' semantic equality: a missing field equals an empty list, but not an empty object.
  * For example, `podSelector: {}` selects all pods, but a missing `podSelector` selects none.
- * Both values must be normalized, which drops empty maps and adds the structs that are not pointers in Go.
+ * Normalize both values first: that drops empty maps, and fills in missing fields that are non-pointer structs in Go.
  */
 export const specEqual = (a: unknown, b: unknown): boolean => equalIgnoring(isEmptyList, a, b);
 

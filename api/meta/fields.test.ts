@@ -39,7 +39,7 @@ void t.test('field selectors match objects', (t) => {
   t.end();
 });
 
-void t.test('fields that cannot be selected are refused with Kubernetes’ messages', (t) => {
+void t.test('invalid selectors and unsupported fields are refused with Kubernetes’ messages', (t) => {
   const cases: [selector: string, kind: string, message: string][] = [
     ['spec.foo=1', 'Pod', 'field label not supported: spec.foo'],
     ['data.a=1', 'ConfigMap', '"data.a" is not a known field selector: only "metadata.name", "metadata.namespace"'],

@@ -93,7 +93,7 @@ export function fieldRequirements(selector: string): FieldRequirement[] {
 }
 
 /**
- * Returns the only value that a selector allows for a field.
+ * Returns the value that a selector requires a field to equal, if any.
  * Authorization uses it, so it must parse the selector exactly as a list request does.
  */
 export function pinnedValue(selector: string, field: string): string | undefined {

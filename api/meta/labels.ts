@@ -84,7 +84,7 @@ export function matcherOf(requirements: readonly Requirement[]): LabelMatcher {
 }
 
 export const everything: LabelMatcher = matcherOf([]);
-/** Matches no object, like a missing LabelSelector. */
+/** Matches no object, as a missing LabelSelector does. */
 export const nothing: LabelMatcher = { matches: () => false, requirements: [], empty: false, toString: () => '' };
 
 /** Adds requirements to a selector. */
@@ -276,7 +276,7 @@ export function validateLabels(labels: Labels | undefined, path: string): FieldE
   return errors;
 }
 
-/** `anyOperator` accepts unknown operators. */
+/** With `anyOperator`, unknown operators are accepted. */
 export function validateLabelRequirement(
   requirement: LabelSelectorRequirement,
   at: string,

@@ -3,7 +3,7 @@ import { parseObject } from '../codec/body.ts';
 import { goJson } from './go-text.ts';
 import { exactJson } from './large-integer.ts';
 
-void t.test('JSON that is not a built-in kind round-trips exactly, including large integers', (t) => {
+void t.test('objects that are not of a built-in kind round-trip exactly, including large integers', (t) => {
   for (const json of [
     '{"a":[9007199254740993,-9223372036854775808,9223372036854775807,1234567890123456]}',
     '{"a":0.1234567890123456,"b":1e+21,"c":18446744073709552000}',

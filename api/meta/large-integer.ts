@@ -3,14 +3,14 @@
  *
  * JSON.stringify cannot write a bigint, so in memory such a value is a string with a mark: `"\udc009007199254740993"`.
  * The mark is half a surrogate pair, which no valid Unicode string contains. Copies, patches and comparisons need no
- * special handling. Code that asks for a value's type uses `largeIntegerOf`, and JSON that leaves the server is written
- * by `exactJson`.
+ * special handling. Type checks must call `largeIntegerOf`, and JSON that leaves the server must be written by
+ * `exactJson`.
  */
 
 const mark = '\udc00';
 const marked = /^\udc00-?[1-9]\d{15,18}$/;
 
-/** Returns a marked string for an int64 above 2^53, and otherwise a number. As in Go, larger values become floats. */
+/** Returns a marked string for an int64 above 2^53, otherwise a number. As in Go, values beyond int64 become floats. */
 export function integerValue(exact: bigint): number | string {
   const rounded = Number(exact);
   return Number.isSafeInteger(rounded) || BigInt.asIntN(64, exact) !== exact ? rounded : `${mark}${exact}`;

@@ -67,7 +67,7 @@ export function isDns1123Subdomain(value: string): string[] {
   return [...errors, regexMessage(what, dns1123Subdomain, 'example.com')];
 }
 
-/** Driver names may contain uppercase letters. */
+/** Also accepts uppercase letters, which DRA driver names may contain. */
 export function isDns1123SubdomainCaseless(value: string): string[] {
   if (isDns1123Subdomain(value.toLowerCase()).length === 0) return [];
   const what = `an RFC 1123 subdomain must consist of alphanumeric characters, '-' or '.', ${alphanumericEnds}`;
@@ -193,7 +193,7 @@ export function isPortName(value: string): string[] {
 /** Checks a name. If `prefix` is true, the name is a `generateName` prefix, which has no suffix yet. */
 export type NameCheck = (name: string, prefix: boolean) => string[];
 
-/** A prefix may end with a hyphen, because a generated suffix follows. */
+/** Hides a trailing hyphen from the check. A prefix may end with one, because a generated suffix follows. */
 const maskTrailingDash = (name: string): string =>
   name.length > 1 && name.endsWith('-') ? `${name.slice(0, -2)}a` : name;
 

@@ -74,7 +74,7 @@ export function validateFinalizers(finalizers: string[] | undefined, path: strin
 const standardFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 const lacksDomain = (finalizer: string): boolean => !finalizer.includes('/') && !standardFinalizers.has(finalizer);
 
-/** Most built-in kinds refuse finalizers without a domain prefix. For custom resources, these only cause a warning. */
+/** Most built-in kinds refuse finalizers without a domain prefix. Custom resources accept them with a warning. */
 export const validateFinalizerDomain = (finalizer: string, path: string): FieldError[] =>
   lacksDomain(finalizer)
     ? [invalid(path, finalizer, 'name is neither a standard finalizer name nor is it fully qualified')]

@@ -1,4 +1,4 @@
-/** Parses PEM. It takes linear time, because the input comes from clients. */
+/** Parses PEM. Parsing must take linear time, because the input comes from untrusted clients. */
 export interface PemBlock {
   /** such as `CERTIFICATE` */
   readonly type: string;

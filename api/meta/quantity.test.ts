@@ -12,7 +12,7 @@ import {
   unitsOf,
 } from './quantity.ts';
 
-void t.test('quantities are read like in apimachinery', (t) => {
+void t.test('quantities are parsed as in apimachinery', (t) => {
   // pairs of input and expected output, generated with k8s.io/apimachinery 0.36
   const wrong = readTestdata<[string, string][]>('../testdata/quantities.json').filter(([text, want]) => {
     try {

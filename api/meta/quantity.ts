@@ -9,7 +9,7 @@ export type QuantityFormat = 'DecimalSI' | 'BinarySI' | 'DecimalExponent';
 export interface Quantity {
   readonly nano: bigint;
   readonly format: QuantityFormat;
-  /** the original text, if Kubernetes keeps it instead of the canonical form */
+  /** the text as written; set only if Kubernetes would print it instead of the canonical form */
   readonly text?: string;
 }
 

@@ -11,7 +11,7 @@ function isHost(host: string, scheme: string): boolean {
     const [, address = ''] = /^\[([\da-f:.]+)(?:%25[\w.~-]+)?\](?::\d*)?$/i.exec(host) ?? [];
     return address.includes(':') && parseIp(address) !== undefined;
   }
-  // only HTTP URLs are limited to one colon, because database URLs list several hosts, as in `mongodb://a:1,b:2`
+  // an HTTP host has at most one colon; other schemes allow more, for host lists such as `mongodb://a:1,b:2`
   const colon = /^https?$/i.test(scheme) ? host.indexOf(':') : host.lastIndexOf(':');
   return !badInHost.test(host) && (colon < 0 || /^:\d*$/.test(host.slice(colon)));
 }

@@ -13,7 +13,7 @@ export const zeroTimeSeconds = -62_135_596_800;
 
 const secondsPerDay = 86_400;
 
-/** Days since 1970-01-01 of a date of the Gregorian calendar; Howard Hinnant's "chrono-compatible date algorithms". */
+/** Converts a Gregorian date to days since 1970-01-01, by Howard Hinnant's "chrono-compatible date algorithms". */
 function daysOf(year: number, month: number, day: number): number {
   const y = month <= 2 ? year - 1 : year;
   const era = Math.floor(y / 400);

@@ -30,7 +30,7 @@ export function parsePatch(body: Uint8Array, kind: PatchKind): unknown {
   }
 }
 
-/** Returns the patched object in Go's form (see codec/go-values.ts), without changing `current`. Throws StatusError. */
+/** Returns a patched copy of `current`, as Go would serialize it (see codec/go-values.ts). Throws StatusError. */
 export function applyPatch(
   kind: PatchKind,
   current: JsonObject,

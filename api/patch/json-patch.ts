@@ -22,7 +22,7 @@ const isInside = (path: string, outer: string): boolean => path !== outer && pat
 
 /**
  * Resolves negative list indexes, which Kubernetes supports: `/spec/containers/-1` is the last item, and
- * adding there appends. For a list of three items: `/list/-1` → `/list/2`, or `/list/3` to add.
+ * adding there appends. In a list of three items, `/list/-1` becomes `/list/2`, or `/list/3` for an `add` operation.
  */
 function countedFromStart(document: unknown, pointer: string, adds: boolean): string {
   if (!fromEnd.test(pointer)) return pointer;
@@ -91,7 +91,7 @@ export function applyJsonPatch(document: unknown, patch: unknown): unknown {
       if (isNullTest && isAbsentMember(result, operation.path)) continue;
       result = jsonpatch.applyOperation(result, operation, true, true, true).newDocument;
     } catch {
-      // kube-apiserver gives no reason either
+      // like kube-apiserver, do not tell the client why the patch failed
       throw newUnprocessablePatch();
     }
   }

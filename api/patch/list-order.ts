@@ -1,4 +1,4 @@
-/** Orders the items of a merged list. Items are identified by their merge key, or by their value if the key is ''. */
+/** Orders the items of a merged list. Items are identified by their merge key, or by value if `mergeKey` is ''. */
 import { getOwn, isObject } from '../meta/clone.ts';
 
 const identity = (item: unknown, mergeKey: string): unknown =>

@@ -172,7 +172,7 @@ void t.test('a JSON patch reads an absent member as null, like evanphx/json-patc
   t.end();
 });
 
-void t.test('a patch body is read and its result decoded', (t) => {
+void t.test('parsePatch parses the body, and applyPatch checks the result against the kind’s schema', (t) => {
   const gvk = { group: '', version: 'v1', kind: 'ConfigMap' };
   const current = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'x' }, data: { a: 'b' } };
   const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

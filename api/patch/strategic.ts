@@ -105,7 +105,7 @@ function afterPrefix(key: string, prefix: string): string {
   throw newBadRequest(`invalid patch format of ${list} list`);
 }
 
-/** Removes the keys of `original` that `$retainKeys` does not name. Throws if the patch sets such a key. */
+/** Removes the keys of `original` that `$retainKeys` does not list. Throws if the patch sets an unlisted key. */
 function applyRetainKeys(original: Json, patch: Json): void {
   const names = getOwn(patch, retainKeys);
   if (names === undefined) return;
@@ -229,7 +229,7 @@ function applyItemDirectives(live: unknown[], patched: unknown[], mergeKey: stri
 
 const removed: unique symbol = Symbol('removed');
 
-/** Removes objects with a `$patch` directive, which are not data. */
+/** Removes every object that contains a `$patch` directive, because it is an instruction, not data. */
 function withoutDirectives(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutDirectives).filter((item) => item !== removed);
   if (!isObject(value)) return value;

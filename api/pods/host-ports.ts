@@ -14,7 +14,7 @@ export const portsClash = (a: HostPort, b: HostPort): boolean =>
   a.port === b.port && a.protocol === b.protocol && (a.ip === b.ip || a.ip === anyAddress || b.ip === anyAddress);
 
 /**
- * Returns the host ports of containers and sidecars. Other init containers exit early, so they do not count.
+ * Returns the host ports of containers and sidecars. Other init containers do not count: they run only briefly.
  */
 export function hostPortsOf(pod: Pod): HostPort[] {
   const sidecars = (pod.spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');

@@ -14,7 +14,7 @@ const operators = lookupTable<SelectorOperator>({
 
 type Selects = (node: Node) => boolean;
 
-/** Returns undefined for an unknown operator, which matches nothing. */
+/** Returns undefined if an operator is unknown. Such requirements match no node. */
 function matcherOfRequirements(requirements: readonly NodeSelectorRequirement[] | undefined): LabelMatcher | undefined {
   const known: Requirement[] = [];
   for (const { key, operator, values } of requirements ?? []) {

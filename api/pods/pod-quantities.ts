@@ -23,7 +23,7 @@ export const isPodLevelResource = (name: string): boolean =>
 export const aggregateResources = (spec: PodSpec | undefined, which: ResourceField): Map<string, Quantity> =>
   peakOf({ spec }, exact, ({ resources }) => resources?.[which]);
 
-/** Returns the exact requests or limits of a pod at its peak. */
+/** Returns a pod's effective requests or limits (the most that it needs at any one time), as exact quantities. */
 export function podQuantities(pod: Pod, which: ResourceField, options: PodQuantityOptions = {}): Map<string, Quantity> {
   const { spec } = pod;
   const total = options.actual ? heldPeakOf(pod, exact, which) : aggregateResources(spec, which);

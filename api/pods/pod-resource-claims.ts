@@ -10,7 +10,7 @@ export const claimFinalizer = 'resource.kubernetes.io/delete-protection';
 export interface ClaimOfPod {
   readonly name: string;
   /**
-   * true if the claim was created for this pod, in which case an unrelated claim with the same name must not be used
+   * true if the claim was created for this pod. Callers must then check its owner, because a name can be reused
    */
   readonly isOwn: boolean;
 }

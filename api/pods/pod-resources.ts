@@ -30,7 +30,7 @@ const maxOf = (a: Amounts, b: Amounts): Record<string, number> => combine(a, b, 
 
 const numbers: Arithmetic<Record<string, number>> = { zero: () => ({}), parse: amountsOf, sum: sumOf, max: maxOf };
 
-/** Returns a pod's effective requests: its pod-level requests or else the peak of its containers, plus overhead. */
+/** Returns a pod's effective requests: overhead plus the pod-level requests, or else its containers' peak sum. */
 export function podRequests(pod: Pod, arithmetic = numbers): Record<string, number> {
   const ofContainers = peakOf(pod, arithmetic, ({ resources }) => resources?.requests);
   return sumOf({ ...ofContainers, ...amountsOf(pod.spec?.resources?.requests) }, amountsOf(pod.spec?.overhead));
@@ -77,7 +77,7 @@ export function podLimits(pod: Pod): Record<string, number> {
   return Object.fromEntries(Object.entries(whole).map(([name, limit]) => [name, limit + (more[name] ?? 0)]));
 }
 
-/** The scheduler assumes these requests for a container without any, so that such pods also spread over the nodes. */
+/** The scheduler's default requests for a container that sets none, so that such pods also spread over the nodes. */
 const assumedMilliCpu = 100;
 const assumedMemoryBytes = 200 * 1024 * 1024;
 

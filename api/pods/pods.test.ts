@@ -44,7 +44,7 @@ void t.test('podRequests returns the most that the pod’s containers request at
   t.end();
 });
 
-void t.test('qosClassOf follows requests and limits of cpu and memory', (t) => {
+void t.test('qosClassOf derives the class from the requests and limits of cpu and memory', (t) => {
   const both = { cpu: '1', memory: '1Gi' };
   const cases: [string, Container[]][] = [
     ['BestEffort', [container('a')]],

@@ -1,6 +1,6 @@
 /**
  * Kernel settings that pods may change by default, because they affect only one pod.
- * The number in a list's name is the minor version of Kubernetes from which that list applies.
+ * The number in a list's name is a Kubernetes minor version: `safeSysctls27` applies since 1.27.
  */
 const ipv4 = (names: string): string[] => names.split(' ').map((name) => `net.ipv4.${name}`);
 

@@ -18,7 +18,7 @@ const useOf = (pod: Pod, index = 0, nowMs = 0, share?: Partial<Use>): [milliCore
 };
 
 void t.test('simulatedUse reads the annotations of the pod and of its container', (t) => {
-  t.strictSame(useOf(podWith({})), [1, 10], 'an idle server');
+  t.strictSame(useOf(podWith({})), [1, 10], 'the default is the usage of an idle server');
   const both = podWith({ 'kuorum.dev/simulate': 'cpu=250m memory=64Mi', 'kuorum.dev/simulate.sidecar': 'cpu=0' });
   t.strictSame(useOf(both), [250, 64]);
   t.strictSame(useOf(both, 1), [0, 10]);

@@ -4,7 +4,7 @@ import { parseQuantity, QuantityError } from '../meta/quantity.ts';
 import { parseDurationMs, settingsIn, simulationOf } from './simulation.ts';
 
 /**
- * The CPU and memory usage that simulated containers report. Annotations set it:
+ * The CPU and memory usage that simulated containers report. It is set with annotations:
  *
  *     kuorum.dev/simulate: "cpu=250m memory=64Mi"   on a pod: each of its containers uses this much
  *     kuorum.dev/load: "cpu=2"                      on a Deployment or another owner: its ready pods share two CPUs
@@ -111,8 +111,8 @@ function limited({ resources }: Container, { nanoCores, bytes }: Use): Use {
 }
 
 /**
- * Returns a running container's current usage. `share` is the pod's share of its workload's load, and is attributed to
- * the first container.
+ * Returns a running container's current usage. `share` is the pod's part of its owner's `kuorum.dev/load`, and is
+ * attributed to the pod's first container.
  */
 export function simulatedUse(pod: Pod, container: Container, nowMs: number, share: Partial<Use> = {}): Use {
   const own = useIn(simulationOf(pod.metadata?.annotations ?? {}, container.name), nowMs);

@@ -4,7 +4,7 @@ import { allContainers } from './containers.ts';
 const stopSignals = (spec: PodSpec | undefined): boolean =>
   allContainers({ spec }).some((container) => container.lifecycle?.stopSignal !== undefined);
 
-/** Removes stop signals, because their feature gate is always off. Keeps them if the old object already has any. */
+/** Removes `lifecycle.stopSignal`, whose feature gate is always off, unless the old spec already uses the field. */
 export function dropStopSignals(spec: PodSpec, old: PodSpec | undefined): void {
   if (!stopSignals(old)) {
     for (const container of allContainers({ spec })) {

@@ -15,7 +15,7 @@ export interface Evaluator<T = unknown> {
   readonly resource: string;
   /** true if the write can change the usage */
   handles(write: QuotaOperation, object: T, old: T | undefined): boolean;
-  /** returns those of a quota's resource names, such as `requests.cpu`, that this evaluator counts */
+  /** filters a quota's resource names, such as `requests.cpu`, down to those that this evaluator counts */
   matching(names: Iterable<string>): string[];
   usage(object: T, nowMs: number): QuantityList;
   /** why a quota that limits `names` refuses the object, such as a missing CPU request; '' if it is accepted */
@@ -54,7 +54,7 @@ export function countEvaluator(group: string, resource: string): Evaluator {
   };
 }
 
-/** Applies a scope's operator to an object's value, which may be missing. */
+/** True if an object's `value`, such as its priority class name, satisfies the scope selector. */
 export function matchesScope(
   { operator, values = [] }: ScopedResourceSelectorRequirement,
   value: string | undefined,

@@ -12,7 +12,7 @@ export const specialEvaluators: readonly Evaluator<never>[] = [
   deviceEvaluator,
 ];
 
-/** Resources without quotas, because they are not stored or too short-lived. */
+/** Resources that quotas do not cover, because their objects are never stored or are short-lived. */
 const ignored: ReadonlySet<string> = new Set(['/bindings', '/events', 'events.k8s.io/events']);
 
 const known = new Map<string, Evaluator>(specialEvaluators.map((own) => [`${own.group}/${own.resource}`, own]));

@@ -12,7 +12,7 @@ import {
   type QuantityList,
 } from '../meta/quantity-list.ts';
 
-/** A write that may increase the usage. */
+/** An API write that may increase the usage of a ResourceQuota. */
 export interface QuotaWrite {
   readonly evaluator: Evaluator;
   readonly subresource: string;

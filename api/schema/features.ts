@@ -4,7 +4,7 @@ export type ServedMinor = (typeof servedMinors)[number];
 export const newestMinor = 37;
 
 /**
- * The Kubernetes feature gates that the API server supports, each with the minor version since which it is on by
+ * The Kubernetes feature gates that the API server supports, each with the first minor version that enables it by
  * default.
  */
 const since = {

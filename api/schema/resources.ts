@@ -26,7 +26,7 @@ export interface SubresourceInfo {
 
 export interface CustomDocument {
   readonly listKind: string;
-  /** for example `v1`; absent if the objects are not stored */
+  /** the version that the CRD marks for storage, such as `v1`; absent if there is none */
   readonly storageVersion?: string | undefined;
   /** the OpenAPI v3 schema from the CRD */
   readonly schema: object | undefined;
@@ -66,7 +66,7 @@ const infoOf = (facts: ResourceFacts, typeName: string): ResourceInfo => ({
   typeName,
 });
 
-/** Each resource that the type table has, in its main version, in the order of discovery. */
+/** All resources in the type table, each in its main version, in the order that API discovery lists them. */
 export const resources: readonly ResourceInfo[] = resourceFacts.flatMap((facts) => {
   const typeName = typeOf(facts.group, facts.version, facts.kind);
   return typeName === undefined ? [] : [infoOf(facts, typeName)];

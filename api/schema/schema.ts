@@ -27,12 +27,12 @@ const everywhere = new Set([
   'PatchOptions',
   'WatchEvent',
 ]);
-/** Kinds of meta/v1 that exist only as `v1`. */
+/** Kinds of meta/v1 that exist only with the apiVersion `v1`. */
 const unversioned = new Set(['Status', 'APIVersions', 'APIGroupList', 'APIGroup', 'APIResourceList']);
 
 /**
- * A field's type, as codecs need it.
- * `go` is the Go type name for messages. Structs are resolved by name when walked, since types may contain themselves.
+ * A field's type, as codecs need it. `go` is the Go type name for error messages. A struct is referenced by name and
+ * resolved on use, because types can be recursive.
  */
 export type TypeNode =
   | { readonly kind: 'string' | 'bool' | 'bytes' | 'any'; readonly go: string }
@@ -101,7 +101,7 @@ const specials: Record<string, TypeNode> = {
 };
 /** The type of the schema in a `schemaOr`. */
 export const jsonSchemaType = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps';
-/** The Go name of the only type without fields: the type of a CRD's `subresources.status`. */
+/** The Go type of a CRD's `subresources.status`. It is the only type without fields. */
 export const emptyMessage = 'v1.CustomResourceSubresourceStatus';
 
 const scalars: Record<string, TypeNode> = {

@@ -7,7 +7,7 @@ export interface FieldFact {
   protoName?: string;
   pointer?: boolean;
   omitempty?: boolean;
-  /** Go's `omitzero`: a zero struct or time is left out too */
+  /** Go's `omitzero`: JSON omits the field if it has its zero value, even a struct or a time */
   omitzero?: boolean;
   optional?: boolean;
   /** true if the field is marked as required, even if Go's encoder may omit it */

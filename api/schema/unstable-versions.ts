@@ -9,7 +9,7 @@ export interface UnstableVersion {
   /** the storage version, which is the one that api/kinds defines; default v1 */
   readonly main?: string;
   /**
-   * the first minor version of Kubernetes with a deprecation warning. The API version is removed three releases later
+   * the minor version of Kubernetes that deprecates this API version; it is removed three releases later
    */
   readonly deprecatedIn?: number;
   /** true if the deprecation warning recommends v1 */
@@ -19,7 +19,7 @@ export interface UnstableVersion {
 const policies = ['mutatingadmissionpolicies', 'mutatingadmissionpolicybindings'];
 const devices = ['deviceclasses', 'resourceclaims', 'resourceclaimtemplates', 'resourceslices'];
 
-/** The newest version of a group first, as in discovery. */
+/** Within an API group, the newest version comes first, as in discovery. */
 export const unstableVersions: readonly UnstableVersion[] = [
   {
     group: 'certificates.k8s.io',

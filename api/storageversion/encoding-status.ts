@@ -14,7 +14,7 @@ export function commonVersionOf(servers: readonly ServerStorageVersion[] = []): 
   return others.every((version) => version === first) ? first : undefined;
 }
 
-/** Returns the status with new `storageVersions`, and the fields derived from them. `now` is an RFC 3339 time. */
+/** Returns the status with `storageVersions` replaced and the derived fields updated. `now` is an RFC 3339 time. */
 export function withReports(
   { conditions = [], commonEncodingVersion: before }: StorageVersionStatus,
   storageVersions: readonly ServerStorageVersion[],

@@ -47,8 +47,8 @@ function expectedKind(exchange: Exchange): GroupVersionKind {
 }
 
 /**
- * Titles of the exchanges that the defaults test skips: self-subject reviews, which have no name and are never stored,
- * and Jobs and PersistentVolumeClaims, to which the server adds a selector and a finalizer respectively.
+ * Titles of the exchanges that the test of default values skips. Self-subject reviews have no name and are never
+ * stored. The server adds a selector to a Job, and a finalizer to a PersistentVolumeClaim.
  */
 const reviews = /^selfsubject|^job |^persistentvolumeclaim/;
 
@@ -106,7 +106,7 @@ void t.test('defaults match those of a real server', (t) => {
     if (exchange.warning !== undefined) {
       t.equal(`299 - ${JSON.stringify(warnings[0])}`, exchange.warning, `${exchange.title}: warning`);
     }
-    // addresses and ports are allocated before a service is validated
+    // skip Services: they are valid only after the server has allocated their addresses and ports
     if (gvk.kind !== 'Service') t.strictSame(validateCreate(gvk, object), [], `${exchange.title}: valid`);
   }
   t.end();

@@ -1,7 +1,7 @@
 /** Reads this folder's test data: responses of a real server and output of k8s.io/api's own code. For tests only. */
 import { readFileSync } from 'node:fs';
 
-/** The caller specifies the type of the content. */
+/** Parses a JSON file of this folder. The type `T` is not checked. */
 // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
 export const readTestdata = <T>(name: string): T =>
   JSON.parse(readFileSync(new URL(name, import.meta.url), 'utf8')) as T;

@@ -38,7 +38,7 @@ function validateSources({ dataSource, dataSourceRef }: PersistentVolumeClaimSpe
   if (dataSource) errors.push(...validateSource(dataSource, `${path}.dataSource`));
   if (dataSourceRef) errors.push(...validateSource(dataSourceRef, `${path}.dataSourceRef`));
   if (!dataSource || !dataSourceRef) return errors;
-  // kube-apiserver passes its path object as the invalid value here, which prints as `{}`
+  // kube-apiserver shows `{}` as the invalid value here, because it passes a `field.Path` object as the value
   const shown = {};
   if (dataSourceRef.namespace) {
     return [...errors, invalid(path, shown, 'may not be specified when dataSourceRef.namespace is specified')];

@@ -31,7 +31,7 @@ export const qualifiedName = (path: string, value: string): FieldError[] => name
 export const requiredText = (path: string, value: string | undefined, detail = ''): FieldError[] =>
   value ? [] : [required(path, detail)];
 
-/** The message lists `supported` in the given order. */
+/** Requires one of the `supported` values. The error message lists them in the given order. */
 export function oneOf(path: string, value: string | undefined, supported: readonly string[]): FieldError[] {
   if (!value) return [required(path)];
   return supported.includes(value) ? [] : [notSupported(path, value, supported)];
@@ -79,7 +79,7 @@ export function intOrPercent(path: string, value: number | string | undefined): 
 /** Returns 25 for `25%`; undefined if the value is not a percentage. */
 export const percentOf = (value: number | string | undefined): number | undefined =>
   typeof value === 'string' && /^[0-9]+%$/.test(value) ? Number(value.slice(0, -1)) : undefined;
-/** A string that is not a percentage is parsed as a number, or counts as 0 if that fails. */
+/** True for 0 and `0%`. Any other string is parsed as a number, and counts as 0 if it is not one. */
 export const isZeroIntOrPercent = (value: number | string | undefined): boolean =>
   (percentOf(value) ?? (Number(value ?? 0) || 0)) === 0;
 

@@ -1,4 +1,4 @@
-/** Requests and limits. */
+/** Validates resource requests and limits. */
 import { forbidden, invalid, notSupported, required } from '../meta/field-error.ts';
 import type { FieldError } from '../meta/field-error.ts';
 import { compareQuantities, parseQuantity } from '../meta/quantity.ts';
@@ -15,7 +15,7 @@ export function validateQuantityValue(name: string, text: string, path: string):
 
 const podLevelResources = ['cpu', 'hugepages-', 'memory'];
 
-/** `podLevel` is true for pod-level resources, which allow fewer names. */
+/** `podLevel` is true for the pod's own `spec.resources`, which may list only cpu, memory and huge pages. */
 export function validateResources(
   resources: ResourceRequirements | undefined,
   path: string,

@@ -65,7 +65,7 @@ type Counts<K extends string> = Partial<Record<K, number>> | undefined;
 export const validateCounts = <K extends string>(status: Counts<K>, keys: readonly K[]): FieldError[] =>
   keys.flatMap((key) => validateNonnegative(status?.[key], `status.${key}`));
 
-/** None of these counts may exceed `status.replicas`. */
+/** Checks that none of the status fields in `keys` exceeds `status.replicas`. */
 export function validatePartsOfReplicas<K extends string>(
   status: (Counts<K> & { replicas?: number }) | undefined,
   keys: readonly K[],

@@ -10,7 +10,7 @@ export const boundByController = 'pv.kubernetes.io/bound-by-controller';
 export const provisionedBy = 'pv.kubernetes.io/provisioned-by';
 export const selectedNode = 'volume.kubernetes.io/selected-node';
 export const storageProvisioner = 'volume.kubernetes.io/storage-provisioner';
-/** the name before 1.23, which provisioners still read */
+/** the name of `storageProvisioner` before Kubernetes 1.23; provisioners still read it */
 export const betaStorageProvisioner = 'volume.beta.kubernetes.io/storage-provisioner';
 const betaClass = 'volume.beta.kubernetes.io/storage-class';
 
@@ -57,7 +57,7 @@ export function volumeMismatch(volume: PersistentVolume, claim: PersistentVolume
 export interface MatchOptions {
   /** limits the search to volumes that this node can use */
   readonly node?: Node;
-  /** considers only a volume reserved for the claim. For delayed binding, where the scheduler picks a free volume */
+  /** true to ignore free volumes. Used for delayed binding, where only the scheduler may pick a free volume */
   readonly reservedOnly?: boolean;
   /** the names of volumes that are already taken */
   readonly taken?: ReadonlySet<string>;

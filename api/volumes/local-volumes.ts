@@ -2,7 +2,7 @@
  * The local-path provisioner communicates with the nodes through Node annotations:
  *
  *     kuorum.dev/volumes-folder: /…/node-1/volumes      the node creates volume folders here
- *     kuorum.dev/volumes-id: <random>                   identifies that location; its volumes carry the same ID
+ *     kuorum.dev/volumes-id: <random>                   identifies that folder; the volumes in it carry the same ID
  *     kuorum.dev/block-volumes: 'true'                  the node can expose files there as block devices
  *     volumes.kuorum.dev/pvc-<uid>: remove              the provisioner asks the node to delete a folder
  *     volumes.kuorum.dev/pvc-<uid>: removed             the node has deleted it

@@ -16,7 +16,7 @@ const deprecated: Readonly<Record<string, string>> = {
 export const nodeLabelWarning = (label: string): string | undefined =>
   Object.hasOwn(deprecated, label) ? deprecated[label] : undefined;
 
-/** `checkValues` also warns about invalid label values, for terms where validation does not check them. */
+/** With `checkValues`, also warns about invalid label values. Set it for terms whose values are not validated. */
 export function nodeSelectorTermWarnings(term: NodeSelectorTerm, path: string, checkValues: boolean): string[] {
   return (term.matchExpressions ?? []).flatMap(({ key, values }, i) => {
     const at = `${path}.matchExpressions[${i}]`;

@@ -10,7 +10,7 @@ export const pairWarningsMax = 256;
 
 interface Place {
   readonly path: string;
-  /** where the path comes from; '' if the volume has only one source */
+  /** the projected source that defines the path, such as `Secret "a"`; '' if the volume has only one source */
   readonly source: string;
 }
 
@@ -20,7 +20,7 @@ const volumePathsOf = (items: readonly (KeyToPath | DownwardAPIVolumeFile)[] | u
   (items ?? []).map(({ path }) => ({ path, source }));
 
 interface Sorted extends Place {
-  /** the path with slashes replaced by the lowest character, so that a folder's content is sorted right after it */
+  /** the sort key: the path with NUL in place of each slash, so that a folder's content directly follows the folder */
   readonly key: string;
   readonly index: number;
 }

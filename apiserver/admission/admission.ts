@@ -1,4 +1,4 @@
-/** Shared by the admission plugins. */
+/** Helpers that the admission plugins share. */
 import { newForbidden, type StatusError } from '../../api/meta/status.ts';
 import type { AdmissionRequest } from '../objects/admission-plugin.ts';
 import { groupResourceOf } from '../registry/resource-names.ts';

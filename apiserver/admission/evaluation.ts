@@ -83,7 +83,7 @@ export class Authorization {
     }
   }
 
-  /** Repeats `work` until no check is pending, so `work` must have no side effects. */
+  /** Reruns `work` until no authorization check is pending. `work` must therefore have no side effects. */
   async settle<T>(work: () => T): Promise<T> {
     for (;;) {
       try {

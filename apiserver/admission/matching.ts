@@ -52,7 +52,7 @@ const equivalentsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>
   (entry.siblings?.() ?? entries).filter((other) => other !== entry && other.storage === entry.storage);
 
 /**
- * Returns the resource in the API version that a rule matches.
+ * Returns the request's resource in the API version that one of the rules matches.
  * This is the request's version or, with `matchPolicy: Equivalent`, another one. Returns undefined if no rule matches.
  */
 export const matchRules = (

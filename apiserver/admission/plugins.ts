@@ -53,7 +53,7 @@ export interface AdmissionServices {
   readonly webhookMetrics?: WebhookMetrics;
   readonly podSecurity?: PodSecurityConfiguration;
   readonly tolerationSeconds?: TolerationSeconds;
-  /** returns the current policies and webhooks from files */
+  /** for each plugin, a function that returns its current policies or webhooks from manifest files */
   readonly manifests?: Readonly<Partial<Record<ManifestPlugin, () => AdmissionManifests>>>;
 }
 
@@ -78,7 +78,7 @@ const hooksOf = ({ store, manifests }: AdmissionServices, plugin: ManifestPlugin
 const on = (name: string, make: PluginEntry['make']): PluginEntry => ({ name, isDefault: true, make });
 const off = (name: string, make: PluginEntry['make']): PluginEntry => ({ name, isDefault: false, make });
 
-/** The plugins in kube-apiserver's order. A new plugin needs a file and a line here. */
+/** The plugins in kube-apiserver's order. To add a plugin, write it in its own file and add a line to this list. */
 export const pluginEntries: readonly PluginEntry[] = [
   off('AlwaysAdmit', () => alwaysAdmit),
   off('NamespaceAutoProvision', ({ store }) => namespaceAutoProvision(store)),
@@ -134,7 +134,7 @@ export interface PluginChoice {
   readonly disable?: readonly string[];
 }
 
-/** Returns the plugins that the flags choose. Throws for an unknown name, and for one in both flags. */
+/** Returns the enabled plugins. Throws if a plugin name is unknown, or is both enabled and disabled. */
 export function chosenPlugins({ enable = [], disable = [] }: PluginChoice = {}): readonly PluginEntry[] {
   const known = new Set(pluginEntries.map(({ name }) => name));
   for (const [flag, names] of [

@@ -1,4 +1,4 @@
-/** Checks who may set certain fields of ResourceClaims. No flag turns this off: Kubernetes does it in validation. */
+/** Checks who may set certain fields of ResourceClaims. Always on, because in Kubernetes it is part of validation. */
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import { forbidden, type FieldError } from '../../api/meta/field-error.ts';
 import { newInvalid } from '../../api/meta/status.ts';
@@ -24,7 +24,7 @@ function adminAccessPath({ operation, subresource, entry, object, old }: Admissi
   if (operation !== 'CREATE') return undefined;
   const isClaim = entry.info.resource === 'resourceclaims';
   const spec = isClaim ? (object as ResourceClaim).spec : (object as ResourceClaimTemplate).spec?.spec;
-  // v1beta1 has no `exactly`
+  // in v1beta1, `adminAccess` is on the request itself, not under `exactly`
   const asks = spec?.devices?.requests?.map((each) => (each.exactly ?? each) as { adminAccess?: boolean });
   const index = asks?.findIndex(({ adminAccess }) => adminAccess) ?? -1;
   return index < 0 ? undefined : `spec.devices.requests[${index}].adminAccess`;

@@ -29,7 +29,7 @@ const resourceOf = ({ info }: ResourceEntry): Record<string, string> => ({
 });
 
 /**
- * Returns the fields of an AdmissionRequest without uid and objects. `shown` is the resource in the API version that
+ * Returns an AdmissionRequest without `uid`, `object` and `oldObject`. `shown` is the resource in the API version that
  * the policy or webhook matched.
  */
 export const reviewRequest = (request: AdmissionRequest, shown: ResourceEntry): Record<string, unknown> => {

@@ -29,7 +29,7 @@ interface Extension {
   close(): void;
 }
 
-/** A tiny extension API server. It keeps one kind in memory, and accepts only the front proxy's certificate. */
+/** A tiny extension API server. It stores Flunders in memory, and accepts only the front proxy's certificate. */
 async function startExtension(ca: TestCa, proxyCa: TestCa): Promise<Extension> {
   const asked: IncomingMessage[] = [];
   const stored = new Map<string, unknown>();

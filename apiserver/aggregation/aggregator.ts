@@ -31,7 +31,7 @@ const requestTimeoutMs = 5_000;
 /** the size limit of a discovery response, enough for thousands of resources */
 const answerBytesMax = 4 * 1024 * 1024;
 /**
- * the user for discovery requests to other servers. It is an administrator, so that they list all their resources
+ * the user for discovery requests: an administrator, so that extension API servers list all their resources
  */
 const ownUser = { name: 'system:kube-aggregator', groups: ['system:masters'] };
 
@@ -209,7 +209,7 @@ export class Aggregator {
         resources,
       };
     } catch (error) {
-      // If this server is stopping or cannot read its store, the check says nothing about the other server.
+      // If this server is stopping or cannot read its store, the other server must not be marked unavailable.
       if (this.#ended.signal.aborted || error instanceof EtcdError) throw error;
       if (error instanceof NoEndpoint) return failed(error.reason, error.message);
       const why = messageOf(error);

@@ -119,7 +119,7 @@ export async function forwardResponse(
   for (const [name, value] of Object.entries(headers)) {
     if (value === undefined || ownHeaders.has(name) || name === 'audit-id') continue;
     if (name === 'content-type') contentType = [value].flat().join(', ');
-    // cookies cannot be joined, because they may contain commas
+    // Set-Cookie headers cannot be joined with commas, because their values may contain commas
     else ctx.reply.header(name, name === 'set-cookie' ? value : [value].flat().join(', '));
   }
   // Node.js refuses status codes outside this range

@@ -14,7 +14,7 @@ interface CachedAgent {
   readonly agent: HttpAgent;
 }
 
-/** The maximum number of connections to one server. Each watch holds one, and further requests wait for a free one. */
+/** The maximum number of connections to one server. Each watch holds a connection. At the limit, new requests wait. */
 const connectionsMax = 10_000;
 const connectTimeoutMs = 5_000;
 

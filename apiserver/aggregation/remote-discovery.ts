@@ -1,4 +1,4 @@
-/** Resources of aggregated servers, for our discovery documents. */
+/** Converts the resource lists of aggregated API servers for our discovery documents. */
 import type { APIResource, APIResourceList } from '../../api/types/meta-v1.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { RemoteService } from './remote-services.ts';
@@ -17,7 +17,7 @@ function implied(all: readonly APIResource[]): APIResource[] {
   return [...orphans].map(([name, { namespaced }]) => ({ name, singularName: '', namespaced, kind: '', verbs: [] }));
 }
 
-/** Converts an APIResourceList into the resources of this version. */
+/** Converts the APIResourceList of a remote group version to ResourceInfos, with subresources under their parents. */
 export function resourcesOf({ group, version }: RemoteService, list: APIResourceList): ResourceInfo[] {
   const all = list.resources ?? [];
   return [...all.filter(({ name }) => !name.includes('/')), ...implied(all)].map((resource) => ({

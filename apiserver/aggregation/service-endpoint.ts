@@ -1,4 +1,4 @@
-/** Finds a ready endpoint of a Service in this server's caches. */
+/** Finds a ready endpoint of a Service, using this API server's cached Services and EndpointSlices. */
 import { isIPv6 } from 'node:net';
 import { systemRandom } from '../../base/random.ts';
 import type { Service } from '../../api/types/core-v1.ts';

@@ -27,7 +27,7 @@ const userInfo = (user: User): object => ({
 });
 
 /**
- * Returns the addresses from the headers, which clients can spoof, followed by the connection's remote address.
+ * Returns the IPs in X-Forwarded-For and X-Real-IP, which clients can spoof, and then the connection's remote IP.
  */
 function sourceIps({ headers, remoteAddress }: RequestContext): string[] {
   const listed = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',');

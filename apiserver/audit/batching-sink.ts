@@ -8,13 +8,13 @@ export interface BatchSettings {
   readonly batchMax: number;
   /** after this time, an incomplete batch is sent */
   readonly waitMs: number;
-  /** batches per second on average, and in a burst; 0 for no limit */
+  /** the rate limit in batches per second, or 0 for none. `burst` is the number of batches that may go out at once */
   readonly perSecond: number;
   readonly burst: number;
 }
 
 export interface BatchingSinkOptions extends BatchSettings {
-  /** rejects if the events did not arrive; the sink then retries, up to `attemptsMax` attempts */
+  /** rejects if the events were not delivered; the sink then retries, up to `attemptsMax` attempts */
   readonly send: (events: readonly string[]) => Promise<void>;
   readonly log: Log;
   readonly retryMs: number;

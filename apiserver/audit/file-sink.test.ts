@@ -35,7 +35,7 @@ void t.test(
   },
 );
 
-void t.test('FileSink counts a backup once while it is being compressed', async (t) => {
+void t.test('FileSink counts the .log and .log.gz of an unfinished compression as one backup', async (t) => {
   const names = ['01.000.log.gz', '02.000.log.gz', '03.000.log', '03.000.log.gz'].map(
     (end) => `audit-2020-01-01T00-00-${end}`,
   );

@@ -5,7 +5,7 @@ export interface AnonymousSettings {
   readonly paths?: readonly string[];
 }
 
-/** The paths for health and version, including all paths below them. */
+/** By default, anonymous requests may read these paths and all paths below them. */
 const openRoots: readonly string[] = ['/livez', '/readyz', '/healthz', '/version'];
 
 /**

@@ -72,7 +72,7 @@ function rulesOf(value: unknown, path: string, variable: 'claims' | 'user'): Val
   });
 }
 
-/** Returns the required value of each claim. Throws for a rule that would otherwise be silently ignored. */
+/** Returns the required value of each claim. Throws if rules conflict, or if an expression has a `requiredValue`. */
 function requiredClaimsOf(value: unknown, path: string): Map<string, string> {
   const claims = new Map<string, string>();
   for (const [i, { claim, requiredValue, expression }] of listOf(value).map(fieldsOf).entries()) {
@@ -88,7 +88,7 @@ function requiredClaimsOf(value: unknown, path: string): Map<string, string> {
   return claims;
 }
 
-/** Unlike Kubernetes, accepts several audiences without a policy, because earlier releases accepted such files. */
+/** Unlike Kubernetes, accepts several audiences without `audienceMatchPolicy`, as earlier Kuorum releases did. */
 function checkAudiencePolicy(policy: unknown, audienceCount: number, path: string): void {
   if (!policy || policy === 'MatchAny') return;
   const allowed = audienceCount > 1 ? 'MatchAny for multiple audiences' : 'empty or MatchAny for single audience';

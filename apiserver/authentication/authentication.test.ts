@@ -61,7 +61,7 @@ const good: { name: string; request: FakeRequest; user: User }[] = [
 const bad: { name: string; request: FakeRequest }[] = [
   { name: 'no credentials', request: { path: '/api' } },
   { name: 'no credentials, a path that only starts with /livez', request: { path: '/livezz' } },
-  { name: 'an unknown token, even for health', request: { path: '/readyz', headers: { authorization: 'Bearer no' } } },
+  { name: 'an unknown token on a health check', request: { path: '/readyz', headers: { authorization: 'Bearer no' } } },
   { name: 'a certificate without a name', request: { clientCertificate: certificate({ O: 'g' }) } },
   {
     name: 'an expired certificate',
@@ -82,7 +82,7 @@ void t.test('authenticationStage identifies the user', async (t) => {
       return Promise.resolve();
     });
     t.strictSame(ctx.user, user, name);
-    t.ok(passed, `${name} continues`);
+    t.ok(passed, `${name}: the next stage runs`);
   }
 });
 
@@ -97,7 +97,7 @@ void t.test('authenticationStage responds 401 Unauthorized', async (t) => {
   }
 });
 
-void t.test('TokenFile reports the number of a line with too few fields', (t) => {
+void t.test('TokenFile reports which line has too few fields', (t) => {
   t.throws(() => new TokenFile('a,b,c\nx,y\n', 'tokens.csv'), {
     message: 'tokens.csv, line 2: expected token,user name,user uid[,"group1,group2"]',
   });

@@ -47,7 +47,7 @@ export class BearerAuthenticator implements Authenticator {
   readonly #log: Log;
   readonly #own: readonly string[];
 
-  /** `own` has the audiences of this server */
+  /** `own` lists this API server's own audiences */
   constructor(kinds: readonly TokenAuthenticator[], log: Log = silentLog, own: readonly string[] = []) {
     this.#own = own;
     this.#kinds = kinds;

@@ -15,8 +15,8 @@ const signedBy = (certificate: X509Certificate, issuer: X509Certificate): boolea
 
 /**
  * True if one of `authorities` has signed the client's certificate, directly or through certificates that the client
- * has sent. TLS only checks that *some* CA that the port trusts has signed it. We verify each signature, because the
- * client chooses the certificates that it sends.
+ * has sent. The TLS handshake is not enough: it accepts *any* of the CAs that the port trusts. We verify each signature
+ * in the chain, because the client can send whatever certificates it likes.
  */
 export function chainsTo(certificate: DetailedPeerCertificate, authorities: readonly X509Certificate[]): boolean {
   let current: DetailedPeerCertificate | undefined = certificate;

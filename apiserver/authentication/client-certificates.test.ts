@@ -1,5 +1,5 @@
 /**
- * Tests over real TLS which user each client certificate identifies, and that an invalid one is not treated as missing.
+ * Uses real TLS. An invalid client certificate must get 401, and must not fall back to anonymous access.
  */
 import t from 'tap';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';

@@ -67,7 +67,7 @@ export class IssuerKeys {
       const isOtherKey =
         error instanceof errors.JWSSignatureVerificationFailed || error instanceof errors.JWKSNoMatchingKey;
       if (!isOtherKey || this.#nowMs() - this.#loadedAtMs < keysPauseMs) throw error;
-      // a new key may have the same key ID as an old one, or no ID
+      // reload even after a wrong signature, because a new key may reuse the key ID of an old one, or have no ID
       await keys.reload().catch(() => Promise.reject(error));
       return verifyWithAny(token, keys, options);
     }

@@ -17,7 +17,7 @@ export interface ValidationRule {
   readonly message: string;
 }
 
-/** A trusted issuer of JSON Web Tokens, with the mapping of its claims. */
+/** A trusted issuer of JSON Web Tokens, and how the claims of its tokens map to a user. */
 export interface JwtSettings extends IssuerLocation {
   /** tokens must have one of these audiences */
   readonly audiences: readonly string[];
@@ -41,7 +41,7 @@ const listOf = (value: unknown, what: string): string[] => {
   throw new Error(`oidc: ${what} must be a string or an array of strings`);
 };
 
-/** Checks tokens of an OpenID Connect issuer with its published keys. */
+/** Verifies the tokens of one OpenID Connect issuer, using the keys that the issuer publishes. */
 export class JwtAuthenticator implements TokenAuthenticator {
   readonly #settings: JwtSettings;
   readonly #keys: IssuerKeys;

@@ -31,7 +31,7 @@ function unescaped(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
-    return text; // like Kubernetes, return invalid escapes unchanged
+    return text; // like Kubernetes, keep a string with invalid percent-encoding unchanged
   }
 }
 

@@ -24,7 +24,7 @@ export interface PrivateClaims {
   readonly pod?: NamedReference;
   readonly secret?: NamedReference;
   readonly node?: NamedReference;
-  /** if the token's lifetime was extended: the requested expiry, in seconds since 1970 */
+  /** the expiry that the client requested, in seconds since 1970; set only if the server extended the lifetime */
   readonly warnafter?: number;
 }
 

@@ -224,7 +224,7 @@ void t.test('a token is valid only while its issuer is in the list of issuers', 
   t.equal(await of('https://new').authenticateToken(token), undefined);
 });
 
-void t.test('a Secret’s token is valid while the Secret contains it', async (t) => {
+void t.test('a legacy token is valid only while its Secret contains it', async (t) => {
   const { store, tokens } = await setup(ec);
   const claims = {
     iss: 'kubernetes/serviceaccount',
@@ -247,7 +247,7 @@ void t.test('a Secret’s token is valid while the Secret contains it', async (t
   store.objects.set('/secrets', [secretWith('another')]);
   t.equal(await tokens.authenticateToken(token), undefined, 'the Secret contains another token');
   store.objects.set('/secrets', [secretWith(token, { 'kubernetes.io/legacy-token-invalid-since': '2026-01-01' })]);
-  t.equal(await tokens.authenticateToken(token), undefined, 'it was declared invalid');
+  t.equal(await tokens.authenticateToken(token), undefined, 'the Secret is labelled invalid');
 });
 
 void t.test(

@@ -29,11 +29,11 @@ import { sha256 } from './sha256.ts';
 
 /** Keys and issuers, as in the flags `--service-account-…`. Keys and certificates are PEM. */
 export interface ServiceAccountKeys {
-  /** an RSA key, or an EC key with the curve P-256, P-384 or P-521; without it, the server only checks tokens */
+  /** an RSA key, or an EC key with the curve P-256, P-384 or P-521; without it, the server cannot issue tokens */
   readonly signingKey?: string;
   /** additional public keys for verifying tokens, such as rotated keys and the keys of other servers */
   readonly verifyKeys?: readonly string[];
-  /** new tokens have the first issuer; tokens of the others are also valid */
+  /** the accepted token issuers; new tokens use the first one */
   readonly issuers?: readonly string[];
   /** the maximum lifetime of a token */
   readonly maxSeconds?: number;
@@ -173,7 +173,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return claims;
   }
 
-  /** Answers POST serviceaccounts/{name}/token. `warn` reports where the token differs from the request. */
+  /** Answers POST serviceaccounts/{name}/token. Calls `warn` if it shortens the requested lifetime. */
   async mint(
     request: KubeObject,
     namespace: string,

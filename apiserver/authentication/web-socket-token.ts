@@ -11,8 +11,8 @@ export interface WebSocketToken {
 }
 
 /**
- * Browsers cannot set headers for a WebSocket, so they send the token as a subprotocol. They must also offer a real one
- * for the server to choose. Throws 401 if the token is malformed; returns undefined if there is no token.
+ * Browsers cannot set headers for a WebSocket, so they send the token as a subprotocol. They must also offer a real
+ * subprotocol for the server to choose. Throws 401 if the token is malformed; returns undefined if there is no token.
  */
 export function webSocketToken(headers: IncomingHttpHeaders): WebSocketToken | undefined {
   const offered = headers['sec-websocket-protocol'];

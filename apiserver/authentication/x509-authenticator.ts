@@ -22,8 +22,8 @@ export const isForClients = ({ ext_key_usage: usages }: DetailedPeerCertificate)
   usages === undefined || usages.includes(clientAuthUsage);
 
 /**
- * Returns the last common name, like Go, because CSR approvers and signers check the last one.
- * If we used the first one, a node could get another identity by putting that name before its own.
+ * Returns the last of the subject's common names, like Go, because CSR approvers and signers check that one. If we used
+ * the first, a node could impersonate any user by putting that user's name before its own in a CSR.
  */
 export const commonNameOf = ({ subject }: DetailedPeerCertificate): string => valuesOf(subject?.CN).at(-1) ?? '';
 

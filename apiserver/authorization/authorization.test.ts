@@ -96,7 +96,7 @@ const cases: [string, User, RequestInfo, boolean][] = [
     false,
   ],
   ['a node may not delete Services', node, can('delete', 'services', { ...inDefault, name: 's' }), false],
-  ['a node’s name without the group system:nodes', user('system:node:n1'), can('get', 'nodes', { name: 'n1' }), false],
+  ['a node needs the group system:nodes', user('system:node:n1'), can('get', 'nodes', { name: 'n1' }), false],
 ];
 
 void t.test('the default RBAC policy applies before and after it is stored', async (t) => {
@@ -192,14 +192,14 @@ void t.test('stored roles and bindings determine access', async (t) => {
     ],
     ['no access to other names', user('jane'), can('update', 'configmaps', { ...inDefault, name: 'two' }), false, ''],
     [
-      'a bound service account gets the rules of an aggregated role',
+      'a service account gets the rules of an aggregated role through a RoleBinding',
       account,
       can('list', 'pods', { namespace: 'web' }),
       true,
       'RBAC: allowed by RoleBinding "v/web" of ClusterRole "view" to ServiceAccount "s/web"',
     ],
     [
-      'a binding to a role that does not exist',
+      'a binding to a missing role grants nothing',
       user('joe'),
       can('get', 'pods', inDefault),
       false,
@@ -376,7 +376,7 @@ void t.test('users cannot grant permissions that they lack', async (t) => {
   const collected = { ...strong, metadata: { name: 'x', finalizers: ['a/b'], ownerReferences: [] } };
   await check(roles, collected, 'jane', strong);
   const labelled = { ...strong, metadata: { name: 'x', labels: { [`${rbac}/aggregate-to-view`]: 'true' } } };
-  await t.rejects(check(roles, labelled, 'jane', strong), { code: 403 }, 'an aggregation label would grant the rules');
+  await t.rejects(check(roles, labelled, 'jane', strong), { code: 403 }, 'an aggregation label counts as a grant');
   await check(bindings, bind('Role', 'dev'));
   await check(bindings, bind('ClusterRole', 'view'));
   await escalationGuard.check(user('a', 'system:masters'), roles, role('*'));
@@ -386,7 +386,7 @@ void t.test('users cannot grant permissions that they lack', async (t) => {
     message:
       'roles.rbac.authorization.k8s.io "x" is forbidden: user "jane" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[""], Resources:["pods"], Verbs:["delete"]}',
   });
-  await t.rejects(check(roles, role('*')), { code: 403 }, 'holding single verbs does not allow granting `*`');
+  await t.rejects(check(roles, role('*')), { code: 403 }, 'holding individual verbs does not allow granting `*`');
   await t.rejects(check(bindings, bind('ClusterRole', 'cluster-admin')), { code: 403 });
   await t.rejects(check(bindings, bind('ClusterRole', 'nope')), {
     code: 404,

@@ -3,7 +3,7 @@ import type { RequestInfo } from '../request/request-info.ts';
 
 export interface Decision {
   readonly allowed: boolean;
-  /** a final denial. Without it, `allowed: false` means no opinion, and the next authorizer decides */
+  /** true for a final denial. Otherwise `allowed: false` means "no opinion", and the next authorizer decides */
   readonly denied?: boolean;
   /** for the Forbidden message: `forbidden: User "x" cannot get resource "pods" in API group "" …: <reason>` */
   readonly reason: string;

@@ -15,7 +15,7 @@ export type AuthorizationMode = (typeof authorizationModes)[number];
 
 export type AuthorizerSetting = AuthorizationMode | { readonly webhook: AuthorizationWebhookSettings };
 
-/** Our default is the usual secure setting. kube-apiserver instead defaults to AlwaysAllow. */
+/** We default to the modes that most clusters use. kube-apiserver defaults to the insecure AlwaysAllow. */
 export const authorizersDefault: readonly AuthorizerSetting[] = ['Node', 'RBAC'];
 
 const alwaysAllow: Authorizer = { authorize: (): Decision => ({ allowed: true, reason: '' }) };

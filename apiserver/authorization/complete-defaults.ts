@@ -1,6 +1,6 @@
 /**
  * Adds missing rules to the default roles that an earlier release has stored:
- * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation. Pure.
+ * https://kubernetes.io/docs/reference/access-authn-authz/rbac/#auto-reconciliation. Does no I/O.
  */
 import type { PolicyRule, Subject } from '../../api/types/rbac-v1.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';

@@ -77,7 +77,7 @@ export class EscalationGuard {
     if (changesOnlyGcFields(object, previous)) return;
     if (await this.#may(user, info, 'escalate', info.resource, info.name)) return;
     await this.#requireHeld(user, info, name, (object as unknown as ClusterRole).rules ?? []);
-    // An aggregated role can collect arbitrary rules.
+    // An aggregated role can collect arbitrary rules, so writing one requires all permissions.
     // Removing its selectors is also checked, because that stops the aggregation.
     if (!isAggregated(object) && !isAggregated(previous)) return;
     if (missingRights(await this.#options.rbac.rulesFor(user, ''), allRights).length === 0) return;

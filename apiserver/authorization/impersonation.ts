@@ -39,8 +39,8 @@ const accessCheckOf = (verb: string, part: Part): RequestInfo => ({
 });
 
 /**
- * Returns the namespace and name in a service account's user name. Returns undefined if either is invalid, so that such
- * a user does not get the groups of service accounts.
+ * Returns the namespace and name in a service account's user name. Returns undefined if either is invalid, so that a
+ * malformed name does not get the `system:serviceaccounts` groups.
  */
 function serviceAccountOf(user: string): { namespace: string; name: string } | undefined {
   const [, namespace = '', name = ''] = /^system:serviceaccount:([^:]*):([^:]*)$/.exec(user) ?? [];
@@ -53,7 +53,7 @@ function nodeOf(user: string): string | undefined {
   return isDns1123Subdomain(name).length === 0 ? name : undefined;
 }
 
-/** Each part of the identity needs its own permission. */
+/** Splits the identity into user, uid, groups and extra values. Impersonating each needs a separate permission. */
 function partsOf({ name: user, uid, groups, extra }: RequestedIdentity): Part[] {
   const account = serviceAccountOf(user);
   const parts: Part[] = [account ? { resource: 'serviceaccounts', ...account } : { resource: 'users', name: user }];
@@ -74,7 +74,7 @@ function userOf({ name, uid, extra, groups: named }: RequestedIdentity): User {
   return { name, groups, ...(uid !== '' && { uid }), ...(Object.keys(extra).length > 0 && { extra }) };
 }
 
-/** The verb `impersonate` grants all permissions of the other identity. */
+/** Unconstrained impersonation: with the verb `impersonate`, a user gets all permissions of the requested identity. */
 export const fullImpersonation = (wanted: RequestedIdentity): Impersonation => ({
   questions: partsOf(wanted).map((part) => accessCheckOf('impersonate', part)),
   user: userOf(wanted),

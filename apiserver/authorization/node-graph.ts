@@ -24,7 +24,7 @@ export type GraphKind =
 const mirrorAnnotation = 'kubernetes.io/config.mirror';
 const idOf = (kind: GraphKind, namespace: string, name: string): string => `${kind}:${namespace}/${name}`;
 
-/** Counts, for each object and node, how often the node's pods use the object. */
+/** Counts, for each object and node, how many references the node's pods have to the object. */
 class Uses {
   readonly #nodes = new Map<string, Map<string, number>>();
 
@@ -57,7 +57,7 @@ function edgesOf(pod: Pod): PodEdges | undefined {
   const node = pod.spec?.nodeName;
   if (!node) return undefined;
   const ids = [idOf('pod', namespace, name)];
-  // Mirror pods give no access, because the node itself creates them.
+  // A mirror pod grants no access to the objects that it references, because a node could create one to read them.
   if (annotations?.[mirrorAnnotation] !== undefined) return { node, ids };
   const { secrets, configMaps, claims, resourceClaims } = podReferences(pod);
   const add = (kind: GraphKind, names: Iterable<string>): void => {

@@ -48,7 +48,7 @@ const handlings: Readonly<Record<Watched, Handling>> = {
   },
 };
 
-/** Updates the part of the graph for one resource. */
+/** Keeps the graph in sync with the watch cache of one resource, such as pods. */
 class Feed {
   readonly #source: GraphSource;
   readonly #follower: CacheFollower;

@@ -165,7 +165,7 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     );
   });
 
-  await t.test('keys stay in use while their issuer is down, even after a change of the configuration', async (t) => {
+  await t.test('cached keys stay in use while the issuer is down, even if the configuration changes', async (t) => {
     const issuer = { url: outside.url, certificateAuthority: outside.ca, audiences: ['my-client'] };
     const settingsFor = (prefix: string): readonly JwtSettings[] => {
       const jwt = [{ issuer, claimMappings: { username: { claim: 'sub', prefix } } }];
@@ -484,7 +484,7 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
   t.throws(() => configuration({}, { type: 'ABAC', name: 'x' }), /authorizers\[1\]\.type: Unsupported value: "ABAC"/);
 });
 
-void t.test('a webhook is called again only after temporary failures', async (t) => {
+void t.test('a webhook call is retried only after a temporary failure', async (t) => {
   const outside = await startOutside();
   let failures = 1;
   outside.answers.set('/review', () => (failures-- > 0 ? undefined : { status: { authenticated: false } }));

@@ -32,7 +32,7 @@ function rulesOf(role: ClusterRole, all: Iterable<ClusterRole>): PolicyRule[] {
   const own = role.rules ?? [];
   const selectors = role.aggregationRule?.clusterRoleSelectors ?? [];
   if (selectors.length === 0) return own;
-  // Aggregate here too, because the controller that does it may be late or not running.
+  // Add the rules of the selected roles ourselves, because the aggregation controller may be late or not running.
   const matchers = selectors.map((selector) => matcherOfSelector(selector));
   const selected = [...all].filter(
     (other) => other !== role && matchers.some((matcher) => matcher.matches(other.metadata?.labels ?? {})),

@@ -6,7 +6,7 @@ import type { User } from '../../api/meta/user.ts';
 import type { PolicyReader, PolicySource } from './policy-reader.ts';
 import { ruleAllows, subjectOf } from './rbac-rules.ts';
 
-/** A binding of the user, with the rules of its role. */
+/** A RoleBinding or ClusterRoleBinding that applies to the user, with the rules of the bound role. */
 interface Grant {
   readonly rules: readonly PolicyRule[];
   readonly describe: () => string;
@@ -33,7 +33,7 @@ async function rulesOf(
   return [];
 }
 
-/** Role-based access control. It allows requests based on the user's bindings, and never returns a final denial. */
+/** Role-based access control. Allows what the user's bindings grant, and leaves the rest to other authorizers. */
 export class RbacAuthorizer implements Authorizer {
   readonly #policy: PolicySource;
 

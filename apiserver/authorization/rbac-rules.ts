@@ -7,7 +7,7 @@ const has = (list: readonly string[] | undefined, value: string): boolean => lis
 
 /**
  * Returns the first subject that matches the user.
- * Service accounts without a namespace default to the binding's namespace.
+ * The namespace of a ServiceAccount subject defaults to that of the binding.
  */
 export function subjectOf(
   subjects: readonly Subject[] | undefined,

@@ -94,7 +94,7 @@ const specUser = (spec: SubjectAccessReviewSpec): User => ({
   ...(spec.extra === undefined ? {} : { extra: spec.extra }),
 });
 
-/** Throws the validation errors. As in kube-apiserver, the error names no kind. */
+/** Throws if the review is invalid. As in kube-apiserver, the resulting Status has an empty `kind` in its details. */
 function refuseInvalid({ validate }: Kind, object: KubeObject): void {
   const errors = validate?.(object) ?? [];
   if (errors.length > 0) throw newInvalid({ group: 'authorization.k8s.io', kind: '' }, '', errors);

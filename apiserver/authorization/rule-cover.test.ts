@@ -16,7 +16,7 @@ void t.test('missingRights compares a billion permissions quickly', async (t) =>
   t.not(missingRights(halves, [last]).length, 0, 'one uncovered resource is found');
 });
 
-void t.test('missingRights distinguishes names and paths', async (t) => {
+void t.test('missingRights takes resourceNames and nonResourceURLs into account', async (t) => {
   const named = { verbs: ['get'], apiGroups: [''], resources: ['pods'], resourceNames: ['a'] };
   const urls = { verbs: ['get'], nonResourceURLs: ['/x/*'] };
   const unnamed = { verbs: ['get'], apiGroups: [''], resources: ['pods'] };

@@ -1,4 +1,4 @@
-/** Checks if a user's rules include the rules that they want to grant. Pure. */
+/** Pure functions that check if a user holds all the permissions that they want to grant. */
 import type { PolicyRule } from '../../api/types/rbac-v1.ts';
 import { pathMatches } from './rbac-rules.ts';
 

@@ -5,7 +5,7 @@ import type { User } from '../../api/meta/user.ts';
 
 export const privilegedGroup = 'system:masters';
 
-/** Allows cluster administrators everything, regardless of the stored policy. */
+/** Allows every request from the group system:masters, regardless of the stored policy. */
 export const privilegedAuthorizer: Authorizer = {
   authorize: (user: User): Decision => ({ allowed: user.groups.includes(privilegedGroup), reason: '' }),
 };

@@ -25,7 +25,7 @@ export interface AuthorizationWebhookSettings {
 }
 
 const cachedDecisionsMax = 8_192;
-/** decisions for reviews longer than this are not cached, to save memory */
+/** to save memory, a decision is not cached if the JSON of its SubjectAccessReview spec is longer than this */
 const cachedCharactersMax = 10_000;
 const noOpinion: Decision = { allowed: false, reason: '' };
 

@@ -27,7 +27,7 @@ function parse({ name, value }: Announcement): { host: string; port?: number } {
 
 /**
  * Returns the servers' addresses. A kube-apiserver announces no port, because it assumes that all servers use the same
- * one. For its port we use the first announced one, so that all our servers agree. The fallback is `ownPort`.
+ * one. We use the first announced port for it, so that all our servers agree. If there is none, we use `ownPort`.
  */
 export function announcedServers(announcements: readonly Announcement[], ownPort: number): ServerAddress[] {
   const servers = announcements.map(parse);

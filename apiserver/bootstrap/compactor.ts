@@ -18,8 +18,8 @@ const isOfKind = (error: unknown, kind: EtcdError['kind']): boolean =>
   error instanceof EtcdError && error.kind === kind;
 
 /**
- * Drops history that is older than five minutes. If several servers share the store, only the first to write the marker
- * key compacts. If the store is full, it compacts the whole history, so that deleting objects frees space.
+ * Drops history that is older than five minutes. If several servers share the store, the one that updates the marker
+ * key first compacts. If the store is full, all history is dropped, so that deleting objects frees space.
  */
 export function startCompactor(client: EtcdClient, prefix: string, log: Log, clock: Clock = systemClock): () => void {
   /** the store's revision in each earlier round, oldest first */
@@ -34,12 +34,12 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
       })
       .catch(async (error: unknown) => {
         if (!isOfKind(error, 'denied')) throw error;
-        // Our etcd user is denied the marker key, which is outside the prefix. So each server compacts on its own.
+        // Our etcd user may not write the marker key, which is outside `prefix`. So servers compact uncoordinated.
         return { succeeded: true, revision: await currentRevision(), current: [] };
       });
   const runRound = async (): Promise<void> => {
-    // The write's revision check always fails, so this only reads the marker key. Unlike a plain read, it throws if the
-    // store is full.
+    // The write's revision check always fails, so this only reads the marker key. We use a write because, unlike a
+    // read, it throws if the store is full.
     const { revision, current } = await writeMark(impossibleRevision, 0);
     const [mark] = current;
     const nowMs = clock.monotonicMs();

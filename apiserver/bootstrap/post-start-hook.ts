@@ -7,7 +7,7 @@ import type { ObjectStore } from '../objects/object-store.ts';
 export interface PostStartHook {
   /** shown as `poststarthook/<name>` under /livez and /readyz */
   readonly name: string;
-  /** other kube-apiserver health check names that report this hook's status, because clients request them by name */
+  /** more health checks that report this hook's status. They have kube-apiserver's names, which clients ask for */
   readonly otherChecks?: readonly string[];
   run(store: ObjectStore, signal: AbortSignal): Promise<void>;
 }

@@ -40,7 +40,7 @@ void t.test('servers behind one address share an endpoint, until the last one le
   t.match(service.json['spec'], { ports: [{ port: 443, targetPort: 6443 }] });
   const listed = await second.admin.request('GET', slices);
   t.hasStrict(listed.json['items'], [{ metadata: { name: 'kubernetes' }, endpoints: [{ addresses: ['10.95.0.1'] }] }]);
-  t.equal((listed.json['items'] as unknown[]).length, 1, 'the slice of the other port is gone');
+  t.equal((listed.json['items'] as unknown[]).length, 1, 'the EndpointSlice for the stale port 7443 is gone');
   await first.stop();
   t.equal(await subsetsOf(second), '10.95.0.1:6443', 'the remaining server keeps the shared endpoint');
 });

@@ -35,7 +35,7 @@ const isLoopback = (host: string): boolean => host.startsWith('127.') || host ==
 
 export interface PresenceOptions {
   readonly client: EtcdClient;
-  /** `/registry/` */
+  /** the prefix of all keys in the store, such as `/registry/` */
   readonly prefix: string;
   readonly self: ServerAddress;
   /** distinguishes servers that advertise the same address; not needed otherwise */
@@ -63,7 +63,7 @@ export class ServerPresence {
     this.#options = options;
   }
 
-  /** Announces this server now and then periodically. Throws if the first attempt fails, so the caller can retry. */
+  /** Announces this server at once, then periodically. Throws if the first attempt fails, so the caller can retry. */
   async start(): Promise<void> {
     await this.#round();
     this.#cancel ??= systemClock.every(periodMs, () => {
@@ -98,7 +98,7 @@ export class ServerPresence {
 
   /**
    * Sets the Service's target port to this server's port, because the configuration may have changed since the Service
-   * was created. Servers that share one address all have the same port.
+   * was created. Call it only if the servers share one address, because they then all have the same port.
    */
   async #correctPort({ spec, ...service }: Service): Promise<void> {
     const { port: targetPort } = this.#options.self;
@@ -137,7 +137,7 @@ export class ServerPresence {
   }
 
   /**
-   * Publishes the live servers. Reads them again afterwards, in case this write replaced another server's newer list.
+   * Publishes the live servers. Rereads them afterwards, in case this write overwrote a newer list from another server.
    */
   async #publish(): Promise<void> {
     let written: ServerAddress[] | undefined;
@@ -168,7 +168,7 @@ async function put({ prefix, store }: Storage, object: KubeObject, ...fields: st
   const key = `${prefix}${namespace}/${name}`;
   const isSame = (current: KubeObject): boolean =>
     fields.every((field) => semanticEqual(current[field], object[field]));
-  // A read from the cache needs no quorum. If the cache is behind, the next round corrects the object.
+  // A read from the cache needs no quorum. If the cache is stale, the next periodic run corrects the object.
   const cached = store.cache.ready ? store.cache.get(key) : undefined;
   if (cached !== undefined && isSame(cached.object)) return;
   await store.update(key, (current) => {

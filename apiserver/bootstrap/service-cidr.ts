@@ -5,7 +5,7 @@ import type { Storage } from '../storage/storage.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { PostStartHook } from './post-start-hook.ts';
 
-/** Returns the ServiceCIDR of the default range. It is ready at once, because this server already allocates from it. */
+/** Returns the ServiceCIDR of the default range. It starts as Ready, because this server already allocates from it. */
 function defaultServiceCidr(cidrs: readonly string[], now: string): KubeObject {
   return {
     kind: 'ServiceCIDR',

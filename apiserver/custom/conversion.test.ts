@@ -23,7 +23,7 @@ function converted(object: KubeObject, apiVersion: string): KubeObject {
 interface Converter {
   readonly server: Server;
   readonly url: string;
-  /** how many objects each call had */
+  /** the number of objects in each call of the webhook */
   readonly calls: number[];
   /** if set, overrides the webhook's normal response */
   answer: ((review: Review) => object) | undefined;

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { runStepOnThread } from '../thread/object-thread.ts';
 
-/** A large custom object that needs a conversion between its stored form and a served API version. */
+/** A request to convert a large custom object between its stored form and a served API version. */
 export interface ConversionInput {
   readonly into: 'shown' | 'stored';
   readonly json: string;

@@ -339,7 +339,7 @@ void t.test('responses for custom resources', async (t) => {
   const numbers = ({ text }: RestAnswer): string[] =>
     text.match(/[: ,[]-?\d{16,}/g)?.map((found) => found.slice(1)) ?? [];
 
-  await t.test('a new object gets the default status of its schema, which Flux’s CRDs use', async (t) => {
+  await t.test('a new object gets the default status of its schema, as Flux’s CRDs expect', async (t) => {
     t.strictSame((await apply('new', '  text: a')).json['status'], { seen: -1 });
   });
 

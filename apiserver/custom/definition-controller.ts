@@ -1,6 +1,6 @@
 /**
- * Manages the lifecycle of CRDs: accepts a new CRD's names, and marks the CRD as Established. When a CRD is being
- * deleted, deletes its objects first.
+ * Manages the lifecycle of CRDs: accepts a new CRD's names, and marks the CRD as Established. Before a deleted CRD is
+ * removed, it deletes the CRD's custom objects.
  */
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -43,8 +43,7 @@ const othersOfGroup = (
   all.filter((other) => other !== definition && other.spec.group === definition.spec.group);
 
 /**
- * Runs in every server. A write fails if the object has changed since it was read, so servers never overwrite each
- * other.
+ * Runs in every API server at once. That is safe, because a write fails if the CRD has changed since it was read.
  */
 export class DefinitionController {
   readonly #options: DefinitionControllerOptions;
@@ -173,7 +172,7 @@ export class DefinitionController {
   async #deleteInstances({ spec, status }: CustomResourceDefinition): Promise<number> {
     const { objects } = this.#options;
     const plural = status?.acceptedNames?.plural ?? spec.names.plural;
-    // If the definition is named like a built-in resource, `objects` would list and delete the built-in objects.
+    // Skip a definition with the group and plural of a built-in resource, or we would delete the built-in objects.
     if (entryOfGroup(spec.group, plural) !== undefined) return 0;
     const left = [...(await objects.listNow(spec.group, plural))];
     const worker = async (): Promise<void> => {

@@ -16,12 +16,12 @@ export interface DefinitionSourceOptions {
   /** the storage of the definitions */
   readonly storage: Storage;
   readonly converterOf: (definition: CustomResourceDefinition) => VersionConverter;
-  /** called with all custom resources after each change */
+  /** called with all custom resource types after each change of the definitions */
   readonly onChange: (entries: readonly ResourceEntry[]) => void;
   readonly log: Log;
 }
 
-/** How long we wait for the cache to catch up before we use it as it is. The store may have no quorum. */
+/** How long we wait for the cache to catch up before we use it anyway. Without a store quorum it never catches up. */
 const catchUpTimeoutMs = 500;
 /** how long a request waits for the initial list of definitions before it is refused as unavailable */
 const syncTimeoutMs = 500;
@@ -38,8 +38,8 @@ function sortedForDiscovery(discovered: readonly ResourceInfo[]): ResourceInfo[]
 }
 
 /**
- * Provides the custom resources of all definitions in the watch cache. It processes a definition only when it has
- * changed.
+ * Provides the resource types of all CustomResourceDefinitions in the watch cache. It rebuilds the entries of a
+ * definition only when that definition has changed.
  */
 export class DefinitionSource implements CustomSource {
   readonly #options: DefinitionSourceOptions;

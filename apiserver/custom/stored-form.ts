@@ -21,7 +21,7 @@ export interface StoredFormOptions {
   readonly group: string;
   /** the API version in which clients see the objects */
   readonly version: string;
-  /** the version in the store */
+  /** the API version in which the objects are stored */
   readonly storage: string;
   /** the kind, with its schema, for each version of the CRD */
   readonly kinds: ReadonlyMap<string, CustomKind>;

@@ -72,7 +72,7 @@ void t.test('each path returns its unaggregated discovery document', async (t) =
   });
 });
 
-void t.test('all versions of a resource have the storageVersionHash of the stored one', async (t) => {
+void t.test('all versions of a resource have the storageVersionHash of its storage version', async (t) => {
   const hashes: [path: string, resource: string, hash: string][] = [
     ['/apis/autoscaling/v1', 'horizontalpodautoscalers', 'qwQve8ut294='],
     ['/apis/autoscaling/v2', 'horizontalpodautoscalers', 'qwQve8ut294='],
@@ -170,7 +170,7 @@ void t.test('an Accept header without a supported format is refused', async (t) 
   await t.rejects(ask('/apis', { accept: 'application/vnd.kubernetes.protobuf' }), { code: 406 });
 });
 
-void t.test('parseAccept reads parameters and bounds the list', (t) => {
+void t.test('parseAccept reads parameters and returns at most 32 media types', (t) => {
   t.hasStrict(parseAccept('application/json; charset="utf-8"'), [
     { type: 'application/json', parameters: { charset: 'utf-8' } },
   ]);

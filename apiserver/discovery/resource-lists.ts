@@ -16,7 +16,7 @@ function storageVersionHash(info: ResourceInfo): string {
   return createHash('sha256').update(gvk).digest().subarray(0, 8).toString('base64');
 }
 
-/** True if the store holds objects of the resource. Reviews, for example, are never stored. */
+/** True if the store holds objects of the resource. TokenReviews, for example, are never stored. */
 const isStored = (resource: ResourceInfo): boolean =>
   resource.verbs.includes('get') && kindOf(resource)?.stored !== false;
 

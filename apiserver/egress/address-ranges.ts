@@ -1,6 +1,6 @@
 import { masked, parseCidr, type IpAddress } from '../../api/meta/ip.ts';
 
-/** Maps blocks of addresses to owners. A lookup takes one step for each distinct prefix length. */
+/** Maps CIDR blocks to their owners, such as node names. A lookup takes one step for each distinct prefix length. */
 export class AddressRanges {
   /** the owners of each block, by prefix length and block */
   readonly #byLength = new Map<number, Map<string, Set<string>>>();

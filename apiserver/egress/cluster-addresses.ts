@@ -27,7 +27,7 @@ export function canonicalAddress(host: string): string | undefined {
   return ip && formatIp(plain(ip));
 }
 
-/** Returns a pod's own addresses. Pods with hostNetwork and finished pods have none. */
+/** Returns the addresses that belong to this pod alone. Pods with hostNetwork and finished pods have none. */
 function addressesOf({ spec, status }: Pod): string[] {
   if (spec?.hostNetwork === true || status?.phase === 'Succeeded' || status?.phase === 'Failed') return [];
   const all = [status?.podIP, ...(status?.podIPs ?? []).map(({ ip }) => ip)];
@@ -104,7 +104,7 @@ export class ClusterAddresses {
     return ofContainers === 'unreported' ? nodeRuntime(this.#nodes.get(spec?.nodeName ?? '')) : ofContainers;
   }
 
-  /** True if any node runs real containers, and so has a proxy for Service addresses. */
+  /** True if any node runs real containers. Only such nodes have a proxy for Service addresses. */
   get hasRealNode(): boolean {
     return [...this.#nodes.values()].some((node) => nodeRuntime(node) === 'real');
   }
@@ -121,7 +121,7 @@ export class ClusterAddresses {
     const ip = parseIp(address);
     if (ip === undefined) return undefined;
     const pods = [...(this.#pods.get(address)?.values() ?? [])];
-    // if nodes have the same range, several pods can share an address. It is reachable if any of them is real
+    // pods can share an address if their nodes have the same pod CIDR; allow the address if any of these pods is real
     if (pods.some((pod) => this.#podRuntime(pod) === 'real')) return undefined;
     const simulated = pods.find((pod) => this.isSimulated(pod));
     if (simulated !== undefined) return simulatedText(podName(simulated));

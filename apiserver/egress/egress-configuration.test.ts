@@ -58,7 +58,7 @@ const refusals: Readonly<Record<string, [selections: string, message: string]>> 
     http('{uds: {}}'),
     'service.connection.udsName: Invalid value: "nil": must be present for UDS connections',
   ],
-  'a transport that is not used': [
+  'a transport for a direct connection': [
     one('{proxyProtocol: Direct, transport: {}}'),
     'service.connection.transport: Invalid value: "direct": config must be absent for direct connect',
   ],
@@ -70,7 +70,7 @@ const refusals: Readonly<Record<string, [selections: string, message: string]>> 
     http("{tcp: {url: 'https://127.0.0.1:1'}}"),
     'service.connection.tlsConfig: Required value: TLSConfig must be present when using HTTPS',
   ],
-  'HTTPS without files': [
+  'HTTPS without certificate files': [
     http("{tcp: {url: 'https://127.0.0.1:1', tlsConfig: {caBundle: /nope}}}"),
     '[service.connection.tlsConfig.caBundle: Invalid value: "/nope": TLS config ca bundle does not exist, ' +
       'service.connection.tlsConfig.clientCert: Invalid value: "nil": Using TLS requires clientCert, ' +

@@ -44,7 +44,6 @@ const shape: Shape = {
   },
 };
 
-/** True if the field has any value. */
 const isSet = (value: unknown): boolean => value !== undefined && value !== null;
 
 function fileErrors(tls: Fields, field: string, what: string, absent: string | undefined): FieldError[] {

@@ -19,7 +19,7 @@ export class DialRefused extends Error {
 /** Connections stay open for the next request. Idle ones do not keep this process from exiting. */
 const reusable: AgentOptions = {
   keepAlive: true,
-  /** the limit of concurrent connections to one server; further requests queue while their timeout runs */
+  /** the limit of concurrent connections to one server; further requests queue, which counts against their timeout */
   maxSockets: 64,
   maxFreeSockets: 8,
 };
@@ -31,7 +31,7 @@ const directAgent = (protocol: string): HttpAgent =>
 export interface KnownAddresses {
   /** resolves once the addresses are known; rejects after a timeout */
   ready(): Promise<void>;
-  /** the reason why we must not connect to the address */
+  /** returns the reason why we must not connect to the address; undefined if we may */
   refusalAt(address: string, isOwn: (address: string) => boolean): string | undefined;
   /**
    * like `refusalAt`, for an endpoint of a Service in `namespace`. It also checks the endpoint's pod
@@ -69,7 +69,7 @@ export interface Route {
  */
 export class Egress {
   readonly #selector: EgressSelector;
-  /** by protocol and proxy; `undefined` stands for direct connections */
+  /** keyed by protocol and then by proxy; the proxy `undefined` means a direct connection */
   readonly #agents = new Map<string, Map<ConnectProxy | undefined, HttpAgent>>();
   #known: KnownAddresses | undefined;
 
@@ -162,7 +162,7 @@ export class Egress {
   };
 
   /**
-   * Opens an upgraded connection into the cluster, after checking the address, and through the proxy if there is one.
+   * Checks the address, then opens an upgraded connection into the cluster, through the proxy if there is one.
    */
   async dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgraded> {
     const { hostname, protocol } = options.url;

@@ -16,8 +16,8 @@ const redirectsMax = 10;
 const redirectCodes: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
 /**
- * Connections to other HTTP servers. It loads undici with the first request, because most API servers never send one,
- * and loading takes a large part of their startup time.
+ * An HTTP client for outgoing requests. It loads undici on the first request, because most API servers never send one,
+ * and loading would take a large part of their startup time.
  */
 export class HttpAgent {
   readonly #options: AgentOptions;

@@ -144,7 +144,7 @@ void t.test('calls use the proxy for their destination', async (t) => {
   await t.rejects(
     ways[what!]![1](new Egress({ controlplane: places[0]![2] })),
     /connection refused/,
-    'the proxy of another destination is not used',
+    'a call to the cluster does not use the control plane proxy',
   );
 });
 

@@ -12,7 +12,7 @@ import { Egress } from './egress.ts';
 
 const timeoutMs = 20_000;
 
-void t.test('any trusted certificate can be the trust anchor of another serverâ€™s chain', async (t) => {
+void t.test('outgoing TLS connections accept any trusted certificate as the trust anchor', async (t) => {
   const root = await TestCa.make('CN=root');
   const middle = await root.intermediate('CN=middle');
   const other = await TestCa.make('CN=another');
@@ -40,7 +40,7 @@ void t.test('any trusted certificate can be the trust anchor of another serverâ€
       const config = { url, caBundle: Buffer.from(ca).toString('base64') };
       return client.ask(await targetOfClientConfig(config, new FakeStore(), egress), {}, timeoutMs);
     },
-    'a webhook of a kubeconfig': (ca) => client.ask({ url: requestUrl(url), ca }, {}, timeoutMs),
+    'a webhook set up by a kubeconfig': (ca) => client.ask({ url: requestUrl(url), ca }, {}, timeoutMs),
     'an upgraded connection': async (ca) => {
       const headers = { connection: 'Upgrade', upgrade: 'x' };
       const answer = await egress.dialUpgrade({ url: new URL(url), method: 'GET', headers, tls: { ca }, timeoutMs });
@@ -56,7 +56,7 @@ void t.test('any trusted certificate can be the trust anchor of another serverâ€
   t.strictSame([...new Set(asked.map((path) => path.split('?')[0]))], ['/x'], 'paths are cleaned');
 });
 
-void t.test('requestPath writes paths like client-go', (t) => {
+void t.test('requestPath cleans and escapes paths as client-go does', (t) => {
   const cases: Readonly<Record<string, string>> = {
     '': '/',
     '/': '/',

@@ -10,7 +10,7 @@ type Created = (error: Error | null, stream: Duplex) => void;
 
 const targetOf = ({ host, port }: ClientRequestArgs): TunnelTarget => ({ host: host ?? '', port: port ?? '' });
 
-/** Plain connections through a proxy. */
+/** An agent that opens unencrypted connections through a CONNECT proxy. */
 class PlainTunnelAgent extends HttpAgent {
   readonly #proxy: ConnectProxy;
 

@@ -28,7 +28,7 @@ function connectOptionsOf(proxy: ConnectProxy): RequestOptions {
     port: proxy.port,
     ...proxy.tls,
     allowPartialTrustChain,
-    // verify the proxy's name. By default, Node.js would use the Host header, which names the target
+    // check the certificate against the proxy's name. Node.js would use the Host header, which names the target
     servername: isIP(name) ? '' : name,
     checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
   };

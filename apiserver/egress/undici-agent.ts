@@ -39,7 +39,7 @@ export function throughProxy(
   };
 }
 
-/** The part of HttpAgent that is loaded on first use. */
+/** The part of HttpAgent that needs undici. HttpAgent imports this module only on first use. */
 export class UndiciAgent {
   readonly dispatcher: Agent;
 

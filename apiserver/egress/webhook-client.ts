@@ -63,7 +63,7 @@ const tlsOptions = (target: WebhookTarget, host: string): RequestOptions => {
 
 const tooLong = (bytesMax: number): Error => new WebhookCallFailure(`the answer has more than ${bytesMax} bytes`);
 
-/** Resolves with the head of the response. */
+/** Sends the request. Resolves when the response's headers have arrived. */
 const send = (options: RequestOptions, body: string): Promise<IncomingMessage> =>
   new Promise((resolve, reject) => {
     const call = (options.protocol === 'https:' ? httpsRequest : httpRequest)(options);

@@ -47,7 +47,7 @@ const cases: readonly Case[] = [
     candidates: [{ ...candidate('a'), metadata: { name: 'a', creationTimestamp: ago(1) } }, candidate('b')],
     wanted: { holderIdentity: 'b' },
   },
-  { title: 'the best candidate leads already', lease: held('a'), candidates: [candidate('a', quiet)] },
+  { title: 'nothing changes if the best candidate leads', lease: held('a'), candidates: [candidate('a', quiet)] },
   {
     title: 'all candidates are pinged before the leader changes',
     lease: held('a'),

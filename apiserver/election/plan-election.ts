@@ -65,7 +65,7 @@ function isExpired({ spec }: Lease, nowMs: number): boolean {
 function isNeeded(lease: Lease | undefined, candidates: readonly Candidate[], nowMs: number): boolean {
   const holder = lease?.spec?.holderIdentity;
   if (lease === undefined || !holder || isExpired(lease, nowMs)) return true;
-  // all candidates must periodically show that they are alive
+  // hold an election periodically, because its pings make the candidates renew before they count as gone
   if (candidates.some(({ spec }) => timeOf(spec.renewTime) + candidateMs / 2 < nowMs)) return true;
   const best = strategyOf(candidates) === oldestEmulationVersion ? bestOf(candidates) : undefined;
   return best !== undefined && best !== holder;
@@ -87,8 +87,8 @@ function specFor(lease: Lease | undefined, strategy: string, best: string | unde
 }
 
 /**
- * Plans the next step for a Lease and its candidates. First all candidates get a ping, unless they have just renewed.
- * Then the best of those that answered becomes the leader.
+ * Plans the next step for a Lease and its candidates. First each candidate is pinged, unless it has just renewed its
+ * LeaseCandidate. Then the best live candidate becomes the leader.
  */
 export function planElection(lease: Lease | undefined, all: readonly Candidate[], nowMs: number): ElectionStep {
   const candidates = all.filter((candidate) => !isGone(candidate, nowMs));

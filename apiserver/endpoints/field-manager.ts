@@ -11,7 +11,7 @@ export const isPrintable = (character: string): boolean => printable.test(charac
 const knownAgentsMax = 1_024;
 const knownManagerOf = memoized(knownAgentsMax, managerOfAgent);
 
-/** Returns the request's fieldManager, or the first word of its user agent. */
+/** Returns the request's `fieldManager` parameter, or else its user agent up to the first slash. */
 export const managerOf = (ctx: Pick<BodyContext, 'query' | 'headers'>): string =>
   ctx.query.get('fieldManager') || knownManagerOf(ctx.headers['user-agent'] ?? '');
 

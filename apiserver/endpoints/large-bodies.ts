@@ -20,7 +20,7 @@ export interface BodyStep extends StepResource {
   readonly query: string;
   readonly body: Uint8Array;
   readonly nowMs: number;
-  /** the current version as JSON; undefined for a new object */
+  /** the existing object as JSON; undefined for a new object */
   readonly live: string | undefined;
 }
 

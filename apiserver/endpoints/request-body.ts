@@ -7,7 +7,7 @@ import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { WriteOptions } from './request-options.ts';
 import { gvkOf } from '../registry/resource-names.ts';
 
-/** Returns the object in the body. Unknown fields cause warnings. */
+/** Decodes the request body. Warnings about unknown fields are added to the response. */
 export function objectOf(ctx: BodyContext, expected: GroupVersionKind, options: WriteOptions): KubeObject {
   const { object, warnings } = decodeBody(ctx.body, mediaTypeOf(ctx), expected, options.fieldValidation);
   for (const warning of warnings) ctx.reply.warn(warning);

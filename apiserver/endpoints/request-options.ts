@@ -110,7 +110,7 @@ export function versionOf(text: string): number | undefined {
   throw newBadRequest(`invalid resource version: resourceVersion: Invalid value: ${JSON.stringify(text)}: ${why}`);
 }
 
-/** Returns the filter of the query's label and field selectors; undefined if there is none. */
+/** Returns a predicate for the query's label and field selectors; undefined if all objects match. */
 export function selectorOf(
   ctx: RequestContext,
   { fieldLabels }: Pick<ResourceEntry, 'fieldLabels'>,

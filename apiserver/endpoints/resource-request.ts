@@ -13,7 +13,7 @@ import { managerOf } from './field-manager.ts';
 import { operationOptions } from './request-options.ts';
 import type { Storage } from '../storage/storage.ts';
 
-/** the verb that allows deleting unreadable objects */
+/** the authorization verb that allows deleting objects that cannot be read from storage */
 export const ignoreReadErrors = 'unsafe-delete-ignore-read-errors';
 
 /** The dependencies that all request handlers of an API server share. */
@@ -30,7 +30,7 @@ export interface EndpointServices extends ObjectServices {
     account: string,
     warn: (text: string) => void,
   ) => Promise<KubeObject>;
-  /** opens all connections to other servers */
+  /** every outbound connection to another server goes through this */
   readonly egress: Egress;
   /** reports the past resource usage of simulated nodes; absent in tests that do not need it */
   readonly simulatedHistory?: { report(node: string, selection: UsageSelection): Promise<object | undefined> };
@@ -79,7 +79,7 @@ export function writeOf({ ctx, entry, storage, services }: ResourceRequest, dryR
 
 export type VerbHandler = (request: ResourceRequest) => Promise<void>;
 
-/** Returns the key prefix for a list or watch of one namespace or all. */
+/** Returns the key prefix for a list or watch of one namespace or of all namespaces. */
 export const listPrefix = (request: ResourceRequest): string => {
   const { entry, storage, ctx } = request;
   const { namespace } = ctx.info;

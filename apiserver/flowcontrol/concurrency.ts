@@ -34,7 +34,7 @@ export function seatLimits(levels: readonly PriorityLevelConfiguration[], total:
 }
 
 export interface SeatDemand extends SeatLimits {
-  /** the seats that it could use now */
+  /** the number of seats that the level's current requests need */
   readonly demand: number;
 }
 

@@ -30,7 +30,7 @@ export interface Fairness {
   readonly stage: Stage;
   readonly routes: readonly NonResourceRoute[];
   readonly controller: FlowController | undefined;
-  /** maintains the default configuration until it is stopped */
+  /** maintains the default FlowSchemas and priority levels until `stop` is called */
   start(objects: ObjectStore): void;
   stop(): void;
 }

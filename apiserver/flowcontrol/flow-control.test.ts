@@ -59,7 +59,7 @@ void t.test('the first matching schema classifies a request', (t) => {
   t.end();
 });
 
-void t.test('dealHand chooses different queues, and always the same ones for a flow', (t) => {
+void t.test('dealHand chooses distinct queues, and the same flow always gets the same queues', (t) => {
   const seen = new Set<number>();
   for (let flow = 0; flow < 500; flow++) {
     const hand = dealHand(`flow-${flow}`, 16, 6);
@@ -70,7 +70,7 @@ void t.test('dealHand chooses different queues, and always the same ones for a f
   t.strictSame(
     [...seen].sort((a, b) => a - b),
     Array.from({ length: 16 }, (_, i) => i),
-    'all queues are dealt',
+    'every queue is in the hand of some flow',
   );
   t.strictSame(
     dealHand('x', 2, 8).sort((a, b) => a - b),
@@ -308,7 +308,7 @@ void t.test('the default configuration is restored after changes', async (t) => 
   );
 });
 
-void t.test('a server with few seats', async (t) => {
+void t.test('flow control in a running API server with few seats', async (t) => {
   const server = await startTestServer({ limits: { readsMax: 8, changesMax: 8, fairness: true } });
   t.teardown(() => server.stop());
   const { admin } = server;

@@ -19,7 +19,7 @@ export interface FlowControllerOptions {
   /** the server's total concurrency limit, in seats */
   readonly seats: number;
   readonly clock: Clock;
-  /** returns the number of objects that a list of this resource reads */
+  /** returns the number of objects that a list request for this resource would read */
   readonly objectsOf: (info: RequestInfo) => number;
 }
 
@@ -59,7 +59,7 @@ function withMandatory<T extends { metadata?: { name?: string } }>(stored: reado
   return [...stored, ...lacking];
 }
 
-/** Implements priority and fairness: it assigns requests to flows and levels by the stored configuration. */
+/** Implements API Priority and Fairness: assigns requests to flows and priority levels, using stored FlowSchemas. */
 export class FlowController {
   readonly #options: FlowControllerOptions;
   readonly #levels = new Map<string, PriorityLevel>();
@@ -113,7 +113,7 @@ export class FlowController {
       }
       level.reconfigure(configuration, limits[i] ?? { nominal: 0, min: 0, max: 0 });
     }
-    // a deleted level gets no new requests, but still serves its waiting ones with the seats that it had
+    // a deleted level gets no new requests, but keeps its seats to serve the requests in its queues
     for (const name of this.#levels.keys()) if (!names.has(name)) this.#levels.delete(name);
     const all = withMandatory(schemas.all(), bootstrapOf<FlowSchema>('FlowSchema'));
     this.#schemas = sortedByPrecedence(all).filter(({ spec }) =>

@@ -1,4 +1,4 @@
-/** Shows the state of priority and fairness: /debug/api_priority_and_fairness/…, and metrics. */
+/** Exposes the state of API Priority and Fairness, at /debug/api_priority_and_fairness/… and as metrics. */
 import { metric } from '../../base/metrics/metrics-text.ts';
 import type { NonResourceRoute } from '../request/non-resource-route.ts';
 import type { FlowController } from './flow-controller.ts';

@@ -10,7 +10,7 @@ const kinds = [
   { kind: 'PriorityLevelConfiguration', resource: 'prioritylevelconfigurations' },
   { kind: 'FlowSchema', resource: 'flowschemas' },
 ];
-/** Objects whose spec we always restore. */
+/** The names of the objects whose spec is always reset to the default. */
 const mandatory: ReadonlySet<string> = new Set(['exempt', 'catch-all']);
 const autoUpdate = 'apf.kubernetes.io/autoupdate-spec';
 const periodMs = 60_000;

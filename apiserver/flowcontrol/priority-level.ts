@@ -98,7 +98,7 @@ export class PriorityLevel {
     const wanted = limitResponse?.type === 'Queue' ? (limitResponse.queuing?.queues ?? 64) : 0;
     const makeQueue = (): Queue => ({ waiting: [], executing: 0, seatsInUse: 0, virtualWork: 0 });
     while (this.#queues.length < wanted) this.#queues.push(makeQueue());
-    // surplus queues stay until they are empty
+    // if the number of queues was lowered, remove an extra queue only once it is empty
     while (this.#queues.length > wanted && this.#queues.at(-1)?.waiting.length === 0) this.#queues.pop();
     this.seats = Math.min(limits.max, Math.max(limits.min, this.#seats === 0 ? limits.nominal : this.#seats));
   }
@@ -118,7 +118,7 @@ export class PriorityLevel {
     return this.counts.executingSeats + waiting;
   }
 
-  /** Takes free seats and returns the function that releases them; undefined if there are too few. */
+  /** Takes free seats and returns the function that releases them; undefined if the request cannot start at once. */
   tryStart(seats: number): (() => void) | undefined {
     if (!this.isExempt && (this.counts.waitingRequests > 0 || !this.#fits(seats))) return undefined;
     return this.#begin(seats, undefined);
@@ -189,7 +189,7 @@ export class PriorityLevel {
 
   #enqueue(queue: Queue, request: SeatRequest): Promise<(() => void) | Rejection> {
     if (queue.waiting.length === 0 && queue.executing === 0) {
-      // an empty queue gets no credit for its idle time
+      // raise an idle queue's `virtualWork` to the minimum of the active queues, so that idling earns it no priority
       const active = this.#queues.filter(({ waiting, executing }) => waiting.length > 0 || executing > 0);
       const least = active.reduce((min, { virtualWork }) => Math.min(min, virtualWork), Infinity);
       if (least !== Infinity) queue.virtualWork = Math.max(queue.virtualWork, least);

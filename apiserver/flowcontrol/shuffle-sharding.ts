@@ -15,7 +15,7 @@ export function dealHand(flow: string, queues: number, handSize: number): number
     rest.push(Number(entropy % left));
     entropy /= left;
   }
-  // each number is an index into the remaining queues, so skip those that were already chosen
+  // each number in `rest` indexes the queues that are not chosen yet, so step over the chosen ones
   const hand: number[] = [];
   for (const card of rest) {
     let queue = card;

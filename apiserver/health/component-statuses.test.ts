@@ -3,7 +3,7 @@ import { rfc3339Micro, systemClock } from '../../base/clock.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 
-void t.test('component statuses show the store, and the leaders of controllers and scheduler', async (t) => {
+void t.test('component statuses report the health of the store, the controllers and the scheduler', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;

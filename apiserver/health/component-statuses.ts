@@ -17,8 +17,8 @@ type Check = () => void | Promise<void>;
 const leaseSecondsDefault = 15;
 
 /**
- * The data of `kubectl get componentstatuses`. kube-apiserver probes ports of its own machine, but our components may
- * run elsewhere. So a component counts as healthy while one of its instances renews its leader election Lease.
+ * The data of `kubectl get componentstatuses`. kube-apiserver probes the components on localhost, but our components
+ * may run elsewhere. So a component counts as healthy while one of its instances renews its leader election Lease.
  */
 export function componentStatuses({ store, checks, nowMs }: ComponentStatusOptions): ComputedResource {
   const leads =

@@ -7,7 +7,7 @@ import { mainThreadCpu } from './thread-cpu.ts';
 /** The sampling period in a busy process. We do not use Node.js' monitor, which samples every 10 ms even when idle. */
 const busyPeriodMs = 20;
 const restingPeriodMs = 1000;
-/** The share of a CPU above which a process counts as busy. An idle replica uses less, even on a busy machine. */
+/** A process counts as busy above this fraction of one CPU. An idle replica uses less, even on a loaded machine. */
 const busyFrom = 0.05;
 const delayBounds = [0.01, 0.025, 0.05, 0.075, 0.1, 0.15, 0.25, 0.5, 1, 2.5, 5, 10];
 const lagPrefix = 'nodejs_eventloop_lag';
@@ -54,7 +54,7 @@ function watchLateness(record: (lateness: Lateness) => void): void {
 
 /**
  * Measures the event loop's delay: how late a periodic timer fires.
- * Returns a function that renders the metrics. Each call resets the gauges, but not the histograms.
+ * Returns a function that renders the metrics. Each rendering resets the gauges, but not the histograms.
  */
 export function eventLoopMetrics(): () => string {
   const lateness = createHistogram();

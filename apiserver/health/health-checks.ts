@@ -4,13 +4,13 @@ import type { EtcdClient } from '../storage/etcd-client.ts';
 import type { Storages } from '../objects/storages.ts';
 
 /**
- * How long a successful read of the store is cached. This can be long, because each check also tests that the store
- * member in use has a leader.
+ * How long the health check reuses a successful read of the store. A long time is safe, because each check still tests
+ * that the connected store member has a leader.
  */
 const resultValidMs = 30_000;
 
 /**
- * Checks the store with a quorum read. The result is reused for a while, as long as the store member in use has a
+ * Checks the store with a quorum read. A success is reused for `resultValidMs`, while the connected store member has a
  * leader. Without a quorum, the member loses its leader within an election timeout.
  */
 function storeCheck(client: EtcdClient, key: string): () => Promise<void> {

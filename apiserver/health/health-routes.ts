@@ -1,5 +1,5 @@
 /**
- * Answers /livez, /readyz, /healthz, /metrics/slis and the path of each single check, with the same output as
+ * Answers /livez, /readyz, /healthz, /metrics/slis and paths such as /readyz/ping, with the same output as
  * k8s.io/apiserver's healthz.
  */
 import { systemClock } from '../../base/clock.ts';

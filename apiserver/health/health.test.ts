@@ -153,7 +153,7 @@ void t.test(
   },
 );
 
-void t.test('metrics are released when their server stops, even if the process continues', async (t) => {
+void t.test('the metrics of a stopped server can be garbage-collected while the process runs on', async (t) => {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc') as () => void;
   const metrics = ((): WeakRef<object> => new WeakRef(new ApiServerMetrics({ serves: () => true })))();

@@ -65,10 +65,10 @@ interface RequestSeries {
   bytes?: Histogram;
 }
 
-/** All servers of a process share these metrics, which live as long as the process. */
+/** The event loop metrics. All API servers of a process share them, and they are never stopped. */
 let ofEventLoop: (() => string) | undefined;
 
-/** Counts and times requests. The server reports each request to it, and serves its /metrics route. */
+/** Counts and times requests. It also provides the route for /metrics. */
 export class ApiServerMetrics {
   readonly #options: MetricsOptions;
   readonly #ofEventLoop = (ofEventLoop ??= eventLoopMetrics());
@@ -195,7 +195,7 @@ export class ApiServerMetrics {
         answers,
       ),
       histograms('apiserver_request_duration_seconds', durationHelp, durations),
-      // service level objectives refer to this name
+      // the same data under a second name, which Kubernetes' service level objectives (SLOs) use
       histograms('apiserver_request_sli_duration_seconds', durationHelp, durations),
       histograms(
         'apiserver_response_sizes',

@@ -3,12 +3,12 @@ import process from 'node:process';
 
 const bytesMax = 100;
 
-/** Node.js 23 and later */
+/** `process.threadCpuUsage` exists only in Node.js 23 and later. */
 interface ThreadTimes {
   threadCpuUsage?(): { user: number; system: number };
 }
 
-/** Reads a thread's CPU nanoseconds from Linux's schedstat. The main thread's id equals the process id. */
+/** Reads the main thread's CPU time from Linux's schedstat, which counts nanoseconds. Its thread id is the pid. */
 function fromLinux(): (() => number) | undefined {
   try {
     const file = openSync(`/proc/self/task/${process.pid}/schedstat`, 'r');

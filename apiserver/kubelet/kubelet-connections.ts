@@ -9,10 +9,10 @@ import type { ObjectStore } from '../objects/object-store.ts';
 import { HttpAgent } from '../egress/http-agent.ts';
 import { kubeletPortDefault, locateNode, preferredAddressesDefault, type NodeLocation } from './node-location.ts';
 
-/** How the server connects to kubelets. As in kube-apiserver, it checks their certificates only if there is a `ca`. */
+/** How the server connects to kubelets. As in kube-apiserver, their certificates are verified only if `ca` is set. */
 export interface KubeletClientSettings extends ClientPem {
   readonly preferredAddressTypes?: readonly string[];
-  /** for nodes whose status names no port; default 10250 */
+  /** the kubelet port of nodes whose status has none; default 10250 */
   readonly port?: number;
   /** maps a node's name to its kubelet's host, for kubelets that do not listen at their node's address */
   readonly hosts?: Pick<ReadonlyMap<string, string>, 'get'>;
@@ -61,7 +61,7 @@ export class KubeletConnections {
     const tls = this.tls(unchecked);
     const known = this.#agents.get(unchecked);
     if (known !== undefined && known.cert === tls.cert) return known.agent;
-    void known?.agent.close(); // it still uses the old certificate
+    void known?.agent.close(); // the previous agent still uses the old client certificate
     const timeout = this.#settings.timeoutMs ?? timeoutMsDefault;
     const agent = new HttpAgent({ connections: connectionsMax, connect: { timeout, ...tls } }, this.#egress, 'cluster');
     this.#agents.set(unchecked, { cert: tls.cert, agent });

@@ -31,12 +31,12 @@ export interface AdmissionRequest {
   readonly reinvocation?: Reinvocation;
 }
 
-/** One rule of admission. Throws a StatusError to refuse; `mutate` may change the object. */
+/** `mutate` and `validate` refuse a request by throwing a StatusError. `mutate` may also change the object. */
 export interface AdmissionPlugin {
   readonly name: string;
-  /** the only resources that it checks, such as `pods` or `ingresses.networking.k8s.io`. By default it checks all */
+  /** limits the plugin to these resources, such as `pods` or `ingresses.networking.k8s.io`. By default it checks all */
   readonly resources?: readonly string[];
-  /** set if it also checks exec, attach, port-forward and proxies */
+  /** set if the plugin also checks CONNECT requests: exec, attach, port-forward and proxy */
   readonly seesConnections?: true;
   mutate?(request: AdmissionRequest): void | Promise<void>;
   validate?(request: AdmissionRequest): void | Promise<void>;

@@ -7,7 +7,7 @@ import type { ObjectWrite } from './object-write.ts';
 
 const bindingResource = { group: '', resource: 'pods/binding' };
 
-/** Returns the pod with its node and the condition PodScheduled. */
+/** Returns a copy of the pod with `nodeName` and the condition PodScheduled set. */
 function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
   const name = pod.metadata?.name ?? '';
   const { uid, resourceVersion, annotations, labels } = binding.metadata ?? {};

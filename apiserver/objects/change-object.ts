@@ -15,8 +15,8 @@ import { validateChange } from './validate.ts';
 
 export interface ChangeOptions extends Prepared {
   /**
-   * Replaces `changeObject`'s `make` for a large object. It runs on another thread, and also adds the defaults and
-   * managedFields.
+   * For a large object, `changeObject` calls this instead of `make`. It runs on another thread, and also adds the
+   * defaults and managedFields.
    */
   makeLarge?(current: KubeObject): Promise<KubeObject>;
   /** checks the new object, and may change it */
@@ -39,7 +39,7 @@ export async function changeObject(
   const decide = async (stored: CachedObject | undefined): Promise<Change> => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = inRequestedVersion(entry, stored).object;
-    // with `isComplete`, the object has its defaults and its large parts are unchanged, so it needs no worker thread
+    // `isComplete` means that defaults are set and the large parts are unchanged, so no worker thread is needed
     const large = options.isComplete !== true && isLarge(write, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
     const object = madeElsewhere ?? (await make(current));

@@ -21,7 +21,7 @@ import { validateNew } from './validate.ts';
 
 /** The maximum number of names to try if `generateName` produces one that exists. */
 const generateTriesMax = 8;
-/** The maximum number of attempts with new addresses or ports if another server has taken the chosen ones. */
+/** The maximum number of attempts with new addresses or ports if another API server has taken the chosen ones. */
 const allocateTriesMax = 64;
 
 /** Stores a new object after defaults, admission and validation. Throws AlreadyExists if the name exists. */
@@ -92,7 +92,7 @@ async function store(write: ObjectWrite, object: KubeObject): Promise<CachedObje
     const reserved = await allocator?.reserve(wanted, undefined);
     const stored = toStored(entry, wanted);
     if (dryRun) {
-      entry.custom?.kind.restore(stored); // as a reader would see it
+      entry.custom?.kind.restore(stored); // return the object as a later GET would
       const taken = (await storage.store.read(key)) !== undefined;
       return taken ? undefined : new CachedObject(key, stored, 0, noLease);
     }

@@ -14,7 +14,7 @@ import { inRequestedVersion, toStored } from './stored-version.ts';
 const foreground = 'foregroundDeletion';
 const orphan = 'orphan';
 
-/** Deletes an object, and returns its last version. `deleted` is false while a finalizer or a grace period keeps it. */
+/** Deletes an object, and returns its last state. `deleted` is false if a finalizer or grace period delays removal. */
 export async function deleteObject(
   write: ObjectWrite,
   options: DeleteOptions = {},

@@ -80,7 +80,7 @@ function withCondition(conditions: readonly Condition[], observed: number | unde
     : conditions.map((condition) => (condition === old ? next : condition));
 }
 
-/** Returns the budget after one more disruption. Throws if the budget does not allow it. */
+/** Returns the budget with this pod's eviction recorded in its status. Throws if the budget does not allow it. */
 export function disrupted(budget: PodDisruptionBudget, podName: string, nowMs: number): PodDisruptionBudget {
   const { name = '', generation = 0 } = budget.metadata ?? {};
   const status: PodDisruptionBudgetStatus = budget.status ?? {

@@ -79,7 +79,7 @@ async function budgetsIn({ namespace, services }: ObjectWrite): Promise<PodDisru
   return items.map(({ object }) => object as unknown as PodDisruptionBudget);
 }
 
-/** Takes one disruption from the budget. */
+/** Decrements the budget's `disruptionsAllowed`. */
 async function charge(write: ObjectWrite, budget: PodDisruptionBudget): Promise<void> {
   const { namespace, services, dryRun } = write;
   const { prefix, store } = services.storageOf(podDisruptionBudget);

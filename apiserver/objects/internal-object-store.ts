@@ -19,7 +19,7 @@ const listsMax = 4_096;
 
 interface KnownList {
   /**
-   * The cache that `changes` refers to. The reference is weak, so that a cache can be freed after its CRD has changed.
+   * The cache whose change count is in `changes`. Held weakly, so that it can be freed when its CRD changes.
    */
   readonly cache: WeakRef<WatchCache>;
   readonly changes: number;

@@ -31,12 +31,12 @@ export interface ObjectStep extends StepResource {
   readonly fieldManager: string;
   readonly nowMs: number;
   readonly features: Features;
-  /** JSON */
+  /** the new object as JSON */
   readonly object: string;
-  /** the current version as JSON; undefined for a new object */
+  /** the existing object as JSON; undefined for a new object */
   readonly live: string | undefined;
   /**
-   * the current object as JSON in its storage version, if a check needs it and that version differs from the request's
+   * `live` in its storage API version. Set only if `check` needs it and the request uses a different API version
    */
   readonly stored?: string;
 }
@@ -49,7 +49,7 @@ export interface CheckedObject {
 }
 
 /**
- * True if the request body or the object's current version (`storedBytes`) is large enough to need the worker thread.
+ * True if the request body or the existing object (`storedBytes`) is large enough to need the worker thread.
  */
 export const isLarge = ({ bodyBytes }: Pick<ObjectWrite, 'bodyBytes'>, storedBytes = 0): boolean =>
   Math.max(bodyBytes, storedBytes) >= largeBytes;

@@ -27,7 +27,7 @@ export const generatedName = (base: string): string =>
 export interface Prepared {
   /** managedFields is already set */
   readonly hasManagers?: boolean;
-  /** the object has its defaults, and may share fields with the current version */
+  /** defaults are already applied, and the object may share nested objects with the stored version */
   readonly isComplete?: boolean;
 }
 
@@ -178,7 +178,7 @@ export function checkName(
  */
 export const isAnyVersion = (resourceVersion = ''): boolean => Number(resourceVersion) === 0;
 
-/** Checks that the client's version and uid, if any, are the current ones (optimistic concurrency). */
+/** Checks that the resourceVersion and uid in the request, if set, match the stored object (optimistic concurrency). */
 export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined, current: KubeObject): void {
   const { uid, resourceVersion } = current.metadata ?? {};
   const name = current.metadata?.name ?? '';
@@ -209,7 +209,7 @@ function builtInForm(entry: ResourceEntry, object: KubeObject, old: KubeObject =
   const kept = Object.keys(object).filter((field) => isObject(object[field]) && object[field] === old[field]);
   if (kept.length === 0) return normalizeObject(object, gvkOf(entry));
   const changed = { ...object };
-  // an empty placeholder keeps the position of each shared field
+  // replace each shared field with an empty placeholder, which preserves the order of the fields
   for (const field of kept) changed[field] = {};
   const normal: KubeObject = normalizeObject(changed, gvkOf(entry));
   if (!kept.every((field) => Object.hasOwn(normal, field))) return normalizeObject(object, gvkOf(entry));

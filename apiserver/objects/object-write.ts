@@ -50,7 +50,7 @@ export interface ObjectWrite extends ObjectPlace {
   /** the length of the request's body, which decides whether a worker thread defaults and validates the object */
   readonly bodyBytes: number;
   warn(text: string): void;
-  /** adds to the audit event of the request */
+  /** adds an annotation to the request's audit event */
   annotate?(key: string, value: string): void;
 }
 

@@ -129,7 +129,7 @@ void t.test('replaceObject creates an object only if its kind allows it, applyOb
   t.match(await applyObject(b, { ...applying, applyLarge, mayCreate: allowed }), { created: true });
 });
 
-void t.test('a duplicate owner reference is dropped with a warning, even if it names a controller', async (t) => {
+void t.test('a duplicate owner reference is dropped with a warning, even if it has controller: true', async (t) => {
   const warnings: string[] = [];
   const write = { ...setUp(t).write, warn: (text: string) => void warnings.push(text) };
   const other = { apiVersion: 'v1', kind: 'Pod', name: 'p', uid: '1' };

@@ -8,7 +8,7 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 export class Reinvocation {
   #again = false;
   #wanted = false;
-  /** by plugin, the `IfNeeded` policies or webhooks that have run; a later change moves them to `#due` */
+  /** each plugin's `IfNeeded` policies or webhooks that have run; a later change of the object moves them to `#due` */
   readonly #invoked = new Map<string, Set<string>>();
   readonly #due = new Set<string>();
   readonly #outputs = new Map<string, unknown>();

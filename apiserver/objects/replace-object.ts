@@ -10,14 +10,14 @@ import { isLarge } from './large-steps.ts';
 import { checkVersion, isAnyVersion } from './object-preparation.ts';
 import type { ObjectWrite } from './object-write.ts';
 
-/** An object after a write that may have created it. */
+/** The result of a write that either updates or creates an object. */
 export interface WrittenObject {
   readonly object: CachedObject;
   readonly created: boolean;
 }
 
 /**
- * Replaces an object, its `/status` or a namespace's `/finalize` by `body`. Creates the object if it does not exist
+ * Replaces an object, its `/status` or a namespace's `/finalize` with `body`. Creates the object if it does not exist
  * and the resource allows that. `mayCreate` throws if the user may not create it.
  */
 export async function replaceObject(
@@ -57,6 +57,6 @@ export async function replaceObject(
 
 function missingVersion({ entry, name }: ObjectWrite): Error {
   const error = invalid('metadata.resourceVersion', 0, 'must be specified for an update');
-  // like Kubernetes' storage layer, report the resource's name as the kind
+  // like Kubernetes' storage layer, report the resource (such as `pods`) in place of the kind
   return newInvalid({ group: entry.info.group, kind: entry.info.resource }, name, [error]);
 }

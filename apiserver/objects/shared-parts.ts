@@ -7,8 +7,8 @@ const valueAt = (object: KubeObject, path: readonly string[]): unknown =>
   path.reduce<unknown>((at, field) => (at as Fields | undefined)?.[field], object);
 
 /**
- * True if both paths of the kind's `sharedParts` hold the same object. A copy through JSON would turn it into two
- * objects.
+ * True if both paths of the kind's `sharedParts` refer to the same JavaScript object. A JSON round trip would split it
+ * into two.
  */
 export function sharesParts({ sharedParts }: ResourceEntry, object: KubeObject): boolean {
   if (sharedParts === undefined) return false;
@@ -16,7 +16,7 @@ export function sharesParts({ sharedParts }: ResourceEntry, object: KubeObject):
   return taker !== undefined && taker === owner;
 }
 
-/** Makes both paths of the kind's `sharedParts` refer to one object again, after a copy through JSON. */
+/** Makes both paths of the kind's `sharedParts` refer to one object again, after a JSON round trip. */
 export function shareParts({ sharedParts }: ResourceEntry, object: KubeObject): void {
   if (sharedParts === undefined) return;
   const [taker, owner] = sharedParts;

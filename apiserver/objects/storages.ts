@@ -29,7 +29,7 @@ interface CustomStorage {
 export class Storages {
   readonly #byPath = new Map<string, Storage>();
   readonly #custom = new Map<string, CustomStorage>();
-  /** If a CRD changes or is deleted during a request, the request keeps the old storage, whose cache has stopped. */
+  /** Lets a running request keep its old storage (with a stopped cache) after the CRD is changed or deleted. */
   readonly #byCodec = new WeakMap<ObjectCodec, Storage>();
   readonly #make: (path: string, codec?: ObjectCodec) => Storage;
   readonly #clock: Clock;
@@ -69,8 +69,8 @@ export class Storages {
   }
 
   /**
-   * Returns the storage of a custom resource. A change to the CRD can change how objects are decoded, so it creates a
-   * new storage and ends the old watches.
+   * Returns the storage of a custom resource. If the CRD has changed, objects may be decoded differently, so this
+   * method creates a new storage and ends the old watches.
    */
   #customOf(entry: ResourceEntry, identity: string, codec: ObjectCodec): Storage {
     const key = `${entry.storage}@${entry.info.version}`;

@@ -6,8 +6,7 @@ import { startTestServer } from '../../testing/api-server.ts';
 const metadata = { uid: 'aa-1', creationTimestamp: '2026-01-02T03:04:05Z' };
 
 /**
- * By key in the store: the stored object, its path in the current version, and the fields that the response must
- * contain.
+ * For each etcd key: the stored object, its URL path in the current API version, and the expected response fields.
  */
 const left = {
   'clustertrustbundles/roots': {
@@ -34,7 +33,7 @@ const left = {
   },
 };
 
-void t.test('objects in retired versions are shown, listed and changed in the current one', async (t) => {
+void t.test('objects stored in an old API version can be read, listed and patched in the current one', async (t) => {
   const etcd = new MemoryEtcd().client();
   const server = await startTestServer({ etcdClient: etcd });
   t.teardown(() => server.stop());

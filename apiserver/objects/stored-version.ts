@@ -1,4 +1,4 @@
-/** Converts objects whose stored version differs from the requested one. */
+/** Converts objects between the API version in the store and the API version of a request. */
 import { kindOf } from '../../api/kinds/lookup.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
@@ -25,8 +25,8 @@ export function inRequestedVersion(entry: ResourceEntry, stored: CachedObject): 
 }
 
 /**
- * Converts an object that is stored in another version to the version in which this server stores it.
- * Other API servers and older releases may have stored objects in other versions.
+ * Converts a stored object to the API version that this server writes. Other API servers and older releases may have
+ * written the object in a different API version.
  */
 function asWritten(entry: ResourceEntry, object: KubeObject): KubeObject {
   const { kind = entry.info.kind, apiVersion = '' } = object;

@@ -9,7 +9,7 @@ import { gvkOf } from '../registry/resource-names.ts';
 
 function refuse(entry: ResourceEntry, object: KubeObject, errors: readonly FieldError[]): void {
   if (errors.length === 0) return;
-  // Errors name the kind as it is stored, so the error for an Event of events.k8s.io names the core group.
+  // Errors use the group and kind of the storage version, e.g. the core group for an Event of events.k8s.io.
   // For a custom object, they name the `kind` in its body, even if that is wrong.
   const { group, kind } = entry.custom ? gvkOf(entry) : (entry.conversion ?? gvkOf(entry));
   throw newInvalid({ group, kind: (entry.custom && object.kind) ?? kind }, object.metadata?.name ?? '', errors);

@@ -29,8 +29,8 @@ export class DocumentMaker {
   readonly #schemas: KeptObjects<object>;
 
   /**
-   * `charactersMax` limits the total JSON length of the cached schemas. Those that the latest document needs are never
-   * evicted, even if they exceed the limit.
+   * `charactersMax` limits the total JSON length of the cached schemas. Schemas that the latest document needs are
+   * never evicted, even if they exceed the limit.
    */
   constructor(charactersMax?: number) {
     this.#schemas = new KeptObjects((schema) => schema, charactersMax);

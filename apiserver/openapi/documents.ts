@@ -12,7 +12,7 @@ import { pathsV2 } from './v2-paths.ts';
 
 export type Served = readonly ResourceInfo[];
 
-/** Part of the hash by which clients cache documents. Increase it when a code change alters the documents. */
+/** An input to the hash that clients use as a cache key. Increase it when a code change alters the OpenAPI output. */
 const documentRevision = 5;
 
 const info = { title: 'Kubernetes', version: serverVersion.gitVersion };

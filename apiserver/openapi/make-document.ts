@@ -9,8 +9,8 @@ import { documentV3, type Served } from './documents.ts';
 const longCharacters = 64 * 1024;
 
 /**
- * All servers of the process share this thread. It is separate from the thread for large objects, so that creating a
- * large OpenAPI document does not delay requests for objects.
+ * All API servers in the process share this worker thread. It is separate from the thread that handles large objects,
+ * so that creating a large OpenAPI document does not delay requests for objects.
  */
 const thread = serverThread<DocumentInput, DocumentOutput>();
 

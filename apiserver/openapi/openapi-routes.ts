@@ -63,7 +63,7 @@ class DocumentCache {
 
 const json = 'application/json';
 
-/** Returns the media type in `types` that the client's Accept header prefers. Some clients write its @ as %40. */
+/** Returns the media type in `types` that the client's Accept header prefers. Some clients encode `@` in it as %40. */
 function negotiate(ctx: RequestContext, types: readonly string[]): string {
   ctx.reply.header('vary', 'Accept');
   for (const range of parseAccept(ctx.headers.accept?.replaceAll('%40', '@'))) {

@@ -167,7 +167,7 @@ void t.test('the index has URLs that clients can cache forever', async (t) => {
 void t.test('v2 is available in JSON and protobuf', async (t) => {
   const protobuf = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
   const reply = await ask('/openapi/v2', { accept: protobuf });
-  t.equal(reply.contentType, protobuf.replace('@', '.'), 'the media type has no @, because Go refuses one');
+  t.equal(reply.contentType, protobuf.replace('@', '.'), 'the media type has no @, which Go cannot parse');
   const codec = loadProto(openapiV2Proto).codec<{
     swagger: string;
     definitions: { additionalProperties: { name: string; value: object }[] };

@@ -113,7 +113,7 @@ export class SchemaBuilder {
   /** Returns a reference to the type's schema, which `schemas()` will contain. */
   ref(type: string): Schema {
     if (!this.#made.has(type)) {
-      // Add a placeholder before we visit the fields, because types can contain themselves.
+      // Add a placeholder before visiting the fields, so that a recursive type does not cause endless recursion.
       this.#made.set(type, {});
       const custom = this.#custom.get(type);
       this.#made.set(type, custom?.() ?? specialSchema(type, this.#dialect) ?? this.#objectSchema(type));

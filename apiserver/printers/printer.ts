@@ -7,7 +7,7 @@ export interface TableOptions {
   readonly resourceVersion?: string;
   readonly continue?: string;
   readonly remainingItemCount?: number;
-  /** makes columnDefinitions null, for `noHeaders` of TableOptions and for watch frames after the first */
+  /** sets columnDefinitions to null. Used if the client asks for `noHeaders`, and for watch events after the first */
   readonly noHeaders?: boolean;
   readonly nowMs: number;
 }

@@ -63,7 +63,7 @@ function formatOf(resource: ResourceInfo): TableFormat {
   return format;
 }
 
-/** Returns the object to put into a row, for clients that sort, filter or act on it. */
+/** Returns the `object` field of a table row. Clients use it to sort and filter rows, or to act on the object. */
 function rowObject(object: KubeObject, resource: ResourceInfo, include: TableOptions['includeObject']): object | null {
   if (include === 'None') return null;
   if (include === 'Metadata') {

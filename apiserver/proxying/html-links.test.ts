@@ -33,7 +33,7 @@ async function through(page: Buffer, isZipped: boolean): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-void t.test('rewritePage keeps the compression, and does not change pages that are too large or damaged', async (t) => {
+void t.test('rewritePage keeps gzipped pages gzipped, and does not change oversized or damaged pages', async (t) => {
   const page = Buffer.from('<a href="/ü">ü</a>');
   t.equal((await through(page, false)).toString(), '<a href="/proxy/ü">ü</a>');
   t.equal(gunzipSync(await through(gzipSync(page), true)).toString(), '<a href="/proxy/ü">ü</a>');

@@ -1,5 +1,5 @@
 /**
- * Rewrites links in HTML pages for a proxy. It takes linear time, because pages come from pods, which may be hostile.
+ * Rewrites links in HTML pages for a proxy. This must run in linear time, because a pod may send a hostile page.
  */
 import { lookupTable } from '../../base/lookup-table.ts';
 import { promisify } from 'node:util';

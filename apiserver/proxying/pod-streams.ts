@@ -1,4 +1,4 @@
-/** Handles pods/exec, attach and portforward: it authorizes them and then connects the client with the kubelet. */
+/** Handles pods/exec, attach and portforward: authorizes the request, and then connects the client to the kubelet. */
 import { createWebSocketStream } from 'ws';
 import { newBadRequest, newInternalError } from '../../api/meta/status.ts';
 import { joinStreams, type UpgradeRequest, type Upgraded } from '../../base/http/upgrade-tunnel.ts';

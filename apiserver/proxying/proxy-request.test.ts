@@ -10,7 +10,7 @@ void t.test('splitName reads names with a port and a scheme', async (t) => {
   for (const bad of ['', ':80', 'ftp:web:21', 'a:b:c:d']) t.equal(splitName(bad), undefined, bad);
 });
 
-void t.test('proxyPath returns the unchanged path after /proxy', async (t) => {
+void t.test('proxyPath splits the path after /proxy, and does not decode the rest', async (t) => {
   const pod = '/api/v1/namespaces/x/pods/web/proxy';
   t.strictSame(proxyPath(pod, true), { prefix: pod, rest: '' });
   t.strictSame(proxyPath(`${pod}/`, true), { prefix: pod, rest: '/' });

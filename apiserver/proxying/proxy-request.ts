@@ -17,7 +17,7 @@ const methods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PAT
 interface ProxyPath {
   /** the path up to and including `/proxy` */
   readonly prefix: string;
-  /** the path after `/proxy`; '' if not even a slash follows */
+  /** the path after `/proxy`; '' if the path ends with `/proxy` */
   readonly rest: string;
 }
 
@@ -51,8 +51,8 @@ function linkedBody(
 }
 
 /**
- * Answers a request for the usage history of a simulated node, which this server computes itself. Returns false for all
- * other requests, which must be proxied to the node.
+ * Answers a request for a simulated node's usage history. This server computes that history itself. Returns false for
+ * all other requests, which must be proxied to the node.
  */
 async function answerHistory({ ctx, services }: ResourceRequest, rest: string, query: string): Promise<boolean> {
   const selection = usageSelection(new URLSearchParams(query));

@@ -68,7 +68,7 @@ const nonPodRanges = {
     ['224.0.0.0', 4],
     ['255.255.255.255', 32],
   ]),
-  // the first range contains ::1; the first three ranges embed IPv4 addresses
+  // the first three ranges can embed any IPv4 address; the first also contains ::1
   ipv6: blockList('ipv6', [
     ['::', 96],
     ['::ffff:0:0', 96],
@@ -105,7 +105,7 @@ export async function podTarget({ ctx, entry, storage, services }: ResourceReque
 }
 
 /**
- * Returns the name of the requested port. If `port` is a number, throws unless the Service has a port with that number.
+ * Returns the name of the requested port. A number is looked up in the Service's ports; throws if none has it.
  */
 async function portNameOf({ ctx, entry, storage }: ResourceRequest, name: string, port: string): Promise<string> {
   if (!/^[+-]?\d+$/.test(port)) return port;
@@ -158,8 +158,8 @@ export async function nodeTarget(request: ResourceRequest): Promise<ProxyTarget>
   if (port === '' || port === String(location.port)) {
     return { scheme: 'https', authority: hostPort(location.host, location.port), isKubelet: true };
   }
-  // Allow other ports only at addresses that a pod could have. Otherwise clients could reach this machine's loopback
-  // ports.
+  // Allow ports other than the kubelet's only if the node's address is not loopback, link-local or the like. Otherwise
+  // clients could reach this machine's loopback ports.
   const addresses = await lookup(location.host, { all: true }).catch(() => []);
   if (!addresses.every(({ address }) => isPodAddress(address))) throw newBadRequest('address not allowed');
   return { scheme, authority: hostPort(location.host, port), isKubelet: false };

@@ -4,9 +4,9 @@ import type { ResourceEntry } from './resource-entry.ts';
 
 /** The resources of CustomResourceDefinitions. */
 export interface CustomEntries {
-  /** requests can use these as soon as a definition's names are accepted */
+  /** the resources that accept requests: those whose CRD has the condition NamesAccepted */
   readonly entries: readonly ResourceEntry[];
-  /** discovery shows these once the definition is established */
+  /** the resources in discovery: those whose CRD has the condition Established */
   readonly discovered: readonly ResourceInfo[];
   /**
    * the resources of definitions that serve no version at all. The server must still be able to delete their objects
@@ -46,7 +46,7 @@ export class ResourceCatalog {
     return this.#source.catchUp();
   }
 
-  /** Resolves with false if the definitions are still unknown, so that a 404 would be premature. */
+  /** Resolves with false if the CRDs have not been loaded yet. In that case a 404 could be wrong. */
   synced(): Promise<boolean> {
     return this.#source.synced();
   }
@@ -72,7 +72,7 @@ export class ResourceCatalog {
     return entryFor(group, version, resource) ?? this.#current().get(keyOf(group, version, resource));
   }
 
-  /** Returns the entry of a built-in or custom resource, if possible that of its storage version. */
+  /** Returns the entry of a built-in or custom resource. Among several versions, it prefers the storage version. */
   entryOfGroup(group: string, resource: string): ResourceEntry | undefined {
     const builtIn = entryOfGroup(group, resource);
     if (builtIn !== undefined) return builtIn;

@@ -14,7 +14,7 @@ interface CustomResource {
   /** true if this is the storage version */
   readonly isStorage: boolean;
   readonly codec: ObjectCodec;
-  /** warnings in each response of this version */
+  /** the warnings that clients get with every request for this version */
   readonly warnings: readonly string[];
   /** true while the definition is being deleted; new objects are refused during that time */
   readonly isTerminating: boolean;
@@ -45,7 +45,7 @@ export interface ResourceEntry extends Kind {
 export const writtenVersionOf = ({ info, conversion }: Pick<Kind, 'info' | 'conversion'>): string =>
   apiVersionOf(conversion ?? info);
 
-/** The version in which kube-apiserver stores the objects. This server uses the same, with few exceptions. */
+/** The version in which kube-apiserver stores the objects. It equals `writtenVersionOf` for all but a few kinds. */
 export const storedVersionOf = (kind: Pick<Kind, 'info' | 'conversion' | 'storageVersion'>): string =>
   kind.storageVersion ?? writtenVersionOf(kind);
 

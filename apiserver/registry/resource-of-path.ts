@@ -5,15 +5,15 @@ interface GroupResource {
   readonly resource: string;
 }
 
-/** Longest first: `services/specs` before `services`. */
+/** The storage paths of built-in resources, longest first, so that `services/specs` matches before `services`. */
 const storedPaths: readonly (readonly [path: string, resource: GroupResource])[] = entries
   .filter(({ conversion }) => conversion === undefined)
   .map(({ storage, info }): [string, GroupResource] => [storage, info])
   .sort(([a], [b]) => b.length - a.length);
 
 /**
- * Returns a key's resource. `path` omits the store's prefix: `secrets/default/x`, or `example.com/widgets/…` for a
- * custom resource. Undefined for other keys, such as the API servers' internal keys, which are never encrypted.
+ * Returns the resource of an etcd key without its prefix: `secrets/default/x`, or `example.com/widgets/…` for a custom
+ * resource. Undefined for other keys, such as the API servers' internal keys, which are never encrypted.
  */
 export function resourceOfPath(path: string): GroupResource | undefined {
   const known = storedPaths.find(([stored]) => path.startsWith(`${stored}/`));

@@ -10,7 +10,7 @@ const rangesMax = 32;
 const anything: readonly MediaRange[] = [{ type: '*/*', parameters: {} }];
 const knownMax = 256;
 const knownLengthMax = 1024;
-/** Caches the result, because clients send the same few headers with each request. */
+/** A cached `readRanges`, because clients send the same few Accept headers over and over. */
 const knownRanges = memoized(knownMax, readRanges);
 
 /** Returns the media ranges of an Accept header, highest `q` first. A missing header accepts everything. */

@@ -12,7 +12,7 @@ export interface AuditTrail {
   impersonates(user: User): void;
 }
 
-/** A connection whose client requests a protocol other than HTTP. */
+/** A connection whose client asks to upgrade from HTTP to another protocol. */
 export interface UpgradeOffer {
   /** Takes over the connection. After this call, no HTTP response is possible. */
   take(): { readonly request: IncomingMessage; readonly socket: Duplex; readonly head: Buffer };

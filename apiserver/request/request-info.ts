@@ -20,7 +20,7 @@ export interface RequestInfo {
   readonly subresource: string;
   /** '' for cluster-scoped resources and for lists over all namespaces */
   readonly namespace: string;
-  /** '' for lists and creates. With `fieldSelector=metadata.name=x`, it is x for list and watch */
+  /** '' if the path has no name, except that a list or watch with `fieldSelector=metadata.name=x` has the name x */
   readonly name: string;
   /** the selectors of a list, watch or deletecollection, for authorization */
   readonly fieldSelector?: string;
@@ -29,7 +29,7 @@ export interface RequestInfo {
 
 const namespaceSubresources: ReadonlySet<string> = new Set(['status', 'finalize']);
 
-/** Reads a boolean query parameter. Only `false`, `0` and a missing parameter mean no. */
+/** Reads a boolean query parameter. Any value is true, even an empty one, except `false` and `0`. */
 export const isTrue = (value: string | null): boolean =>
   value !== null && value !== '0' && value.toLowerCase() !== 'false';
 
@@ -56,7 +56,7 @@ function hasValidListOptions(query: URLSearchParams): boolean {
   }
 }
 
-/** Returns the only name that a field selector allows, for authorization by name. */
+/** Returns the name if the field selector requires one `metadata.name`, else ''. Used for authorization by name. */
 function selectedName(query: URLSearchParams): string {
   const selector = query.get('fieldSelector') ?? '';
   const name = selector === '' ? undefined : pinnedValue(selector, 'metadata.name');
@@ -80,7 +80,7 @@ function ofCollection(info: RequestInfo, query: URLSearchParams): RequestInfo {
   };
 }
 
-/** Splits a path as Kubernetes does: only the outer slashes are dropped. */
+/** Splits a path as Kubernetes does: it trims leading and trailing slashes, but keeps empty segments in between. */
 function segmentsOf(path: string): string[] {
   const parts = path.split('/');
   return parts.slice(parts.findIndex(Boolean), parts.findLastIndex(Boolean) + 1);

@@ -6,7 +6,7 @@ void t.test('warningHeaders quotes messages and removes line breaks', (t) => {
   t.strictSame(
     warningHeaders(['a\0b\u{1f4a5}']),
     [`299 - "a b${Buffer.from('\u{1f4a5}').toString('latin1')}"`],
-    'as UTF-8',
+    'non-ASCII characters are sent as UTF-8 bytes',
   );
   t.end();
 });

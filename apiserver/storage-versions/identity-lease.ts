@@ -26,7 +26,7 @@ export const identityLease = (id: string, nowMs: number): Lease => ({
   },
 });
 
-/** True for the Lease of a server that has not renewed it for an hour. */
+/** True if this is an API server's identity Lease, and it has expired (an hour after its last renewal). */
 export const isAbandoned = ({ metadata, spec }: Lease, nowMs: number): boolean => {
   if (metadata?.labels?.[identityLabel] === undefined) return false;
   const { renewTime, leaseDurationSeconds } = spec ?? {};

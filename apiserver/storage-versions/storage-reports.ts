@@ -13,9 +13,8 @@ const orderOf = ({ info: { group, version, resource } }: ResourceEntry): number 
   names.indexOf(`${group}/${version}/${resource}`);
 
 /**
- * Returns the report on each built-in resource that the server stores, by the name of its StorageVersion: `core.pods`,
- * `apps.deployments`. Resources that share their objects, such as core Events and those of events.k8s.io, have one
- * report.
+ * Returns a report for each stored built-in resource, keyed by its StorageVersion's name, such as `core.pods`.
+ * Resources that share their objects, such as core Events and those of events.k8s.io, have one report.
  */
 export function storageReports(
   enables: (group: string, version: string, resource: string) => boolean,

@@ -28,8 +28,8 @@ export class CacheFollower {
   }
 
   /**
-   * Builds the derived data and subscribes to the cache. Later calls rebuild the data only if the cache was refilled,
-   * because a refill may skip events. While the cache is not ready, the old data stays.
+   * Builds the derived data and subscribes to the cache. Later calls rebuild the data only if the cache has relisted,
+   * because a relist may skip events. While the cache is not ready, the old data stays.
    */
   follow(): void {
     if (this.#isCurrent || !this.#cache.ready) return;

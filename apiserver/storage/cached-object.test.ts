@@ -47,7 +47,7 @@ void t.test('a stored object gets its revision as resourceVersion, however its J
   t.end();
 });
 
-void t.test('packing keeps the identity of an object that is still referenced', (t) => {
+void t.test('after pack(), `object` is the same instance if something still references it', (t) => {
   const one = stored(encodeForStore(pod()));
   const { object } = one;
   one.pack();

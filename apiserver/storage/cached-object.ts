@@ -11,7 +11,7 @@ export const textOf = ({ value }: KeyValue): string => decoder.decode(value);
 
 /**
  * One revision of a stored object. Never change `object`: all lists and watches that return it share it.
- * Values that this server wrote are decoded only when a caller needs more than the JSON.
+ * A value in Kuorum's own storage format is kept as JSON text, and parsed only when a caller needs `object`.
  */
 export class CachedObject {
   readonly key: string;
@@ -157,7 +157,7 @@ export class CachedObject {
     return new CachedObject(this.key, object, this.modRevision, this.lease);
   }
 
-  /** Returns the last state with the revision of the deletion, for watches. */
+  /** Returns the object for a DELETED watch event: its last state, with the deletion's revision as resourceVersion. */
   deletedAt(revision: number): CachedObject {
     const bareJson = this.#bareJson && withRevision(this.#bareJson, this.modRevision, revision);
     if (bareJson) {

@@ -36,7 +36,7 @@ async function storeLosing(
 const key = '/registry/configmaps/default/a';
 const object = { metadata: { name: 'a', namespace: 'default', uid: 'first' } };
 
-void t.test('a delayed create does not bring back an object that its retry created and a client deleted', async (t) => {
+void t.test('a delayed create does not bring the object back after a successful retry and a delete', async (t) => {
   const late: (() => Promise<unknown>)[] = [];
   const store = await storeLosing(t, new MemoryEtcd(), async (write) => void late.push(write));
   t.equal((await store.create(key, object))?.object.metadata?.uid, 'first');
@@ -45,7 +45,7 @@ void t.test('a delayed create does not bring back an object that its retry creat
   t.equal(await store.read(key), undefined);
 });
 
-void t.test('a creation without a response is not retried after another client has deleted the object', async (t) => {
+void t.test('a create whose response is lost is not retried after another client has deleted the object', async (t) => {
   const etcd = new MemoryEtcd();
   const store = await storeLosing(t, etcd, async (write) => {
     await write();

@@ -7,7 +7,7 @@ import type { EtcdClient, Guard, KeyValue } from './etcd-client.ts';
  */
 export class CreateFence {
   readonly #client: EtcdClient;
-  /** the guard that each create adds; it may be outdated, because all API servers write the fence's key */
+  /** the guard that each create adds; it may be outdated, because other API servers also write the fence key */
   guard: Guard;
 
   constructor(client: EtcdClient, key: string) {
@@ -15,7 +15,7 @@ export class CreateFence {
     this.guard = { key, modRevision: 0 };
   }
 
-  /** Updates the guard from `found`, the fence key as a failed write returned it. Returns true if `used` was stale. */
+  /** Updates the guard from the fence key that a failed write returned (`found`). Returns true if `used` was stale. */
   follow(used: Guard, found: KeyValue | undefined): boolean {
     this.guard = { ...used, modRevision: found?.modRevision ?? 0 };
     return this.guard.modRevision !== used.modRevision;

@@ -4,7 +4,7 @@ import type { KeyValue } from './etcd-client.ts';
 import { largeBytes } from './large-bytes.ts';
 import type { ObjectCodec } from './object-codec.ts';
 
-/** Decodes stored objects and converts them in one batch. Large ones are converted one by one on a worker thread. */
+/** Decodes stored objects. Converts the small ones in one batch, and the large ones singly on a worker thread. */
 export async function decodeAll(kvs: readonly KeyValue[], codec: ObjectCodec): Promise<CachedObject[]> {
   const shown = new Map<KeyValue, CachedObject>();
   const stored: [KeyValue, CachedObject][] = [];

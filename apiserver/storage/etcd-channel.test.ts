@@ -29,7 +29,7 @@ void t.test('a member that answers counts as alive, even after a pause of this p
   t.equal(await alive, true);
 });
 
-void t.test('a member that does not respond is dead', async (t) => {
+void t.test('a member that does not respond counts as dead', async (t) => {
   const channel = new EtcdChannel('a', () => transportOf(false));
   t.equal(await channel.ping(), false);
   channel.close();

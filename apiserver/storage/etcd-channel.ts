@@ -10,7 +10,7 @@ export const etcdWire = loadProto(etcdCoreProto);
 
 /** A ping fails if the member sends no bytes at all for this long. */
 const pingTimeoutMs = 1_000;
-/** the upper limit of the ping timeout, which is extended while bytes arrive or this process gets little CPU time */
+/** the ping timeout is extended up to this limit while bytes arrive or this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
 /**
  * The version that we assume if a member denies the status call. It is the oldest etcd release that restricts this call
@@ -19,7 +19,7 @@ const pingTimeoutMsMax = 30_000;
 const versionWithoutStatus = '3.5.28';
 /**
  * A placeholder for the leader's id if the member denies the status call. We then assume that there is a leader. If
- * there is none, calls fail and move to another member anyway.
+ * there is none, calls fail and are retried on another member anyway.
  */
 const unknownLeader = -1n;
 
@@ -120,7 +120,7 @@ export class EtcdChannel {
     }
   }
 
-  /** Closes the connection unless a unary call is running. Its watches reopen at the client's current member. */
+  /** Closes the connection unless a unary call is running. Its watches reopen on the member that is now in use. */
   leave(): void {
     if (this.#unaryCalls === 0) this.reset();
   }

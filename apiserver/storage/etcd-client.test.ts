@@ -45,7 +45,7 @@ function conformance(name: string, connect: () => Promise<{ client: EtcdClient; 
         operations: [{ put: { key, value: bytes(value) } }],
       });
 
-    await t.test('a guarded write happens once, and otherwise returns the current value', async (t) => {
+    await t.test('a write succeeds only if its guards hold, and otherwise returns the current value', async (t) => {
       const first = await put('/w/a', '1', 0);
       t.ok(first.succeeded);
       const second = await put('/w/a', '2', 0);

@@ -9,7 +9,7 @@ export interface KeyValue {
   readonly value: Uint8Array;
   readonly createRevision: number;
   readonly modRevision: number;
-  /** 1 after the creation, plus one for each put */
+  /** 1 when the key is created; each later put adds 1 */
   readonly version: number;
   /** '0' without a lease */
   readonly lease: string;
@@ -41,7 +41,7 @@ export interface RangeResponse {
   readonly more: boolean;
 }
 
-/** Requires this mod revision of `key`; 0 requires that the key does not exist. */
+/** A condition for a write: `key` must have this mod revision. 0 means that the key must not exist. */
 export interface Guard {
   readonly key: string;
   readonly modRevision: number;
@@ -75,7 +75,7 @@ export interface GuardedWrite {
 export interface GuardedWriteResult {
   readonly succeeded: boolean;
   readonly revision: number;
-  /** after a failure, the guarded keys with their values, in the order of the guards */
+  /** if a guard failed, the current value of each guarded key, in the order of the guards */
   readonly current: readonly (KeyValue | undefined)[];
 }
 
@@ -90,7 +90,7 @@ export interface WatchObserver {
   events(events: readonly StoreEvent[], revision: number): void;
   /** Called when everything up to `revision` has been delivered. */
   progress(revision: number): void;
-  /** The watch has ended permanently: its revision was compacted (`EtcdError` compacted), or the client was closed. */
+  /** Called when the watch ends for good, because its revision was compacted or the client was closed. */
   closed(error: EtcdError): void;
 }
 
@@ -120,7 +120,7 @@ export interface EtcdClient {
   /** compacts the history before `revision`; does nothing if it is already compacted */
   compact(revision: number): Promise<void>;
   status(): Promise<MemberStatus>;
-  /** false if we cannot rely on progress requests; see etcd-version.ts */
+  /** false if this etcd version answers watch progress requests unreliably; see etcd-version.ts */
   progressIsOrdered(): Promise<boolean>;
   close(): Promise<void>;
   /** identifies the encryption key that a write to this key would use; absent if the store does not encrypt */

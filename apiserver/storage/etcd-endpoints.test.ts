@@ -47,7 +47,7 @@ void t.test('EtcdEndpoints switches back to its own member once that has recover
   t.equal(other.url, 'http://other');
   await other.ping();
   await eventually('its own member is in use again', () => endpoints.pick().url === 'http://own');
-  t.strictSame([...open].sort(), ['http://other', 'http://own'], 'both stay open: watches may still use the other');
+  t.strictSame([...open].sort(), ['http://other', 'http://own'], 'the old connection stays open for its watches');
   await eventually('the other connection is closed', () => !open.has('http://other'));
   t.ok(open.has('http://own'));
 });

@@ -5,20 +5,20 @@ import type { EtcdTransport } from './etcd-transport.ts';
 
 const pingPeriodMs = 1_000;
 /**
- * The number of pings without a leader before we switch to another member. A member queues requests until there is a
- * leader, which usually happens soon. Switching helps only if the other members have a leader.
+ * We switch to another member after this many pings report no leader. We do not switch at once: a member queues
+ * requests during an election, which is usually short, and switching helps only if the other members have a leader.
  */
 const leaderlessPingsMax = 2;
 /** the number of successful pings to our own member before we disconnect from the others */
 const settledPings = 3;
-/** Unanswered pings before we reconnect to a store's only member. We allow several, as it may just be busy. */
+/** If the store has one member, we reconnect after this many unanswered pings. Fewer may just mean that it is busy. */
 const silentPingsMax = 5;
 /** how long we avoid a member after a failure */
 const avoidMs = 1_000;
 
 /**
- * The members of the store, our own first. We use one of them and ping it continuously, so that
- * we fail over within about two seconds if it is dead, paused or cut off.
+ * The members of the store, starting with this replica's own member. We use one of them and ping it continuously, so
+ * that we fail over within about two seconds if it is dead, paused or cut off.
  */
 export class EtcdEndpoints {
   #channels: readonly EtcdChannel[];
@@ -109,7 +109,7 @@ export class EtcdEndpoints {
 
   /**
    * Pings the current member, our own member (so that we can return to it), and all others that are still connected.
-   * Watches may still run on connected members, and would not notice by themselves that such a member is dead.
+   * Those others may still serve our watches, and without pings we would not notice if one of them died.
    * Some time after our own member is back, we disconnect from the others.
    */
   async #pingMembers(): Promise<void> {

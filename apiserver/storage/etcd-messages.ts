@@ -50,7 +50,7 @@ export const keyValueOf = (kv: WireKeyValue): KeyValue => ({
   lease: String(kv.lease),
 });
 
-/** The kinds of etcd's errors by their messages. */
+/** Maps etcd's error messages to error kinds. */
 const kinds: readonly (readonly [RegExp, EtcdErrorKind])[] = [
   [/has been compacted/, 'compacted'],
   [/future revision/, 'future-revision'],
@@ -73,7 +73,7 @@ const transient: ReadonlySet<number> = new Set([
 export type Failure =
   /** nothing happened, so we can retry the request, even at another member */
   | 'refused'
-  /** the request may have happened */
+  /** the request may or may not have taken effect */
   | 'lost'
   | EtcdError;
 

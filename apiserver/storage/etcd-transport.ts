@@ -10,7 +10,7 @@ export const isCallFailure = (error: unknown): error is CallFailure =>
 
 export interface StreamListener {
   message(bytes: Uint8Array): void;
-  /** called once, when the stream ends; `error` is undefined if the member has sent everything */
+  /** called once, when the stream ends; `error` is undefined if the stream ended normally */
   ended(error: Error | undefined): void;
 }
 
@@ -27,7 +27,7 @@ export interface EtcdStream {
  * Requests and responses are protobuf messages.
  */
 export interface EtcdTransport {
-  /** counts the bytes from the member; absent for a member in this process */
+  /** the number of bytes received from the member; absent for a member in this process */
   readonly receivedBytes?: number;
   /** rejects with a CallFailure */
   unary(path: string, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;

@@ -1,4 +1,4 @@
-/** The first patch release of each minor version in which progress requests work. */
+/** For each minor version of etcd, the first patch release in which watch progress requests work. */
 const orderedSincePatch: Readonly<Record<string, number>> = { '3.4': 31, '3.5': 13 };
 
 /**

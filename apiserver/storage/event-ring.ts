@@ -14,7 +14,7 @@ const ringBytesMax = 32 * 1024 * 1024;
 
 /** The interval at which `EventRing.age` must be called. */
 export const agePeriodMs = 15_000;
-/** Events expire after 75 s, as in kube-apiserver. That is longer than the time between two bookmarks. */
+/** Events expire after 5 periods (75 s), as in kube-apiserver. That is longer than the time between two bookmarks. */
 const freshPeriods = 5;
 /**
  * A ring keeps up to this many events and bytes even after the events expire, so that watches of quiet resources can
@@ -24,13 +24,13 @@ const oldEventsMax = 100;
 const oldBytesMax = 512 * 1024;
 
 /**
- * Watches rarely lag by more events than this, so older events keep only the JSON of their objects
- * (`CachedObject.pack`).
+ * Only this many of the newest events keep their parsed objects, because watches rarely lag further. Older events keep
+ * only the JSON (`CachedObject.pack`).
  */
 const unpackedEvents = 500;
 
 /**
- * The latest events, oldest first, at most `capacity` of them and at most `bytesMax` of objects.
+ * The latest events, oldest first. It holds at most `capacity` events, whose objects total at most `bytesMax` bytes.
  *
  * Example with capacity 3 and start at revision 10: after the events 12, 15, 16, 20 it has 15, 16, 20. `since(12)` is
  * [15, 16, 20]; `since(11)` is undefined, because event 12 is gone.

@@ -1,4 +1,4 @@
-/** An external store may be behind a slow link, refuse calls, go back in time, or not be etcd. */
+/** Tests external stores that are behind a slow link, refuse calls, are restored from a backup, or are not etcd. */
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import t from 'tap';
@@ -91,7 +91,7 @@ void t.test('PageReader fits its pages to the size of the values', async (t) => 
   t.strictSame(await lengths('small'), [64, 512, 2_000, 424]);
 });
 
-void t.test('we trust watch progress requests with the same etcd releases as Kubernetes does', async (t) => {
+void t.test('watch progress requests are used only with the etcd releases that Kubernetes trusts', async (t) => {
   const versions = ['', '3.3.27', '3.4.25', '3.4.30', '3.4.31', '3.5.8', '3.5.12', '3.5.13', '3.6.0', '4.0.0'];
   t.strictSame(versions.filter(progressIsOrderedIn), ['3.4.31', '3.5.13', '3.6.0', '4.0.0']);
 });
@@ -154,7 +154,7 @@ void t.test('a server refuses all requests once its store has gone back in time'
   t.teardown(() => server.stop());
   const { admin } = server;
   link.moveTo(await startStore(t));
-  t.equal((await admin.request('GET', '/api/v1/namespaces')).status, 503, 'no list from the old cache');
+  t.equal((await admin.request('GET', '/api/v1/namespaces')).status, 503, 'the stale cache serves no list');
   await eventually('the log says why', () => said.some((message) => message.includes('went back in time')));
   t.match((await admin.request('GET', '/api/v1/namespaces?resourceVersion=0')).json, {
     code: 503,

@@ -54,7 +54,7 @@ export interface GrpcEtcdClientOptions {
   readonly log?: Log;
   /** the total timeout of a call, including all retries and failovers; default 10 s */
   readonly callTimeoutMs?: number;
-  /** true to detect that the store has lost writes that we saw, and to fail all calls from then on */
+  /** if true, checks that the store still has the writes that we have seen. After a loss, all calls fail */
   readonly checksHistory?: boolean;
 }
 
@@ -93,7 +93,7 @@ export class GrpcEtcdClient implements EtcdClient {
   readonly #callTimeoutMs: number;
   readonly #watches = new Set<EtcdWatch>();
   readonly #history: HistoryCheck | undefined;
-  /** the error for all calls, once we know that we cannot work with this store */
+  /** set if the store has lost writes or is kine. All later calls fail with this error */
   #unusable: EtcdError | undefined;
   #closed = false;
 
@@ -110,7 +110,7 @@ export class GrpcEtcdClient implements EtcdClient {
     if (options.checksHistory === true) this.#history = new HistoryCheck((request) => this.#range(request), onLoss);
   }
 
-  /** True if the store is kine. The check is not retried, so a store that is down does not delay the caller. */
+  /** True if the store is kine (etcd's API on SQL). It asks only once, so that a store that is down causes no delay. */
   isKine(): Promise<boolean> {
     return isKine(this.#endpoints.pick(), attemptTimeoutMs);
   }

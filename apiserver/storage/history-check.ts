@@ -50,8 +50,8 @@ export class HistoryCheck {
         if (now.revision >= revision && (put === undefined || (await this.#has(put)))) return;
         failures++;
       } catch (error) {
-        // Retry only while the store is unavailable. After a compaction the check is impossible but unnecessary,
-        // because the watches must relist anyway.
+        // Retry only while the store is unavailable. If the put's revision was compacted, the check cannot run. It is
+        // not needed then, because the watches must relist anyway.
         if (!(error instanceof EtcdError) || error.kind !== 'unavailable') return;
       }
       await sleep(retryDelayMs);

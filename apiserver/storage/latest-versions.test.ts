@@ -53,7 +53,7 @@ void t.test('LatestVersions', async (t) => {
     t.strictSame(reads, []);
   });
 
-  await t.test('a version that is newer than the cached one is read from the store', async (t) => {
+  await t.test('if the cached version is outdated, the object is read from the store', async (t) => {
     const { cache, put, of, reads } = await setUp();
     cache.stop();
     const revision = await put('a', 'newer');

@@ -7,7 +7,7 @@ export type Latest = { readonly cached: CachedObject | undefined } | { readonly 
 /** A request for the latest version of a key, from one or more callers. */
 interface Lookup {
   readonly key: string;
-  /** returns the cached version. It is called only when the request to the store is sent */
+  /** returns the cached version. It is not called until the request to the store is sent */
   readonly cached: () => CachedObject | undefined;
   readonly answer: Promise<Latest>;
   readonly settle: (latest: Latest | Promise<Latest>) => void;

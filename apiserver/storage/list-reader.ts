@@ -120,8 +120,8 @@ export class ListReader {
   }
 
   /**
-   * True if the cache has the newest change to any key under the prefix. Used for stores without reliable progress
-   * notifications.
+   * True once the cache has reached the highest modRevision of the stored keys under the prefix. Used for stores
+   * without reliable progress notifications.
    */
   async #holdsAllOfStore(): Promise<boolean> {
     if (!(await this.#cache.waitFor(0, freshnessTimeoutMs))) return false;

@@ -26,7 +26,7 @@ interface Watcher {
 
 const byKey = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
-/** A store in memory with its whole history, for tests without etcd. */
+/** An in-memory fake of etcd for tests. It keeps every version of every key. */
 export class MemoryEtcd {
   #revision = 1;
   #compacted = 0;
@@ -43,7 +43,7 @@ export class MemoryEtcd {
     return this.#revision;
   }
 
-  /** Returns a new client, because each API server has its own. */
+  /** Returns a new client, for one API server. Closing the client ends only its own watches. */
   client(): EtcdClient {
     const own = new Set<Watcher>();
     const up = (): void => {

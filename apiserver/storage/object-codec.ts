@@ -10,6 +10,6 @@ export interface ObjectCodec {
   /** Converts a batch of stored objects, in place or by returning new objects. Throws StatusError. */
   fromStored(objects: KubeObject[]): KubeObject[] | Promise<KubeObject[]>;
   toStored(object: KubeObject): KubeObject | Promise<KubeObject>;
-  /** Like `fromStored`, for the JSON of a large object, on a worker thread. Absent if conversion needs a webhook. */
+  /** Like `fromStored`, but converts a large object's JSON on a worker thread. Absent if conversion needs a webhook. */
   fromLarge?(json: string): Promise<KubeObject>;
 }

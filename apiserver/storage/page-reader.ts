@@ -9,8 +9,8 @@ const wantedBytes = 8 * 1024 * 1024;
 const growth = 8;
 
 /**
- * Reads pages of about 8 MB. etcd limits a page only by its number of keys, so the size of each page determines how
- * many keys the next request asks for.
+ * Reads pages of about 8 MB. etcd limits a page only by its number of keys, so the reader adjusts the next request's
+ * key limit to the byte size of the last page.
  */
 export class PageReader {
   readonly #client: EtcdClient;

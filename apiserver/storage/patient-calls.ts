@@ -2,14 +2,14 @@ import { startTimeout } from '../../base/time/timeout.ts';
 import { grpcCode, GrpcError } from '../../wire/grpc/server.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
-/** The timeout restarts if the etcd member sent this many bytes during it. Responses to pings are far smaller. */
+/** An expired timeout restarts if this many bytes arrived from etcd meanwhile. Ping replies never add up to it. */
 const busyBytes = 16 * 1024;
-/** The assumed upload speed, 1 Mbit/s. We cannot see how much of a request has reached the server. */
+/** The upload speed, 1 Mbit/s. We must assume one, because we cannot see how much of a request has been sent. */
 const sentBytesPerMs = 125;
 
 /**
- * Makes unary calls over a network. Their timeout excludes the transfer time: on a slow link, a large page takes long
- * to arrive, and delays the responses behind it.
+ * Makes unary gRPC calls whose timeout does not count the transfer time. On a slow link, a large page of a list takes
+ * long to arrive, and delays the responses behind it.
  */
 export class TransferAwareCalls {
   readonly #transport: EtcdTransport;

@@ -19,7 +19,7 @@ import { storedForms } from './stored-forms.ts';
 import type { LatestVersions } from './latest-versions.ts';
 import type { WatchCache } from './watch-cache.ts';
 
-/** Keys that change in the same transaction as the object, for example addresses and ports of Services. */
+/** Store keys that change in the same transaction as the object, such as those that reserve a Service's IP or port. */
 export interface ReservedKeys {
   readonly guards?: readonly Guard[];
   readonly rangeGuard?: RangeGuard;
@@ -36,7 +36,7 @@ export interface WriteDetails extends ReservedKeys {
 }
 
 export interface Change extends WriteDetails {
-  /** the object to write, or 'delete'. If it is the current object, the write is skipped */
+  /** the object to write, or 'delete'. Passing the current object itself skips the write */
   readonly object: KubeObject | 'delete';
   /** true for a dry run, which writes nothing */
   readonly checksOnly?: boolean;
@@ -116,7 +116,7 @@ export class ResourceStore {
     return undefined;
   }
 
-  /** Tries the object's encodings in order, until one is small enough for the store. */
+  /** Writes the object. If the store refuses it as too large, tries its smaller forms (see `storedForms`). */
   async #put(
     place: Required<Pick<Commit, 'key' | 'expected' | 'lease'>>,
     object: KubeObject,
@@ -222,7 +222,7 @@ export class ResourceStore {
 
   /**
    * True if the stored value uses an old encryption key or an old storage version. Even a no-op update rewrites such a
-   * value, which is how keys are rotated and versions are retired.
+   * value, so that old encryption keys and storage versions can be retired.
    */
   async #isOutdated({ key, form }: CachedObject): Promise<boolean> {
     if (form !== undefined && this.#client.formOf !== undefined && this.#client.formOf(key) !== form) return true;

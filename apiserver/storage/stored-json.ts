@@ -6,7 +6,7 @@ import { markedJsonBytes, withMark } from './write-mark.ts';
 /** A stored object, ready to be sent as JSON. */
 export interface StoredJson {
   readonly type: Pick<KubeObject, 'kind' | 'apiVersion'>;
-  /** without kind and apiVersion, with the resourceVersion */
+  /** the object's JSON, without kind and apiVersion but with the resourceVersion */
   readonly bareJson: string;
 }
 
@@ -15,7 +15,7 @@ const metadataStart = '"metadata":{';
 const managedEnd = '}],"name":"';
 const managedStart = /^\{"metadata":\{(?:"resourceVersion":"\d+",)?(?="managedFields":\[\{)/;
 const startPattern = /^\{"kind":"([\w.-]+)","apiVersion":"([\w./-]+)","metadata":\{$/;
-/** the longest prefix with kind and apiVersion that we parse: kinds and groups have at most 63 and 253 characters */
+/** kind and apiVersion must be within this many bytes of the start: a kind has at most 63 characters, a group 253 */
 const startBytesMax = 400;
 const startsMax = 10_000;
 const quote = 0x22;
@@ -44,7 +44,7 @@ export function encodeForStore({ kind, apiVersion, metadata, ...others }: KubeOb
   return withMark(exactJson({ kind, apiVersion, metadata: ordered, ...others }));
 }
 
-/** Returns an object's JSON without kind and apiVersion, in the order of the stored form. */
+/** Returns an object's JSON without kind and apiVersion, with the fields in the same order as in the store. */
 export function bareJsonOf(object: KubeObject): string {
   const { kind: _, apiVersion: __, metadata, ...others } = object;
   const { resourceVersion, managedFields, name, ...more } = metadata ?? {};
@@ -61,8 +61,8 @@ export function withoutManagedFields(bareJson: string): string {
 const startOf = (revision: number): string => `{"metadata":{"resourceVersion":"${revision}",`;
 
 /**
- * Converts a stored value to the JSON for clients. Returns undefined if `encodeForStore` would not write the value in
- * this form, for example because an older release or kube-apiserver wrote it.
+ * Converts a stored value to the JSON for clients. Returns undefined if the value does not have the layout of
+ * `encodeForStore`, for example because kube-apiserver or an older Kuorum release wrote it.
  */
 export function readStored(value: Uint8Array, revision: number): StoredJson | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);

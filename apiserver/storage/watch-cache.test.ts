@@ -16,7 +16,7 @@ async function startCache(t: Test, options: Omit<WatchCacheOptions, 'prefix'>): 
   return cache;
 }
 
-void t.test('a subscriber of one object gets only its events and the reset', async (t) => {
+void t.test('a subscriber to one key gets only the events of that key, and cache resets', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client });
   const heard: string[] = [];
@@ -95,7 +95,7 @@ void t.test('a large batch of events is applied completely before any later even
   );
 });
 
-void t.test('a watch from an old version gets the original objects, even if only their JSON was kept', async (t) => {
+void t.test('a watch from an old revision gets the original objects, even if only their JSON was kept', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client });
   // encode the JSON of every second version only, as if a watch had sent just those

@@ -68,7 +68,7 @@ export class WatchCache {
   readonly #codec: ObjectCodec | undefined;
   /** increases with each fill of the cache, so that events from an earlier fill's watch are ignored */
   #filling = 0;
-  /** resolves when earlier batches of events are decoded, because later ones must wait */
+  /** resolves when all earlier batches of events are applied; the next batch waits for it, to keep the order */
   #earlier: Promise<void> = Promise.resolve();
   #waitingBatches = 0;
   #entries = new OrderedMap<CachedObject>();
@@ -287,7 +287,7 @@ export class WatchCache {
     }
   }
 
-  /** Leaves out an unreadable object and records it, so that the other objects stay usable. */
+  /** Decodes an object into `entries`. An unreadable one is skipped and recorded, so that the others stay usable. */
   #decodeInto(entries: OrderedMap<CachedObject>, kv: KeyValue): CachedObject | undefined {
     try {
       const known = this.#entries.get(kv.key);

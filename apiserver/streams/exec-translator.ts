@@ -15,8 +15,8 @@ interface Output {
 }
 
 /**
- * Relays between a client's WebSocket (v5.channel.k8s.io) and the SPDY connection (v4.channel.k8s.io) that the kubelet
- * opened for the same process. The client gets the status last, after all output.
+ * Relays between a client's WebSocket (v5.channel.k8s.io) and the SPDY connection (v4.channel.k8s.io) to the kubelet,
+ * for one exec or attach. The client gets the status last, after all output.
  */
 export class ExecTranslator {
   readonly #options: StreamOptions;

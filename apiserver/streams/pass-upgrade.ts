@@ -6,7 +6,7 @@ import { copyBody } from '../request/reply.ts';
 import { headerText } from '../request/warning-headers.ts';
 import type { RequestContext } from '../request/request-context.ts';
 
-/** Returns the headers as the client wrote them, without those that this server has removed. */
+/** Returns the client's raw headers, except those that this server has removed from the parsed `headers`. */
 function headersOf({ headers, rawHeaders = [] }: RequestContext): Record<string, string[]> {
   const kept = Object.fromEntries(Object.entries(upgradeHeaders(rawHeaders)).filter(([name]) => name in headers));
   const protocols = headers['sec-websocket-protocol'];

@@ -32,7 +32,7 @@ void t.test('SpdyClient opens streams, and delivers the data of each', async (t)
   stream('stdout');
   stdin.write(Buffer.from('ls'));
   stdin.end();
-  // a frame in two pieces, an end, and a reset
+  // the server sends a stdout frame in two pieces, ends stdout, and resets stdin
   const frames = Buffer.concat([data(3, 0, 'bin'), data(3, 1, '')]);
   far.write(frames.subarray(0, 9));
   far.write(frames.subarray(9));

@@ -9,7 +9,7 @@ const tunnelPrefix = 'SPDY/3.1+';
 export const offeredProtocols = ({ headers }: RequestContext): string[] | undefined =>
   offeredWebSocketProtocols(headers);
 
-/** Returns `SPDY/3.1+portforward.k8s.io` if the client offers it. */
+/** Returns the first offered subprotocol that tunnels SPDY, such as `SPDY/3.1+portforward.k8s.io`. */
 export const tunnelProtocol = (offered: readonly string[]): string | undefined =>
   offered.find((each) => each.startsWith(tunnelPrefix) && each.endsWith('.k8s.io'));
 

@@ -10,7 +10,7 @@ export interface CallCount {
 
 /**
  * Returns the function that this thread calls most often during `work`. Processing an object calls some function once
- * per field. So, unlike a timing, the count reliably shows whether this thread or a worker did the processing.
+ * per field. So the call count shows, more reliably than elapsed time, whether this thread or a worker did it.
  */
 export async function mostCalled(work: () => Promise<unknown>): Promise<CallCount> {
   const session = new Session();

@@ -9,7 +9,7 @@ const idleMs = 60_000;
 export interface ComputeThreadOptions {
   /** the bundled program's path below `dist/` */
   readonly bundle: string;
-  /** the program's source if the server runs from its sources; undefined if it runs from the bundle */
+  /** the program's source file; undefined if the server runs from the bundle */
   readonly source: URL | undefined;
   readonly idleMs?: number;
 }

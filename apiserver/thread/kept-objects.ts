@@ -1,4 +1,4 @@
-/** the maximum number of JSON characters to cache; objects that the latest call needs stay even if they exceed it */
+/** the maximum total JSON length of cached objects. `trim` keeps the `wanted` ones even above this limit */
 const charactersMax = 64 * 1024 * 1024;
 
 interface Kept<T> {
@@ -6,7 +6,7 @@ interface Kept<T> {
   readonly characters: number;
 }
 
-/** Caches large objects that were sent to a thread, by a key that identifies their content. */
+/** A worker thread's cache of the large objects that it has received. A key identifies an object's content. */
 export class KeptObjects<T> {
   readonly #kept = new Map<string, Kept<T>>();
   readonly #max: number;

@@ -13,9 +13,9 @@ export interface StepOutput {
   /** JSON; undefined if the object was refused */
   readonly object?: string;
   readonly refusal?: Status;
-  /** true if the fields in the kind's `sharedParts` refer to the same object */
+  /** true if both paths in the kind's `sharedParts` pointed to one JavaScript object, which JSON cannot express */
   readonly sharesParts?: boolean;
-  /** true if the step `check` found that the object equals its current version */
+  /** true if the step `check` found that the new object equals the stored one */
   readonly isUnchanged?: boolean;
   /** true if the thread did nothing, because it needs the CRD first */
   readonly lacksDefinition?: boolean;
@@ -27,12 +27,12 @@ export interface DefinitionInput {
   readonly json: string;
 }
 
-/** All servers of a process share this thread. It starts with the first large object. */
+/** All servers of a process share this thread. It is started when the first large object arrives. */
 const thread = serverThread<object, unknown>();
 
 export const runOnThread = async <Output>(input: object): Promise<Output> => (await thread.run(input)) as Output;
 
-/** Runs a step. The thread gets the definition of a custom resource when it first needs it. */
+/** Runs a step on the thread. If the thread lacks the object's CRD, sends the CRD and runs the step again. */
 export async function runStepOnThread(
   input: { readonly definition?: string | undefined },
   definition: object | undefined,

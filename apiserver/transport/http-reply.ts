@@ -17,7 +17,7 @@ export interface HttpReplyOptions {
   readonly takesGzip: boolean;
   /** aborts the response if the client stops reading it */
   readonly slowReaders: Pick<SlowReaders, 'add'>;
-  /** how long the client may stall without reading */
+  /** how long the client may leave the response unread */
   readonly timeoutMs: number;
 }
 
@@ -126,7 +126,7 @@ export class HttpReply implements Reply, OpenAnswer {
     this.#outlet.end(bytes);
   }
 
-  /** Compresses in another thread with the fastest level, as in kube-apiserver. */
+  /** Compresses off the main thread. Uses the fastest gzip level, as kube-apiserver does. */
   #sendCompressed(code: number, contentType: string, bytes: Uint8Array): void {
     for (const observer of this.#observers ?? []) observer(code, contentType, bytes);
     this.code = code;

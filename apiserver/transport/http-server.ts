@@ -25,7 +25,7 @@ export interface HttpServerOptions extends IntakeOptions {
   readonly host: string;
   readonly port: number;
   readonly tls: ServingTls;
-  /** the CA certificates for client certificates, as PEM */
+  /** the CAs that we trust to sign client certificates, as PEM */
   readonly authorities: readonly string[];
   readonly log: Log;
   readonly bodyTimeoutMs?: number;
@@ -33,7 +33,7 @@ export interface HttpServerOptions extends IntakeOptions {
   readonly headersTimeoutMs?: number;
   /** how long a connection without requests stays open */
   readonly idleTimeoutMs?: number;
-  /** how long a client may stall without reading a pending response; 0 for no limit */
+  /** how long a client may leave a pending response unread; 0 for no limit */
   readonly takingTimeoutMs?: number;
   readonly streamsPerConnection?: number;
   /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect */

@@ -14,7 +14,7 @@ import { ResponseOutlet } from './outlet.ts';
 
 const timeoutCheckMs = 5_000;
 
-/** Answers invalid HTTP with the messages of Go's servers. */
+/** Answers an invalid HTTP request with the same error response as Go's net/http. */
 function refuseUnreadable(error: NodeJS.ErrnoException, socket: Socket): void {
   const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request';
   const head = `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n`;

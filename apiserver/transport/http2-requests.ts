@@ -123,7 +123,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
   look(nowMs: number, idleTimeoutMs: number): void {
     for (const stream of this.#streams.values()) if (stream.dueMs < nowMs) this.#writer.cut(stream, errorCode.cancel);
     if (nowMs - this.#idleSinceMs < idleTimeoutMs) return;
-    if (this.#isLeaving) this.#socket.destroy(); // the client does not even read the GOAWAY
+    if (this.#isLeaving) this.#socket.destroy(); // the client has not reacted to the earlier GOAWAY
     this.leave();
     this.#idleSinceMs = nowMs;
   }
@@ -194,7 +194,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
       return;
     }
     if (arrival.headers.expect === '100-continue') this.#writer.sendContinue(stream);
-    // smaller bodies fit into the initial window, including padding
+    // enlarge the flow-control window only for a large body; a small one fits in the initial window, even with padding
     if (bodyBytes > unknownBodyBytesMax / 2) this.#writer.giveWindow(id, maxRequestBytes);
   }
 

@@ -4,7 +4,7 @@ import { SendingStream } from '../../wire/http2/sending-stream.ts';
 import type { IncomingRequest } from './http-context.ts';
 import type { AnswerHeaders, Outlet } from './outlet.ts';
 
-/** The methods of the connection through which a stream sends its response. */
+/** The connection's methods that a stream calls to send its response. */
 export interface StreamOutlet {
   writeHead(stream: RequestStream, code: number, headers: AnswerHeaders): void;
   write(stream: RequestStream, piece: Uint8Array): void;
@@ -30,7 +30,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   /** false while the client's credentials are being checked. Meanwhile, only a small body is accepted */
   isAdmitted = true;
   headSent = false;
-  /** the response ends after the queued data */
+  /** true if the response ends once the queued data is sent */
   isEnding = false;
   readonly #outlet: StreamOutlet;
   #progressMs = 0;

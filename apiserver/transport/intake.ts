@@ -13,7 +13,7 @@ import { SlowReaders } from './slow-readers.ts';
 export const maxRequestBytes = 3 * 1024 * 1024;
 /** The largest body that the server reads without first checking the credentials. */
 export const unknownBodyBytesMax = 64 * 1024;
-/** How long a client such as `kubectl logs -f` may stop reading. It is long because users pause logs in `less`. */
+/** How long a client such as `kubectl logs -f` may go without reading. Long, because users pause logs in `less`. */
 const interactiveTimeoutMs = 3_600_000;
 
 const noBody = new Uint8Array();
@@ -23,17 +23,17 @@ export interface IntakeOptions {
   readonly handle: (ctx: RequestContext, reply: HttpReply) => Promise<void>;
   /** Checks the credentials before a large body is read. Without this option, the body is read unchecked. */
   readonly knows?: (ctx: RequestContext) => Promise<boolean>;
-  /** answers invalid requests */
+  /** sends the error response to an invalid request */
   readonly refuse: (ctx: RequestContext, error: unknown) => void;
 }
 
 /**
- * Converts HTTP/1.1 and HTTP/2 requests into a common context for the following stages, and decides which bodies to
- * read.
+ * The first stage of request handling. It converts each HTTP/1.1 or HTTP/2 request into a RequestContext, and decides
+ * whether the request's body may be read.
  */
 export class Intake {
   readonly #options: IntakeOptions;
-  /** how long a client may stall without reading a pending response */
+  /** how long a client may leave a pending response unread */
   readonly #takingTimeoutMs: number;
   readonly #certificates = new WeakMap<TLSSocket, ShownCertificate>();
   readonly #streams = new Set<ReplyStream>();
@@ -61,12 +61,12 @@ export class Intake {
 
   /**
    * True if the server may read the body.
-   * For a large body, it first verifies the credentials, because any client can send an Authorization header.
+   * For a large body, it first authenticates the client, because the Authorization header may be invalid.
    */
   mayHaveBody(arrival: IncomingRequest): true | Promise<boolean> {
     const { knows } = this.#options;
     const { bodyBytes = Infinity, socket, headers, method } = arrival;
-    // default to JSON, because `kubectl create --raw` sends no content type. A patch must state its own type
+    // default to JSON, because `kubectl create --raw` sends no content type. A PATCH gets no default
     if (method !== 'PATCH') headers['content-type'] ??= 'application/json';
     const isKnown = knows === undefined || this.#certificateOf(socket).clientCertificate !== undefined;
     if (isKnown || bodyBytes <= unknownBodyBytesMax) return true;

@@ -10,7 +10,7 @@ export interface ParsedHead {
   readonly info: RequestInfo;
   readonly query: URLSearchParams;
   readonly takesGzip: boolean;
-  /** the reason if the request is invalid */
+  /** the error to answer with; undefined if the request is valid */
   readonly error: unknown;
 }
 

@@ -3,7 +3,7 @@ import type { Outlet } from './outlet.ts';
 /** All requests share this abort reason, because creating an error with a stack trace per request is expensive. */
 const requestIsOver = new DOMException('This operation was aborted', 'AbortError');
 
-/** Reports the end of a request. It creates its AbortSignal on demand, because most requests need none. */
+/** Tells handlers when a request has ended. The AbortSignal is created lazily, because most requests need none. */
 export class RequestEnd {
   #isOver = false;
   #abort: AbortController | undefined;

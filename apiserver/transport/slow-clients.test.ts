@@ -47,7 +47,7 @@ void t.test('slow clients', async (t) => {
   const ca = await TestCa.make();
   const { bodies, names } = new Seen();
   const server = await startServer(ca, new Seen(), { headersTimeoutMs: limitMs, idleTimeoutMs: limitMs });
-  // a second server with the default timeouts, because valid requests on a busy machine can exceed the short ones
+  // a second server with the default timeouts, because on a busy machine valid requests can hit the short timeouts
   const patient = await startServer(ca, { bodies, names });
   t.teardown(() => Promise.all([server.close(0), patient.close(0)]));
   const tls = (protocol: string, { port } = server): Socket =>

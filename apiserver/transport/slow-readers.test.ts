@@ -1,5 +1,5 @@
 /**
- * The server aborts responses that clients do not read, to free their memory. The tests cover whole and streamed
+ * To free memory, the server aborts responses that clients do not read. The tests cover buffered and streamed
  * responses, over HTTP/1.1 and HTTP/2.
  */
 import { once } from 'node:events';
@@ -154,7 +154,7 @@ void t.test('a list request whose response is not read stays in flight until its
   // send no other request until this one is in flight
   await once(silent, 'readable');
   t.match(String(silent.read(12)), 'HTTP/1.1 200', 'the client reads only the start of the response');
-  t.equal(await get(), 429, 'the only slot is taken');
+  t.equal(await get(), 429, 'the unread list occupies the only in-flight slot');
   await eventually('the slot is free again', async () => (await get()) === 200);
   silent.destroy();
 });

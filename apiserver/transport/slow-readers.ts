@@ -2,11 +2,11 @@ import { systemClock } from '../../base/clock.ts';
 
 /** A response that the client has not completely read. */
 export interface OpenAnswer {
-  /** since when data has been pending without the client reading any; undefined if no data is pending */
+  /** the time at which the client stopped reading pending data; undefined if no data is pending */
   readonly waitsSinceMs: number | undefined;
   /** how long the client may stall without reading; Infinity for no limit */
   readonly timeoutMs: number;
-  /** ends the response. If the client does not read that end either, a second call closes the connection */
+  /** aborts the response. If the client still reads nothing, a second call closes the whole connection */
   cut(): void;
 }
 

@@ -74,7 +74,7 @@ export class MetricsApi {
     );
   }
 
-  /** The resources for discovery. Returns the same array while nothing changes. */
+  /** The resources for discovery. Returns the same array instance as long as they are unchanged. */
   get served(): readonly ResourceInfo[] {
     return this.#options.isClaimed() ? none : this.#enabled;
   }

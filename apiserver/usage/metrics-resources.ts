@@ -29,7 +29,7 @@ const infoOf = (version: string, resource: string, kind: string, namespaced: boo
   subresources: [],
   columns,
   typeName: '',
-  // marked as a custom resource, because its table columns are JSONPaths too
+  // marked as a custom resource, because it defines its table columns by JSONPath, as a CRD does
   custom: { listKind: `${kind}List`, schema: undefined },
 });
 

@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { KubeletReading } from './kubelet-reading.ts';
 import { NodeReadings } from './node-readings.ts';
 
-/** A node that uses half a CPU, and a clock that skips every sleep. */
+/** Sets up nodes that each use half a CPU, and a fake clock that jumps ahead instead of sleeping. */
 function setUp(answers: (node: string) => boolean = () => true) {
   let nowMs = 1_000_000;
   const asked: string[] = [];
@@ -29,9 +29,9 @@ function setUp(answers: (node: string) => boolean = () => true) {
   return { readings, asked, milliCores, pass: (seconds: number) => (nowMs += seconds * 1000) };
 }
 
-void t.test('NodeReadings calls kubelets only on request', async (t) => {
+void t.test('NodeReadings calls a kubelet only when its usage is requested', async (t) => {
   const { asked, milliCores, pass } = setUp();
-  t.equal(await milliCores('a'), 500, 'even the first answer is an average of two readings');
+  t.equal(await milliCores('a'), 500, 'even the first answer is a rate computed from two readings');
   t.equal(asked.length, 2);
   pass(5);
   t.equal(await milliCores('a'), 500);

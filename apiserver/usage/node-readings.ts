@@ -13,8 +13,8 @@ export interface NodeReadingsOptions {
 /** How long a reading is reused. Autoscalers ask every 15 s, so they get a new one each time. */
 const newForMs = 10_000;
 /**
- * Usage is the average between two readings, and this is the maximum age of the earlier one. An average over a longer
- * time would not reflect the current usage.
+ * Usage is averaged over the interval between two readings. This is the longest such interval, because an average over
+ * a longer one would not reflect the current usage.
  */
 const windowMsMax = 60_000;
 /**

@@ -5,7 +5,7 @@ import type { KubeletConnections } from '../kubelet/kubelet-connections.ts';
 import { kubeletReading } from './kubelet-reading.ts';
 import type { KubeletReading } from './kubelet-reading.ts';
 
-/** limits a faulty kubelet's response, and is enough for ten thousand containers */
+/** a size limit in case a kubelet is faulty. It is enough for the metrics of ten thousand containers */
 const answerBytesMax = 16 * 1024 * 1024;
 const timeoutMs = 5_000;
 

@@ -54,7 +54,7 @@ function sumOf(all: readonly Series[], field: 'cpuCores' | 'memoryBytes', length
 }
 
 /**
- * Reports the usage of the containers of simulated nodes in the last hour or day, as kubelets do for real ones.
+ * Reports the last hour or day of container usage on simulated nodes, as kubelets do for real nodes.
  * The usage is derived from annotations and the time, so it is computed on request, and nothing is sampled or stored.
  */
 export class SimulatedHistory {

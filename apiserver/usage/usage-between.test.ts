@@ -2,7 +2,7 @@ import t from 'tap';
 import { kubeletReading } from './kubelet-reading.ts';
 import { usageBetween } from './usage-between.ts';
 
-/** Returns a kubelet's metrics for one container. The time `second`, the start time and the CPU time are in seconds. */
+/** Returns a kubelet's metrics for one container. `second` (the sample time), `cpu` and `started` are in seconds. */
 const answer = (second: number, cpu: number, started = 0, bytes = 1000): string => {
   const labels = '{container="c",namespace="shop",pod="web"}';
   return [

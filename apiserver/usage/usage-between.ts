@@ -1,6 +1,6 @@
 import type { KubeletReading, Use } from './kubelet-reading.ts';
 
-/** The current usage. The CPU usage is an average over a window. */
+/** The CPU and memory usage of a node or container. The CPU usage is an average over a time window. */
 export interface Usage {
   /** billionths of a CPU */
   readonly nanoCores: number;

@@ -14,7 +14,7 @@ interface Load {
   readonly sinceMs: number;
 }
 
-/** Returns a pod's part of its workload's load at a moment. */
+/** Returns a pod's share of its workload's load at the time `atMs`. */
 export type Share = (atMs: number) => Partial<Use> | undefined;
 
 /** The maximum length of an owner chain; a longer one may be a cycle. */
@@ -51,9 +51,9 @@ export class WorkloadLoads {
   readonly #nowMs: number;
   /** cached by owner uid and depth. Without the depth, a lookup in an ownership cycle would await its own result */
   readonly #loads = new Map<string, Promise<Load | undefined>>();
-  /** the share of each ready pod by the uid of the workload */
+  /** the load that each ready pod gets, keyed by the workload's uid */
   readonly #shares = new Map<string, Promise<Partial<Use>>>();
-  /** when each ready pod became ready, by the uid of the workload */
+  /** when each ready pod became ready, keyed by the workload's uid */
   readonly #ready = new Map<string, Promise<readonly number[]>>();
 
   constructor(store: Store, nowMs: number) {
@@ -70,7 +70,7 @@ export class WorkloadLoads {
   }
 
   /**
-   * Returns the pod's share in the past, estimated from the pods that are ready now.
+   * Returns a function that estimates the pod's share at a past time, from the pods that are ready now.
    * Undefined if the workload has no load.
    */
   async historyOf(pod: Pod): Promise<Share | undefined> {

@@ -8,7 +8,7 @@ export interface ClientPem {
   readonly ca?: string;
   readonly cert?: string;
   readonly key?: string;
-  /** gives each new connection the latest strings; must return the same object until one of them changes */
+  /** called for each new connection to get the latest PEM strings; must return the same object until they change */
   readonly current?: () => ClientPem;
 }
 

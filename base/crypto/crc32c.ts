@@ -47,7 +47,7 @@ export function crc32c(bytes: Uint8Array, seed = 0, start = 0, end = bytes.lengt
 
 /**
  * Locates a single flipped bit in `length` bytes. `difference` is the XOR of the expected and the actual checksum, and
- * depends only on the bit's distance from the end. Returns the index of its byte, or -1 if no single bit fits.
+ * depends only on the bit's distance from the end. Returns the index of its byte, or -1 if there is no such bit.
  */
 export function flippedByte(length: number, difference: number): number {
   const changes = Array.from({ length: 8 }, (_, bit) => table[1 << bit]!);

@@ -16,7 +16,7 @@ const cases = {
 const keys = Object.values(cases).map(([, { publicKey }]) => verifyingKey(publicKey));
 
 for (const [name, [alg, { privateKey, publicKey }]] of Object.entries(cases)) {
-  void t.test(`tokens of ${name} are compatible with version 0.1.0, in both directions`, async (t) => {
+  void t.test(`tokens signed with ${name} are compatible with Kuorum 0.1.0, in both directions`, async (t) => {
     const hash = `sha${alg.slice(2)}`;
     const signed = (body: string): string =>
       `${body}.${sign(hash, Buffer.from(body), { key: privateKey, dsaEncoding }).toString('base64url')}`;

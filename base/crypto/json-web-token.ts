@@ -32,7 +32,7 @@ export async function signToken(key: KeyObject, claims: JWTPayload): Promise<str
   return `${body}.${base64url.encode(sign('sha256', Buffer.from(body), key))}`;
 }
 
-/** Reads a token's claims without checking the signature. Use it only to find out the kind of the token. */
+/** Reads a token's claims without checking the signature. Use it only to choose an authenticator for the token. */
 export function unverifiedClaims(token: string): JWTPayload | undefined {
   try {
     return token.length <= tokenCharactersMax ? decodeJwt(token) : undefined;

@@ -9,7 +9,7 @@ export const allowPartialTrustChain = true;
 
 /**
  * Creates a TLS context for a client, or for one SNI name of a server.
- * Without `ca` it trusts the system's CAs, which are all roots.
+ * Without `ca` it trusts the system's CAs. Those are all root CAs, so `allowPartialTrustChain` is not needed.
  */
 export const trustingContext = (options: SecureContextOptions): SecureContext =>
   createSecureContext(options.ca === undefined ? options : { ...options, allowPartialTrustChain });
@@ -20,7 +20,7 @@ interface ServerContext {
   readonly sessionIdContext: string;
 }
 
-/** Call this after creating a server, and instead of `server.setSecureContext`. */
+/** Makes a server allow partial trust chains. Call it on each new server, and in place of `setSecureContext`. */
 export function setTrustingContext(server: Pick<Server, 'setSecureContext'>, options: SecureContextOptions): void {
   server.setSecureContext(options);
   if (options.ca === undefined) return;

@@ -22,8 +22,8 @@ const lostAndFound = 'lost+found';
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
 /**
- * Lists a folder in descending order of name. For a member's folder, this means that version.json is moved before
- * `store`, and that the Raft log is deleted last.
+ * Lists a folder in descending order of name. The order matters for a store member's folder: version.json is moved
+ * before `store`, and the Raft log (`raft`) is deleted last.
  */
 const contentOf = (dir: string): string[] =>
   readdirSync(dir)
@@ -54,8 +54,8 @@ function maybeRename(from: string, to: string): boolean {
 }
 
 /**
- * Makes a durable copy that only its owner can read. It follows symlinks, because with `--wal-dir` the log's folder is
- * a symlink. After an error, it removes the partial copy.
+ * Makes a durable copy that only its owner can read. It follows symlinks, because with `--wal-dir` the WAL folder is a
+ * symlink. After an error, it removes the partial copy.
  */
 export function copyFolder(from: string, to: string): void {
   const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };
@@ -96,7 +96,7 @@ export function deleteFolder(dir: string): void {
 }
 
 /**
- * Moves a folder to a sibling path that is missing or empty. After a crash, at least one of the two has all the data.
+ * Moves a folder to a sibling path that is missing or empty. After a crash, `from` or `to` has all the data.
  */
 export function moveFolder(from: string, to: string): void {
   const isLink = lstatSync(to, { throwIfNoEntry: false })?.isSymbolicLink() === true;

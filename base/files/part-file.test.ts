@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { writeByPart } from './part-file.ts';
 
-void t.test('concurrent writers of one file all succeed, and the file has the content of one', async (t) => {
+void t.test('concurrent writers of one file all succeed, and the file holds the content of one writer', async (t) => {
   const file = join(t.testdir(), 'a.db');
   const write = (letter: string): Promise<void> =>
     writeByPart(file, async (part) => {
@@ -14,7 +14,7 @@ void t.test('concurrent writers of one file all succeed, and the file has the co
   t.match(readFileSync(file, 'utf8'), /^(aaa|bbb|ccc)$/);
 });
 
-void t.test('writeByPart deletes leftover .part files only for the same file, and only of dead writers', async (t) => {
+void t.test('writeByPart deletes only the .part files that dead writers left for the same target', async (t) => {
   const kept = [`a.db.${process.pid}-ab.part`, 'a.db.part', 'b.db.999999999-ab.part'];
   const dir = t.testdir(Object.fromEntries([...kept, 'a.db.999999999-ab.part'].map((name) => [name, ''])));
   await writeByPart(join(dir, 'a.db'), (part) => writeFile(part, ''));

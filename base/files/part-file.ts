@@ -31,7 +31,7 @@ export function newPartOf(file: string): string {
   return `${file}.${process.pid}-${randomBytes(4).toString('hex')}.part`;
 }
 
-/** Has `write` create a part file, then renames it to `file`. On failure, deletes the part; the error names `file`. */
+/** Calls `write` with a part file, then renames it to `file`. On failure, deletes the part; the error names `file`. */
 export async function writeByPart(file: string, write: (part: string) => Promise<void>): Promise<void> {
   const part = newPartOf(file);
   try {

@@ -13,7 +13,7 @@ export interface WholeOptions {
   /** by default, only the owner can read the file */
   readonly mode?: number;
   /**
-   * False skips the syncs, so a power failure can leave the file empty.
+   * If false, fsync is skipped, so a power failure can leave the file empty.
    * Use it only for files of temporary clusters, and for files that describe running processes.
    */
   readonly isDurable?: boolean;

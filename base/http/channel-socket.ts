@@ -1,6 +1,6 @@
 import type { WebSocket } from 'ws';
 
-/** The first byte of each message is its channel. Since protocol v5, 255 closes the channel in the second byte. */
+/** The first byte of each message is its channel. Since protocol v5, the message `[255, n]` closes channel n. */
 export const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
 
 const digitZero = 48;

@@ -8,12 +8,12 @@ import { storedBlock } from './stored-block.ts';
 export const controlBit = 0x8000_0000;
 export const frameType = { synStream: 1, synReply: 2, rstStream: 3, ping: 6, goAway: 7 } as const;
 export const flagFin = 1;
-/** No peer sends larger frames. The limit bounds the memory. */
+/** Larger frames are refused, to bound memory use. Real clients and servers do not send them. */
 export const frameBytesMax = 1024 * 1024;
 
 const version = 3;
 const headBytes = 8;
-/** At this many pieces, an unfinished frame is joined into one buffer, because even a tiny piece costs memory. */
+/** Once an incomplete frame has this many chunks, they are concatenated, because each chunk has a memory overhead. */
 const piecesMax = 1_024;
 const zlibHeader = Buffer.from([0x78, 0x01]);
 const storedBytesMax = 0xffff;

@@ -1,4 +1,4 @@
-/** `/apis//` → `/apis`. It uses a loop, because `/\/+$/` needs quadratic time if other text follows many slashes. */
+/** `/apis//` → `/apis`. It uses a loop, because the regex `/\/+$/` takes quadratic time on paths like `////…x`. */
 export function withoutTrailingSlashes(path: string): string {
   let end = path.length;
   while (path[end - 1] === '/') end--;

@@ -23,7 +23,7 @@ export interface UpgradeRequest {
   /** the timeout for connecting and receiving the response */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** resolves names; default: the system */
+  /** resolves host names; default: the system's resolver */
   readonly lookup?: LookupFunction;
   /** makes the connection; default: a direct one to the server */
   readonly agent?: Agent;
@@ -33,7 +33,7 @@ export interface Upgraded {
   readonly kind: 'upgraded';
   readonly answer: IncomingMessage;
   readonly socket: Duplex;
-  /** the first bytes after the response */
+  /** the bytes of the new protocol that arrived together with the 101 response */
   readonly head: Buffer;
 }
 
@@ -65,7 +65,7 @@ export function dialUpgrade(options: UpgradeRequest): Promise<Upgraded | NotUpgr
     call.once('upgrade', (answer, socket, head) => {
       forget();
       answered();
-      socket.on('error', () => socket.destroy()); // until the caller can add its own listener
+      socket.on('error', () => socket.destroy()); // handles errors until the caller adds its own listener
       resolve({ kind: 'upgraded', answer, socket, head });
     });
     call.once('response', (body) => {

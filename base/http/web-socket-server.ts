@@ -17,8 +17,8 @@ const options = {
 };
 const server = new WebSocketServer(options);
 /**
- * The chosen subprotocols. We choose them before `ws` does, because it refuses names with a slash, and kubectl's
- * protocol for port-forward has one.
+ * The subprotocol chosen for each request. We negotiate it ourselves, because `ws` refuses names with a slash, and the
+ * name of kubectl's port-forward protocol has one.
  */
 const chosenProtocols = new WeakMap<IncomingMessage, string>();
 server.on('headers', (headers, request) => {

@@ -25,7 +25,7 @@ export class Histogram {
   }
 }
 
-/** Takes milliseconds. Its bounds and its sum are seconds, as Prometheus expects. */
+/** A histogram of durations. `observe` takes milliseconds; bounds and sum are in seconds, as Prometheus expects. */
 export class DurationHistogram extends Histogram {
   constructor(bounds = durationBounds) {
     super(bounds);

@@ -31,8 +31,8 @@ export const proxyUrlOf = (text: string): string =>
 
 /**
  * Returns the URL of the proxy for `target`, or undefined for a direct connection. It reads `HTTPS_PROXY`, `HTTP_PROXY`
- * and `NO_PROXY` or their lower-case forms, as Go does. Loopback addresses never use a proxy. Throws if the variable is
- * not a valid proxy URL.
+ * and `NO_PROXY` or their lower-case forms, as Go does. Loopback addresses never use a proxy. Throws if `HTTPS_PROXY`
+ * or `HTTP_PROXY` is needed and is not a valid proxy URL.
  */
 export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
   const nameOf = (upper: string): string => (environment[upper] ? upper : upper.toLowerCase());

@@ -54,14 +54,14 @@ void t.test('IpBlock.offsetOf accepts only addresses of its own block and family
   t.equal(block('10.96.0.0/16').offsetOf('fd00::1'), undefined);
   t.equal(block('::/0').offsetOf('10.96.0.1'), undefined);
   t.equal(block('fd00::/64').offsetOf('nonsense'), undefined);
-  t.equal(block('fd00::/64').offsetOf('FD00:0::5'), 5n, 'in another spelling');
+  t.equal(block('fd00::/64').offsetOf('FD00:0::5'), 5n, 'a non-canonical address is accepted');
   t.end();
 });
 
 void t.test('IpBlock.overlaps compares blocks of the same family', (t) => {
   t.ok(block('10.0.0.0/8').overlaps(block('10.96.0.0/16')));
   t.ok(block('10.96.0.0/16').overlaps(block('10.0.0.0/8')));
-  t.notOk(block('10.96.0.0/16').overlaps(block('10.97.0.0/16')), 'neighbours');
+  t.notOk(block('10.96.0.0/16').overlaps(block('10.97.0.0/16')), 'adjacent blocks');
   t.ok(block('fd00::/48').overlaps(block('fd00:0:0:5::/64')));
   t.notOk(block('0.0.0.0/0').overlaps(block('::/0')));
   t.end();

@@ -1,9 +1,9 @@
 import type { Socket } from 'node:net';
 
 /**
- * Passes bytes between two sockets that allow half-open connections, at the pace of the slower one.
- * It also forwards half-closes and resets, so that clients notice a dead server at once.
- * Either socket may already be closed, since one can close while the other is still connecting.
+ * Pipes two sockets into each other, with backpressure. Both must have `allowHalfOpen` set. It also forwards
+ * half-closes and resets, so that clients notice a dead server at once. Either socket may already be closed, since one
+ * can close while the other is still connecting.
  */
 export function joinSockets(a: Socket, b: Socket): void {
   for (const [from, to] of [

@@ -37,7 +37,7 @@ export function connectUnix(path: string, options: Omit<IpcNetConnectOpts, 'path
 }
 
 /**
- * Makes `server` listen at `path`, which only this user can access. A socket that a killed process left there is
+ * Makes `server` listen on a socket at `path` with mode 0600. A socket that a killed process left there is
  * replaced atomically, so the path is never missing. Resolves with a function that removes the socket.
  */
 export async function listenUnix(server: Server, path: string): Promise<() => void> {

@@ -30,9 +30,9 @@ export function cgroupMountsIn(text: string): CgroupMounts {
 export const agentsCgroup = 'kuorum-agents';
 
 /**
- * A shell script that enters `agentsCgroup` below its current cgroup, enables the controllers for its siblings, and
- * execs its arguments. Run it as `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT sh COMMAND…`. The
- * script must not use `$$` or `${NAME}`, which systemd replaces since version 258.
+ * A shell script that moves itself into the child cgroup `agentsCgroup`, enables the cgroup controllers for that child
+ * and its siblings, and execs its arguments. Run it as `systemd-run --user --scope --property=Delegate=yes sh -c SCRIPT
+ * sh COMMAND…`. The script must not use `$$` or `${NAME}`, which systemd replaces since version 258.
  */
 export const enterAgentsCgroup = `
 own=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)
@@ -58,8 +58,8 @@ async function delegatedIn(folder: string): Promise<string[]> {
 }
 
 /**
- * True for a cgroup with processes, such as a container's root cgroup. Its child cgroups cannot have limits. False for
- * the machine's root cgroup, which is exempt from that rule and has no `cgroup.type`.
+ * True for a cgroup with processes, such as a container's root cgroup. The children of such a cgroup cannot have
+ * limits. False for the machine's root cgroup, which is exempt from that rule and has no `cgroup.type`.
  */
 const isOccupied = (folder: string): Promise<boolean> =>
   Promise.all(['cgroup.type', 'cgroup.procs'].map((file) => readFile(join(folder, file), 'utf8'))).then(
@@ -104,6 +104,6 @@ export async function enterDelegatedCgroup(root = '/sys/fs/cgroup', ownFile = '/
     await mkdir(join(own, agentsCgroup), { recursive: true });
     await writeFile(join(own, agentsCgroup, 'cgroup.procs'), String(process.pid));
   } catch {
-    // cgroups v1, or a cgroup that is not delegated. If containers get no limits as a result, the nodes report that
+    // this fails with cgroups v1, or if the cgroup is not delegated. The nodes report it if containers get no limits
   }
 }

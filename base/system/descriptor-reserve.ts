@@ -1,7 +1,7 @@
 /**
- * Keeps clients from using up a process's file descriptors, which its store and its own connections need, too. The
- * system always gives out the lowest free number. So if a process refuses clients once the lowest free descriptor
- * reaches a threshold, all higher descriptors stay free for other uses.
+ * Keeps clients from using up the file descriptors that a process needs for its store and its outgoing connections. The
+ * kernel always allocates the lowest free descriptor. The process refuses new clients once that number reaches a
+ * threshold, so all higher descriptors stay free for other uses.
  */
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import type { Server, Socket } from 'node:net';

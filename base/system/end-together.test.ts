@@ -21,7 +21,7 @@ async function childrenAfter(end: string): Promise<number[]> {
 }
 
 void t.test(
-  'killDescendantsOnExit() kills the descendants of a process that got SIGKILL, unless it released them',
+  'killDescendantsOnExit() kills the descendants of a process that got SIGKILL, unless it called release()',
   async (t) => {
     const released = await childrenAfter('guard.release()');
     t.teardown(() => released.forEach((pid) => process.kill(pid, 'SIGKILL')));

@@ -31,20 +31,20 @@ export interface Guard {
 }
 
 /**
- * When this process ends, even by SIGKILL, kills the children that it started after this call, and their descendants.
+ * Makes sure that children started after this call, and their descendants, die with this process, even on SIGKILL.
  * If this process still runs `cleanUpMs` after a signal, it exits with `exitCode`. The caller must handle the signals,
  * and should exit sooner.
  */
 export function killDescendantsOnExit(exitCode: number): Guard {
   const variable = `KUORUM_RUN_${randomBytes(8).toString('hex')}`;
   const guard = spawn('/bin/sh', ['-c', guardScript, 'kuorum-guard', variable], {
-    detached: true, // Ctrl-C and a kill of the process group must not reach it
+    detached: true, // Ctrl-C or a signal to our process group must not kill the guard
     stdio: ['pipe', 'ignore', 'ignore'],
     cwd: '/',
     env: { ...process.env, PATH: `${process.env['PATH']}:/usr/bin:/bin` },
   });
   guard.unref();
-  guard.stdin.on('error', () => {}); // the guard was killed
+  guard.stdin.on('error', () => {}); // a write fails if the guard was killed; ignore that
   process.env[variable] = '1';
   const giveUp = (): never => {
     process.stderr.write(`kuorum: the clean-up is still running ${cleanUpMs / 1000} s after the signal; giving up\n`);

@@ -7,7 +7,7 @@ export interface Finding {
   /** `fault` means that the cluster, or a part of it, cannot start or work */
   readonly state: 'ok' | 'warning' | 'fault';
   readonly text: string;
-  /** the command or step that fixes the problem. The field's name is part of the output of `doctor -o json` */
+  /** the command or step that fixes the problem. Do not rename this field, because `doctor -o json` prints it */
   readonly mend?: string;
 }
 

@@ -1,8 +1,8 @@
 import { setFlagsFromString } from 'node:v8';
 
 /**
- * Lets V8 collect garbage when the heap has grown by 60 %. By default the heap may double. An API server with thousands
- * of objects then needs a third more memory, and is not measurably faster.
+ * Makes V8 collect garbage when the heap has grown by 60 %. V8's default lets the heap double, which costs an API
+ * server with thousands of objects a third more memory, with no measurable gain in speed.
  */
 export const growHeapSlowly = (): void => setFlagsFromString('--heap-growing-percent=60');
 

@@ -7,7 +7,7 @@ export const searchPath = (): string =>
 
 export const searchFolders = (): string[] => [...new Set(searchPath().split(':').filter(isAbsolute))];
 
-/** Returns the paths of all programs with this name, in the order of `searchPath`. Links to one file count once. */
+/** Returns the paths of all programs with this name, in `searchPath` order. Symlinks to the same file count once. */
 export function programPaths(name: string): string[] {
   const byFile = new Map<string, string>();
   for (const path of searchFolders().map((folder) => join(folder, name))) {

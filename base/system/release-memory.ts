@@ -10,8 +10,8 @@ const grownBytesMin = 32 * 1024 * 1024;
 /** A heap above this size is not collected, because the pause would delay heartbeats. */
 const heapBytesMax = 192 * 1024 * 1024;
 /**
- * The number of collections, one per idle minute, after the process has grown. Several are needed, because caches and
- * the store's history become garbage only after some minutes.
+ * How many garbage collections run after the memory has grown, one per idle minute. Several are needed, because caches
+ * and the store's history become garbage only after some minutes.
  */
 const collectionsAfterWork = 8;
 

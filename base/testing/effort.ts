@@ -1,4 +1,4 @@
-/** Measures how much work an algorithm does. */
+/** Lets tests check an algorithm's complexity by counting calls or measuring CPU time. */
 
 /** Returns how often `work` calls a method of `object`. */
 export function countCalls<K extends string>(

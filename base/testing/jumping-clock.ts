@@ -26,7 +26,7 @@ export function jumpingClock() {
   };
   return {
     clock,
-    /** Sets the wall clock forward or back, and returns by how much. */
+    /** Moves the wall clock forward or back by a random amount, and returns that amount in milliseconds. */
     jump(random: Random): number {
       const byMs = jumpsMs[random.below(jumpsMs.length)] ?? 0;
       setByMs += byMs;

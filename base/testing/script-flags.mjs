@@ -1,4 +1,4 @@
-// Plain JavaScript, because the scripts of tools/ run without tsx.
+// Plain JavaScript, because the scripts in tools/ run without tsx.
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 

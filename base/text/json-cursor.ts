@@ -1,6 +1,6 @@
 const wordRest = /[-+.0-9A-Za-z]*/y;
 
-/** Returns the index of the quote that closes the string at `start`. */
+/** Returns the index of the closing quote of the string that begins at `start`. */
 export function stringEnd(text: string, start: number): number {
   for (let end = text.indexOf('"', start + 1); ; end = text.indexOf('"', end + 1)) {
     let slashes = 0;

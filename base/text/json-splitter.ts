@@ -21,7 +21,7 @@ const depthMax = 10_000;
 /** Checks the next character and returns the state after it. Throws if the character is not allowed. */
 type State = (splitter: Scan, c: number) => State;
 
-/** where a value appears: as a key, in an object, or in an array */
+/** what the scan is reading: an object's key, an object's value, or an array's element */
 const inKey = 0;
 const inObject = 1;
 const inArray = 2;
@@ -205,7 +205,7 @@ export class JsonSplitter {
     this.#keep(bytes.subarray(from));
   }
 
-  /** Call it at the end of the input. Returns the last value if that is a number. Throws if a value is incomplete. */
+  /** Ends the input. Returns a trailing number, whose end `push` could not see. Throws if a value is incomplete. */
   end(): string | undefined {
     if (this.#state === beginValue && this.#scan.stack.length === 0) return undefined;
     if (this.#scan.stack.length > 0 || !inNumber.has(this.#state)) throw new JsonSyntaxError('unexpected EOF');

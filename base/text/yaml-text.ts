@@ -5,7 +5,7 @@ function encodingOf(bytes: Uint8Array): string {
   return 'utf-8';
 }
 
-/** Replaces CR LF and CR by LF. All of them end a line in YAML (1.2, section 5.4), but the parser ignores a lone CR. */
+/** Replaces CR LF and CR by LF. All three end a line in YAML 1.2 (section 5.4), but the parser misses a lone CR. */
 export const withLineFeeds = (text: string): string => (text.includes('\r') ? text.replace(/\r\n?/g, '\n') : text);
 
 /** Decodes a YAML file or body, removes the byte order mark, and makes LF the only line end. */

@@ -27,7 +27,7 @@ void t.test('tasks with different periods share the process’s wake-ups', async
   t.equal(runs.length, count, 'stopped tasks no longer run');
 });
 
-void t.test('the runs of a periodic task are aligned to shared instants, no matter when it was added', (t) => {
+void t.test('a periodic task runs on a time grid that all tasks share, no matter when it was added', (t) => {
   let nowMs = 0;
   const cases = [
     { askedAtMs: 0, periodMs: 1000, firstAtMs: 1000 },

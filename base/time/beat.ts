@@ -1,8 +1,8 @@
-/** The length of a beat, the unit of all periods. */
+/** The length of one beat. The period of every task is a whole number of beats. */
 const beatMs = 100;
-/** A task starts at a multiple of the largest step (in beats) that divides its period, so that tasks run together. */
+/** Alignments, in beats. A task aligns to the largest one that divides its period, so that tasks run together. */
 const steps = [100, 50, 10, 5, 1];
-/** Node.js counts a timer from the start of the current event loop iteration, so it may fire this much too early. */
+/** Node.js counts a timer from the start of the current event loop iteration, so a timer may fire this much early. */
 const earlyMs = 15;
 
 /**

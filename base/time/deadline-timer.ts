@@ -1,13 +1,13 @@
 import type { Clock } from '../clock.ts';
 
-/** the shortest time between two checks, even if the deadlines are closer together */
+/** the minimum time between two calls of `expire`, even if the deadlines are closer together */
 const pauseMs = 100;
 /** The longest timer delay. Node.js allows at most 24 days, and waking early for an extra check is harmless. */
 const restMsMax = 24 * 60 * 60 * 1000;
 
 /**
- * One timer for many deadlines.
- * It waits for the nearest one. Without a deadline no timer is set, so it never wakes an idle process.
+ * One timer for many deadlines: it is set to the earliest deadline. While there is none, no timer is set, so an idle
+ * process is never woken.
  */
 export class DeadlineTimer {
   readonly #clock: Clock;

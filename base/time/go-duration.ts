@@ -34,7 +34,7 @@ export function goDurationText(ms: number): string {
 }
 
 /**
- * Returns the milliseconds of a duration in Kuorum's own flags and keys; undefined if the text is invalid.
+ * Returns the milliseconds of a duration in Kuorum's own flags and config files; undefined if the text is invalid.
  * It accepts Go's durations, optionally preceded by days (`1d12h`), and ignores spaces and letter case.
  */
 export function ownDurationMs(text: string): number | undefined {

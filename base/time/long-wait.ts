@@ -24,7 +24,7 @@ export class LongWaits {
     this.#clock = clock;
   }
 
-  /** Resolves like `work`. If that takes a long time, reports once that the command waits for `what`. */
+  /** Awaits `work` and returns its result. If that takes long, reports once that the command waits for `what`. */
   async during<T>(what: string | (() => string), work: Promise<T>, isOuter = false): Promise<T> {
     if (this.tell === undefined) return work;
     const wait = { what: typeof what === 'string' ? () => what : what, isOuter, isTold: false };

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { OnePerTurn, SharedTurns, Slices } from './slices.ts';
 
-void t.test('work in slices yields to the event loop after each slice', async (t) => {
+void t.test('Slices yields to the event loop after each time slice', async (t) => {
   let nowMs = 0;
   let turns = 0;
   const slices = new Slices({

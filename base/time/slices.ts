@@ -32,7 +32,7 @@ export class Slices {
 
 /**
  * Starts one piece of work per turn of the event loop. Otherwise, many writes that arrive together would all run before
- * any other client gets a response. That delay is longest before V8 has optimized the code.
+ * any other client gets a response. That delay is worst while V8 has not optimized the code yet.
  */
 export class OnePerTurn {
   readonly #clock: Pick<Clock, 'soon'>;
@@ -51,8 +51,8 @@ export class OnePerTurn {
 const heavyWork = new OnePerTurn();
 
 /**
- * Resolves in a turn of the event loop that other heavy work does not share. Await it before each piece of work on a
- * large object, such as parsing 1 MB of JSON: together, several pieces would delay heartbeats and responses.
+ * Resolves for only one caller per turn of the event loop. Await it before each piece of work on a large object, such
+ * as parsing 1 MB of JSON. Several such pieces in one turn would delay heartbeats and responses.
  */
 export const waitForExclusiveTurn = (): Promise<void> => heavyWork.next();
 

@@ -48,12 +48,12 @@ void t.test('StoredTimes remembers only the timestamps of each owner’s last re
 void t.test('the system clock notifies its listeners when the machine’s clock is set', async (t) => {
   t.teardown(() => shiftWallClock(0));
   const told = new Promise<number>((resolve) => t.teardown(systemClock.onAdvance?.(resolve) ?? (() => {})));
-  t.teardown(systemClock.after(60_000, () => {})); // the clock's own timer does not keep the process alive
+  t.teardown(systemClock.after(60_000, () => {})); // keeps the process alive until the jump is noticed
   shiftWallClock(3_600_000);
   t.equal(await told, 0);
 });
 
-void t.test('time that a test skips does not count as a clock jump', async (t) => {
+void t.test('advanceWallClock counts as elapsed time, not as a clock jump', async (t) => {
   const times = new StoredTimes(systemClock);
   const storedMs = times.of('a')('a', systemClock.nowMs() - 1000);
   const beforeMs = elapsedMs(systemClock);

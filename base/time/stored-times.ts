@@ -16,7 +16,7 @@ interface Sighting {
 }
 
 /**
- * Keeps the age of a stored timestamp correct when the wall clock is set. When we first see a timestamp, we take its
+ * Keeps the age of a stored timestamp correct when the wall clock jumps. When we first see a timestamp, we take its
  * age from the wall clock; a timestamp in the future counts as now. If the clock jumps after that, the corrected
  * timestamp moves by the same amount:
  *
@@ -33,8 +33,8 @@ export class StoredTimes {
   }
 
   /**
-   * Returns the function that corrects times during one reconcile of `owner`. Once it is called, only the timestamps
-   * passed to it are remembered for the owner's next reconcile.
+   * Returns the function that corrects times during one reconcile of `owner`. Its first call resets what we remember
+   * for the owner: the next reconcile knows only the timestamps that were passed to this function.
    */
   of(owner: string): CorrectTime {
     const before = this.#owners.get(owner);

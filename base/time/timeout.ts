@@ -9,9 +9,9 @@ const stallMs = 100;
 
 /**
  * Runs `action` after `timeoutMs`, not counting the time in which this process was stalled. Returns a function that
- * cancels it. A stall also delays our side of a connect, handshake or request, so it must not count against the peer.
- * The timeout is split into five intervals, and a stalled interval is repeated. There are at most five repeats, so the
- * timeout still fires in a process that always lags.
+ * cancels it. A stall delays our own side of a connect, handshake or request, so it does not show that the peer is
+ * slow. The timeout is split into five intervals, and a stalled interval is repeated. There are at most five repeats,
+ * so the timeout still fires in a process that always lags.
  */
 export function startTimeout(timeoutMs: number, action: () => void, clock: Timers = systemClock): () => void {
   const stepMs = timeoutMs / steps;
@@ -46,7 +46,7 @@ interface Exchange {
   once(event: 'close', listener: () => void): unknown;
 }
 
-/** Destroys a socket or request that is still open after `timeoutMs`. Returns a function that lifts the limit. */
+/** Destroys a socket or request that is still open after `timeoutMs`. Returns a function that cancels the timeout. */
 export function limitTime(
   exchange: Exchange,
   timeoutMs: number,

@@ -1,6 +1,6 @@
 /**
- * For fault injection: sets the wall clock of this process `shiftMs` ahead of the machine's, for all code in
- * it. Timers and the monotonic clock do not change, as when an administrator sets the time.
+ * For fault injection: replaces the global `Date`, so that this process's wall clock is `shiftMs` ahead of the
+ * machine's. Timers and the monotonic clock do not change, as when an administrator sets the time.
  */
 const RealDate = Date;
 

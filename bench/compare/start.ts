@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- [NAME] [FLAGS]` runs a benchmark, by default that of the store.
- * Each benchmark lists its flags at the top of its file. Those that `npm run figures` runs also take `--out FILE`,
- * which saves the results of every round.
+ * Each benchmark lists its flags at the top of its file. The benchmarks used by `npm run figures` also take `--out
+ * FILE`, which saves the results of every round.
  */
 import { refuseUsage } from '../../base/testing/script-flags.mjs';
 import { measurements } from './figures/measurements.ts';

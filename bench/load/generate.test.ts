@@ -100,7 +100,7 @@ void t.test(
   },
 );
 
-void t.test('a cold workload makes all of its callsMax calls, however short the duration is', async (t) => {
+void t.test('a cold-start workload makes all of its callsMax calls, however short the duration', async (t) => {
   const [outcome] = await measure({ ...calling, isCold: true, callsMax: 20 }, [server(2)], {
     durationMs: 1,
     rounds: 1,

@@ -19,7 +19,7 @@ export type Call = (done: Done) => void;
 export type Pace = { readonly inFlight: number } | { readonly perSecond: number };
 
 export interface Limits {
-  /** no call starts after this time */
+  /** for how long new calls are started */
   readonly durationMs: number;
   readonly callsMax?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -47,8 +47,8 @@ const tickMsMin = 0.25;
 const drainMsMax = 1000;
 
 /**
- * Node.js timers fire up to a millisecond late, which would double the latency of a get.
- * A thread can sleep more precisely.
+ * Node.js timers fire up to a millisecond late, which would double the measured latency of a read. So a worker thread
+ * keeps time with `Atomics.wait`, which is more precise.
  */
 const tickerProgram = `
 const { parentPort, workerData: periodMs } = require('node:worker_threads');
@@ -137,7 +137,7 @@ export async function generate(call: Call, pace: Pace, limits: Limits): Promise<
     const seconds = ((await finished) - beginMs) / 1000;
     return { calls, seconds, latencies, busyShare: performance.eventLoopUtilization(busyBefore).utilization };
   } catch (error) {
-    // a write that is still under way could arrive after the caller's clean-up
+    // wait for the calls in flight, or a write could reach the server after the caller has cleaned up
     await untilDrained(() => started - ended);
     throw error;
   } finally {

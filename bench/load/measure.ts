@@ -17,8 +17,7 @@ export interface Workload<Subject> {
   /** the maximum number of calls in one phase, for calls that add objects or revisions */
   readonly callsMax?: number;
   /**
-   * true if it measures the first `callsMax` calls after a start, without a warm-up.
-   * It makes all of them, however long they take
+   * true to measure the first `callsMax` calls after the subject starts, without a warm-up or a time limit
    */
   readonly isCold?: true;
   /** the number of watch events that one call causes. If it is set, rates and CPU times are per event */
@@ -40,7 +39,7 @@ export interface Measurable {
   checkRoom?(): Promise<void>;
 }
 
-/** The figures of one round. */
+/** The results of one round. */
 export interface Measured {
   readonly perSecond: number;
   /** the fixed rate at which the latency was measured. Absent for `isCold` workloads, which run at full speed */
@@ -49,10 +48,10 @@ export interface Measured {
   readonly p99Ms?: number;
   /** the number of calls from which p50 and p99 were computed */
   readonly latencyCalls?: number;
-  /** CPU time for a call, of all servers together */
+  /** CPU time per call, summed over all servers */
   readonly cpuUs?: number | undefined;
   readonly leaderCpuUs?: number | undefined;
-  /** CPU time for a call, of the leader's busiest thread alone */
+  /** CPU time per call in the leader's busiest thread */
   readonly leaderThreadCpuUs?: number | undefined;
   readonly generatorCpuUs: number;
   /** true if the load generator was the bottleneck, so the server may be faster than `perSecond` */

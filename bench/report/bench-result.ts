@@ -6,14 +6,14 @@ import type { Repeated } from './rounds.ts';
 /** One of the stores or clusters that a run measures and compares. */
 export interface Side {
   readonly api: 'etcd' | 'kubernetes';
-  /** `kuorum`, `etcd`, or the addresses of a cluster that somebody else runs */
+  /** `kuorum`, `etcd`, or the addresses of an external cluster (one that the benchmark did not start) */
   readonly target: string;
-  /** absent for a cluster that somebody else runs */
+  /** absent for an external cluster */
   readonly replicas?: number;
   readonly hasTls?: boolean;
 }
 
-/** One workload on one side: its figures, or why there are none. */
+/** The results of one workload on one `Side`, or the error that prevented them. */
 export interface Measurement extends Side, Partial<Repeated> {
   readonly workload: string;
   readonly inFlight: number;
@@ -27,14 +27,14 @@ export interface BenchResult {
   readonly version: string;
   readonly startedAt: string;
   readonly machine: string;
-  /** the length of each phase */
+  /** the duration of each throughput or latency phase */
   readonly durationMs: number;
   readonly measurements: readonly Measurement[];
   readonly failovers: readonly (Side & Failover)[];
   readonly notes: readonly string[];
-  /** the notes that cast doubt on the figures, or require action */
+  /** the notes that cast doubt on the results, or require action */
   readonly warnings: readonly string[];
-  /** the keys and objects that could not be removed from somebody else's store or cluster */
+  /** the keys and objects that could not be removed from an external store or cluster */
   readonly leftovers: readonly string[];
 }
 
@@ -49,7 +49,7 @@ export const sideName = ({ target, replicas }: Side): string =>
 export const workloadName = ({ workload, inFlight }: Pick<Measurement, 'workload' | 'inFlight'>): string =>
   `${workload}, ${inFlight.toLocaleString('en')} in flight`;
 
-/** Formats a figure with three significant digits. Figures from 100 on are rounded to whole numbers. */
+/** Formats a number with three significant digits, or as a whole number if it is 100 or more. */
 export const numberText = (value: number | undefined): string =>
   value === undefined
     ? '-'

@@ -85,7 +85,7 @@ function failoverChart(failover: BenchResult['failovers'][number]): string {
   ]);
 }
 
-/** Returns a self-contained page with charts and all figures. */
+/** Returns a self-contained HTML page with charts, and tables of all results. */
 export function htmlReport(result: BenchResult): string {
   const body = [
     '<h1>kuorum bench</h1>',

@@ -46,7 +46,7 @@ void t.test('the text report shows figures, ratios, the failover dip, and what t
   t.strictSame(lines.slice(0, 4), [
     '! Failed: gets, 128 in flight (kuorum, 3 replicas): <b>refused</b>',
     '! The machine is busy.',
-    '! ≥ marks a rate that the load generator limited: it was busy all the time. The servers may be faster.',
+    '! ≥ marks a rate limited by the load generator, which was busy all the time. The servers may be faster.',
     '',
   ]);
   t.end();
@@ -71,7 +71,7 @@ void t.test('noise alone rarely produces a winner, and a large difference always
   t.equal(
     isTie(roundsOf([10, 10, 10], true), roundsOf([20, 20, 20]), 'perSecond'),
     true,
-    'a tie if the load generator limited the lower rate',
+    'a tie if the load generator was the bottleneck of the slower side',
   );
   t.end();
 });

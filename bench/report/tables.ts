@@ -7,7 +7,7 @@ import type { Figure } from './rounds.ts';
 
 export interface Table {
   readonly title: string;
-  /** the first column has names, the others figures */
+  /** the column headings. The first column holds names, and the others hold numbers */
   readonly head: readonly string[];
   readonly rows: readonly (readonly string[])[];
 }
@@ -72,7 +72,7 @@ function comparisonTable(title: string, measurements: readonly Measurement[], fi
 }
 
 /**
- * Keeps the measurements at a fixed rate. Latencies at full speed cannot be compared, because each
+ * Returns the measurements that were taken at a fixed rate. Latencies at full speed cannot be compared, because each
  * side runs at a different rate.
  */
 export const atFixedRate = (all: readonly Measurement[]): Measurement[] =>
@@ -95,7 +95,7 @@ export function failoverText(failover: BenchResult['failovers'][number]): string
 export const failoverTitle = (failover: BenchResult['failovers'][number]): string =>
   `The leader is killed during ${numberText(failover.perSecond)} puts/s: ${sideName(failover)}`;
 
-/** Returns the sentences above the tables. */
+/** Returns the warnings to print above the tables. */
 export function warningsOf({ measurements, failovers, warnings }: BenchResult): string[] {
   const isLimited = measurements.some(({ isGeneratorLimit }) => isGeneratorLimit === true);
   const few = new Set(measurements.filter(({ latencyCalls = 100 }) => latencyCalls < 100).map(workloadName));
@@ -110,13 +110,13 @@ export function warningsOf({ measurements, failovers, warnings }: BenchResult): 
     ),
     ...warnings,
     ...(isLimited
-      ? ['≥ marks a rate that the load generator limited: it was busy all the time. The servers may be faster.']
+      ? ['≥ marks a rate limited by the load generator, which was busy all the time. The servers may be faster.']
       : []),
-    ...(few.size > 0 ? [`Fewer than 100 calls, so p99 is the slowest call: ${[...few].join('; ')}.`] : []),
+    ...(few.size > 0 ? [`Workloads with under 100 calls, whose p99 is the maximum: ${[...few].join('; ')}.`] : []),
   ];
 }
 
-/** Returns the sentences below the tables. */
+/** Returns the notes to print below the tables. */
 export const notesOf = ({ measurements, notes, warnings }: BenchResult): string[] => [
   'Figures are medians of the rounds; ± is half the range from the lowest to the highest. Two figures tie if they differ by no more than the sum of their ranges.',
   'CPU is the CPU time per call, summed over all servers. p50 and p99 are measured from the scheduled start of each call, at the rate in the last column (max: full speed).',

@@ -13,10 +13,10 @@ import type { BenchRun } from './bench-run.ts';
 
 /** An upper bound for the size of one revision of our keys in etcd's database file. */
 const writeBytes = 512;
-/** An upper bound for the writes outside the measured phases: about 3,000 prepared keys, and their deletion. */
+/** An upper bound for the writes outside the measured phases: creating about 3,000 keys, and deleting them. */
 const fixedWrites = 5000;
 const phaseWritesMin = 200;
-/** Revisions stay until a compaction, so the run writes no more than this, however large the quota is. */
+/** The most that a run writes, however large the quota is, because its revisions take space until a compaction. */
 const writtenBytesMax = 512 * 2 ** 20;
 const deletionsMax = 5;
 
@@ -35,7 +35,7 @@ async function call<Response>(target: StoreTarget, method: string, message: obje
 
 /** Rejects if the member has an alarm, or does not report its size and quota. */
 async function spaceOf(target: StoreTarget, url: string): Promise<Space> {
-  // some versions of etcd answer this only for root, and only newer ones report their quota
+  // some etcd versions allow Status only for the root user, and old ones omit the quota; /metrics is the fallback
   const status = await call<StatusResponse>({ ...target, urls: [url] }, 'Maintenance/Status', {}).catch(
     () => undefined,
   );
@@ -51,9 +51,8 @@ async function spaceOf(target: StoreTarget, url: string): Promise<Space> {
 }
 
 /**
- * Returns how many writes fit in each of `phases` phases, so that all writes together take at most half of the free
- * space.
- * Throws if too few fit.
+ * Returns the maximum number of writes per phase, chosen so that the whole run takes at most half of the free space.
+ * Throws if that number is below `phaseWritesMin`.
  */
 export function writesPerPhase({ usedBytes, quotaBytes }: Space, phases: number): number {
   const bytes = Math.min(writtenBytesMax, (quotaBytes - usedBytes) / 2);
@@ -123,7 +122,7 @@ export async function prepareForeignStore(
       const puts = run.measurements.find((one) => one.target === side.target);
       if (((puts?.perSecond ?? 0) * durationMs) / 1000 > writes)
         run.warn(
-          `To stay within the store's quota, a phase ended after ${numberText(writes)} writes, sooner than --duration.`,
+          `To stay within the store's quota, a phase ended after ${numberText(writes)} writes, before --duration had passed.`,
         );
     } finally {
       await deleteKeys(target).then(

@@ -79,7 +79,7 @@ void t.test('the first refusal ends the load, and the namespace is deleted', asy
   t.equal(requests.includes('DELETE namespaces'), true);
 });
 
-void t.test('after a 429 all connections wait for Retry-After, but a very long one fails the call', async (t) => {
+void t.test('after a 429 all connections wait for Retry-After, but a very long delay fails the call', async (t) => {
   const times: number[] = [];
   const { config } = await startApi(t, (request) => {
     if (request === 'GET closed') return [429, { message: 'later' }, { 'retry-after': '600' }];

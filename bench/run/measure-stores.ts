@@ -20,7 +20,7 @@ export interface OwnStores {
 
 const kill = { fault: 'kill', perSecond: 1000, afterMs: 1500, durationMs: 5000 } as const;
 
-/** Kills the leader of each store that has followers, under a put rate that the slowest of these stores sustains. */
+/** Kills the leader of each multi-member store under load. The put rate is one that the slowest store can sustain. */
 async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readonly StoreProcesses[]): Promise<void> {
   const chosen = sides.filter(({ replicas }) => replicas! > 1);
   const highest = chosen.map((side) => {
@@ -37,7 +37,7 @@ async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readon
   }
 }
 
-/** Starts Kuorum's store in each size, and etcd if requested, and measures the stores in turn. */
+/** For each replica count, starts Kuorum's store and, if requested, etcd. Measures the stores in turn. */
 export async function measureOwnStores(
   run: BenchRun,
   { sizes, hasTls, etcd, killsLeader = false }: OwnStores,

@@ -15,8 +15,8 @@ export interface TemporaryTargets<Started, Subject> {
 
 /**
  * Measures the workloads on all sides in turn. All sides stay up at once, so they get the same request rates under the
- * same conditions. Each round of a cold workload gets new processes, and the processes of the last round also serve the
- * warm workloads.
+ * same conditions. A cold workload measures the first calls after startup, so each of its rounds gets new processes.
+ * The other workloads reuse the last round's processes.
  */
 export async function measureTemporary<Started, Subject extends Measurable>(
   run: BenchRun,

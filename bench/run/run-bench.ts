@@ -26,7 +26,7 @@ export interface BenchOptions extends RunSettings {
   /** the path of an etcd binary; if set, etcd is measured too, alternating with Kuorum's store */
   readonly etcd?: string | undefined;
   readonly killsLeader: boolean;
-  /** a store and a cluster that somebody else runs */
+  /** an existing store and an existing cluster to measure; the benchmark does not start them */
   readonly store?: { readonly urls: readonly string[]; readonly access: StoreAccess } | undefined;
   readonly cluster?: ClientConfig | undefined;
   readonly image: string;
@@ -46,7 +46,7 @@ const notesOf = ({ clusterSizes, etcd }: BenchOptions): string[] =>
     clusterSizes.length > 0 && 'The pods of a temporary cluster are simulated: no process starts.',
   ].filter((note) => note !== false);
 
-/** Returns warnings about conditions, known before the run, that make its figures unreliable. */
+/** Checks before the run for conditions that would make its figures unreliable, and returns a warning for each. */
 function warningsOf({ storeSizes, clusterSizes, durationMs, rounds }: BenchOptions): string[] {
   const isInMemory = storeSizes.length + clusterSizes.length > 0 && statfsSync(tmpdir()).type === tmpfsMagic;
   const [load = 0] = loadavg();

@@ -14,7 +14,7 @@ import { componentsOf, layoutOf, parseClusterConfig } from '../../cluster/files.
 import type { Measurable, Usage } from '../load/measure.ts';
 import { cpuSeconds } from '../load/process-usage.ts';
 
-/** A Kubernetes cluster as the workloads see it. */
+/** The Kubernetes cluster that the benchmark's workloads run against. */
 export interface ApiTarget extends Measurable {
   readonly config: ClientConfig;
   /** the namespace of all objects that the workloads create */
@@ -63,8 +63,8 @@ export class ApiCaller {
   }
 
   /**
-   * Sends a GET, or a write with a body, and reads the whole response. If the server refuses it, rejects with the
-   * server's message.
+   * Sends a GET, or a write with a body, and reads the whole response. On an error status, rejects with the server's
+   * message.
    */
   async send(path: string, body?: string, write = creating): Promise<void> {
     const throttle = this.#throttle;
@@ -118,7 +118,7 @@ export async function withTemporaryCluster<T>(
     const layout = layoutOf(plan.wanted.config);
     cluster = new Cluster(layout);
     const starting = cluster.run(plan, { signal });
-    // stop waiting on an abort; the start then fails by itself, because its components are stopped
+    // if the signal aborts, do not wait for the start. It fails by itself once `finally` stops the components
     const faults = await Promise.race([starting, ...(signal ? [once(signal, 'abort').then(() => [])] : [])]);
     signal?.throwIfAborted();
     if (faults.length > 0) throw new UserError(faults.join('\n'));

@@ -13,7 +13,7 @@ import type { Loose } from '../../wire/proto/load.ts';
 /** A client's credentials. */
 export interface StoreAccess {
   readonly tls?: ClientPem | undefined;
-  /** true to accept any certificate of a server */
+  /** true to skip verifying the server's certificate */
   readonly trustsAnybody?: boolean | undefined;
   readonly user?: { readonly name: string; readonly password: string } | undefined;
 }
@@ -45,7 +45,7 @@ export class StoreClient {
   readonly url: string;
   readonly #user: StoreAccess['user'];
   readonly #tls: ClientTls;
-  /** the header block of each method */
+  /** the encoded HTTP/2 request headers, by gRPC method */
   readonly #blocks = new Map<string, Buffer>();
   readonly #connections = new Set<ClientConnection>();
   #metadata: Readonly<Record<string, string>> = {};
@@ -57,7 +57,7 @@ export class StoreClient {
     this.#tls = { ...pemTls(tls), trustsAnybody };
   }
 
-  /** Connects, and gets a token for the following calls if there is a user. */
+  /** Connects. If a user is configured, also logs in, and sends the token with all later calls. */
   async connect(timeoutMs = callTimeoutMs): Promise<this> {
     if (this.#user === undefined) await this.call('Maintenance/Status', {}, timeoutMs);
     else {

@@ -112,7 +112,7 @@ export class StoreProcesses {
     return this.spawn(process.execPath, [...own.flags, own.file, 'etcd', ...flags], logFile);
   }
 
-  /** Starts a process with the members' environment. The caller must end it. */
+  /** Starts a process with the same environment variables as the members. The caller must stop the process. */
   spawn(file: string, args: readonly string[], logFile: string): ChildProcess {
     // drop the user's ETCD_* variables, such as ETCD_DATA_DIR, because they are meant for another store
     const inherited = Object.entries(process.env).filter(([name]) => !/^ETCD_(?!GRPC_SERVER$)/.test(name));
@@ -133,7 +133,7 @@ export class StoreProcesses {
     member.process = this.#spawn(member.name, member.logFile);
   }
 
-  /** Sets a fault point in a Kuorum member. The members must have been started with GOFAIL_HTTP in `options.env`. */
+  /** Arms a failpoint in a Kuorum member. The members must have been started with GOFAIL_HTTP in `options.env`. */
   async arm({ name }: StoreMember, point: string, term: string): Promise<void> {
     const address = readFileSync(join(this.folder, name, 'fault-points.addr'), 'utf8').trim();
     const answer = await fetch(`http://${address}/${point}`, { method: 'PUT', body: term });

@@ -37,7 +37,7 @@ export async function connect({ urls, access }: StoreTarget, count: number): Pro
   }
 }
 
-/** Returns a target that sends its calls to the group's current leader. */
+/** Returns a target that sends all calls to the member that is the leader now. */
 export async function targetOf(group: StoreProcesses): Promise<StoreTarget> {
   const { clientUrl, process } = await group.healthy();
   const usage = (): Usage => ({

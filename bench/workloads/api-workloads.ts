@@ -72,7 +72,7 @@ const podOf = (name: string, image: string): Pod => ({
   },
 });
 
-/** Returns why a pod cannot start, if waiting will not help. */
+/** Returns why a pod cannot start, or undefined if it may still start. */
 function obstacleOf({ status }: Pod): string | undefined {
   const waiting = status?.containerStatuses?.[0]?.state?.waiting;
   if (/^Err|Error$|BackOff$|^Invalid/.test(waiting?.reason ?? '')) {
@@ -122,7 +122,7 @@ async function podStarts({ config, namespace, image }: ApiTarget): Promise<Sessi
   };
 }
 
-/** The maximum number of objects that the workloads without `isCold` create, if each runs `phases` phases. */
+/** The most objects that the workloads create if each runs `phases` phases. Cold-start workloads are not counted. */
 export const objectsMax = (phases: number): Record<'configmaps' | 'pods', number> => ({
   configmaps: phases * phaseCreatesMax + listed + 1,
   pods: phases * phasePodsMax,

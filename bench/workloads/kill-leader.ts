@@ -46,7 +46,7 @@ interface Schedule {
   readonly perSecond: number;
   /** the time from the start of the load to the fault */
   readonly afterMs: number;
-  /** the load lasts at least this long, and continues until a write succeeds */
+  /** the minimum duration of the load. If writes have not resumed by then, the load continues until they do */
   readonly durationMs: number;
   readonly signal?: AbortSignal | undefined;
 }

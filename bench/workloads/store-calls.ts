@@ -1,6 +1,6 @@
 /**
- * The calls of the store's workloads.
- * Each function prepares its keys, and returns a call that uses the connections round-robin.
+ * The requests of the store benchmarks. Each function prepares its keys, and returns a `Call` that sends one request at
+ * each invocation, using the connections round-robin.
  */
 import type { RangeResponse, TxnResponse, WatchResponse } from '../../wire/proto/etcd-types.ts';
 import type { Call, Done } from '../load/generate.ts';
@@ -69,7 +69,7 @@ export const ranges: StoreCalls = async (clients, prefix) => {
   return inTurn(clients, 'KV/Range', [{ ...keysBelow(`${prefix}range/`), limit: rangeKeys }]);
 };
 
-/** Updates as kube-apiserver does: put the key if it has the known revision, and otherwise read it. */
+/** Updates as kube-apiserver does: puts the key if its mod revision is the last one seen, and otherwise reads it. */
 export const transactions: StoreCalls = async (clients, prefix) => {
   const keys = keysOf(`${prefix}txn/`, keyCount);
   const revisions = await write(clients[0]!, keys);

@@ -69,7 +69,7 @@ export const furtherWorkloads: readonly StoreWorkload[] = [
  * start would be attributed to the first store.
  */
 export async function warmGenerator(): Promise<void> {
-  // with a small heap, garbage-collecting large responses would cost the generator more CPU time than the store uses
+  // with a small heap, large responses make the generator spend more CPU time on GC than the store uses in total
   growHeapFast();
   const server = createServer().on('stream', (stream) => {
     stream.on('error', () => {}).resume();

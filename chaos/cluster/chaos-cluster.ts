@@ -25,16 +25,16 @@ export interface ChaosClusterOptions {
   readonly runtime: string;
   /** true if pods should be evicted from an unreachable node within seconds instead of minutes */
   readonly movesPodsSoon: boolean;
-  /** true if each replica gets a disk whose power can be cut */
+  /** true if each replica gets a loop device as its disk, so that power cuts can be simulated */
   readonly hasLoopDisks: boolean;
-  /** another version of Kuorum, see `otherVersion`. Every second replica starts with that version */
+  /** another version of Kuorum, see `otherVersion`. Replicas 1, 3, 5, … start with that version */
   readonly mixWith?: string | undefined;
   readonly dataDir: string;
   readonly signal: AbortSignal;
   readonly progress: (line: string) => void;
 }
 
-/** Small, so that members often make, send and load snapshots, and lagging members find the log compacted. */
+/** Small, so that members often make snapshots, and lagging members often need one because the log is compacted. */
 export const snapshotCount = 100;
 const catchUpEntries = 50;
 /** The time until a silent node counts as unreachable. It is long enough for a kubelet to restart on a busy machine. */
@@ -238,8 +238,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Cleans up after a failed fault injection: restarts the replicas marked with `expectEnd`. The restart clears their
-   * fault points, which may be set even though the request to set them got no response.
+   * Cleans up after a failed fault injection: restarts the replicas marked with `expectEnd`. This clears their fault
+   * points, because a request to set one may have taken effect although it got no response.
    */
   async recover(names: readonly string[]): Promise<void> {
     for (const name of names.filter((each) => this.isExpectedDown(each))) {
@@ -289,7 +289,7 @@ export class ChaosCluster {
     return true;
   }
 
-  /** Returns the component's last log lines of this run. */
+  /** Returns the last lines that the component has logged since its latest start. */
   logTail(name: string, lines = 3): string {
     return this.#cluster.lastLines(name, lines).join('\n');
   }
@@ -325,7 +325,7 @@ export class ChaosCluster {
     return text;
   }
 
-  /** Ends all processes, and keeps the data. */
+  /** Stops all processes, and keeps the data. */
   async close(graceMs: number): Promise<void> {
     this.#closed = true;
     for (const name of componentsOf(this.layout)) this.expectEnd(name);

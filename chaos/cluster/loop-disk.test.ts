@@ -29,11 +29,11 @@ void t.test(
       writeFileSync(paths[2], 'text');
       await disk.cutPower();
       t.strictSame(paths.map(read), ['key', 'state', '']);
-      t.strictSame(pair.map(read), pems, 'the files of --auto-tls');
+      t.strictSame(pair.map(read), pems, 'the certificate and key of --auto-tls survive');
     } finally {
       await disk.close();
     }
     t.strictSame(readdirSync(folder), ['disk'], 'close() deletes the disk image');
-    t.equal(read(paths[0]), 'key', 'the files from the disk stay in the folder');
+    t.equal(read(paths[0]), 'key', 'close() leaves the files of the disk in the folder');
   },
 );

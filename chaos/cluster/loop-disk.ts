@@ -63,7 +63,7 @@ export class LoopDisk {
     });
   }
 
-  /** Unmounts and deletes the disk, and leaves its files in an ordinary folder at the same path. */
+  /** Replaces the mounted disk by an ordinary folder with the same files, and deletes the disk image. */
   close(): Promise<void> {
     return this.#inTurn(async () => {
       const copy = `${this.#dir}.copy`;

@@ -5,7 +5,7 @@ import { namespacesOf } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
 import type { InitProcess } from '../../node/namespaces/init-process.ts';
 
-/** The nftables table with the rules that cut a node off. */
+/** The nftables table whose rules cut a node off from the network. */
 const cutTable = 'kuorum-chaos';
 const kubeletPort = 10_250;
 const pollMs = 20;

@@ -7,16 +7,16 @@ import { ownProgram } from '../../cluster/process.ts';
 
 const run = promisify(execFile);
 /**
- * Appended to a build error, whose own advice is useless: it says to run `npm ci` in a deleted temporary folder.
+ * Appended to build errors. They advise running `npm ci` in the temporary build folder, which is gone by then.
  */
 const ownFolderAdvice =
   'If the commit needs other packages, check it out in another folder, run `npm ci` there, and pass that folder to --mix-with';
 
-/** Puts a commit of this checkout into `folder`. It uses this checkout's packages, so it needs no network. */
+/** Extracts a commit of this repository into `folder`, and links our node_modules there, so no network is needed. */
 async function unpackCommit(commit: string, folder: string): Promise<void> {
   const checkout = dirname(dirname(ownProgram().file));
   if (!existsSync(join(checkout, '.git')))
-    throw new Error('no such folder. A commit works only if Kuorum runs from a git checkout');
+    throw new Error('no such folder. To name a commit instead, run Kuorum from a git checkout');
   const archive = `${folder}.tar`;
   mkdirSync(folder, { recursive: true });
   try {
@@ -38,7 +38,7 @@ export async function otherVersion(version: string, buildDir: string): Promise<s
     if (folder === buildDir) await unpackCommit(version, folder);
     const command = ['kuorum.cjs', 'kuorum.mjs'].map((name) => join(folder, 'bin', name)).find(existsSync);
     if (command === undefined) throw new Error(`${folder} has no bin/kuorum.cjs`);
-    // run any command, because that makes a checkout build itself
+    // a checkout builds itself on its first run, so run a harmless command
     const env = { ...process.env, KUORUM_NO_BUILD: undefined };
     await run(process.execPath, [command, 'component', '--help'], { env }).catch((error: { stderr: string }) => {
       throw new Error(`${error.stderr.trim() || messageOf(error)}${folder === buildDir ? `\n${ownFolderAdvice}` : ''}`);

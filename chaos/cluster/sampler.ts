@@ -40,7 +40,7 @@ export class Sampler {
     await this.#ended;
   }
 
-  /** Drops the recorded spans except for the current state, for use when the run's clock is reset to zero. */
+  /** Keeps only each replica's current span, and moves it to time 0. Call it when the run's clock is reset to zero. */
   forgetPast(): void {
     for (const [name, spans] of this.spans) this.spans.set(name, [{ ...spans.at(-1)!, fromMs: 0, toMs: 0 }]);
   }

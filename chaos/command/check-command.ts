@@ -38,7 +38,7 @@ function obstacleOf(program: string): string | undefined {
   const line = firstLineOf(file);
   const interpreter = /^#!\s*(\S+)/.exec(line)?.[1];
   if (interpreter === undefined) return undefined;
-  if (line.endsWith('\r')) return 'has Windows line ends (CRLF), so its first line does not work. Save it with LF';
+  if (line.endsWith('\r')) return 'has Windows line ends (CRLF), which break its #! line. Save it with LF';
   return existsSync(interpreter) ? undefined : `needs the interpreter ${interpreter}, which does not exist`;
 }
 

@@ -13,7 +13,7 @@ export interface ProgramOptions {
   readonly env: NodeJS.ProcessEnv;
   readonly cwd?: string;
   readonly input: 'inherit' | 'ignore';
-  /** terminates the program and its descendants */
+  /** aborting this signal terminates the program and its descendants */
   readonly signal: AbortSignal;
   readonly onLine: (line: string) => void;
 }

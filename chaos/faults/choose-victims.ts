@@ -5,7 +5,7 @@ import { faultKindOf } from './fault-table.ts';
 export interface Facts {
   readonly replicas: readonly string[];
   readonly leader: string | undefined;
-  /** the replicas or nodes that run, or the running pods that the fault selects */
+  /** the possible targets: the running replicas, the running nodes, or the running pods that the fault selects */
   readonly running: readonly string[];
   /** the active faults */
   readonly lasting: readonly { readonly planned: PlannedFault; readonly victims: readonly string[] }[];

@@ -24,7 +24,7 @@ import { NotNowError, othersThan, victimOf } from './injector.ts';
 import type { Inject, Injected, InjectionContext } from './injector.ts';
 import { partition } from './network-faults.ts';
 
-/** The maximum time until a damaged member refuses to start. */
+/** How long to wait for a member to exit after it was started with a damaged file. */
 const refusalMs = 30_000;
 /** If a member still runs this long after its start, we conclude that it does not need the damaged file. */
 const acceptanceMs = 2000;
@@ -78,8 +78,8 @@ async function writePastSnapshots({ cluster, victims }: InjectionContext): Promi
 }
 
 /**
- * Stops a member while it has a snapshot file on disk. A member deletes that file after loading it. So this function
- * cuts the member off until it needs a snapshot, and kills it between receiving and loading the snapshot.
+ * Stops a member while it has a snapshot file on disk. That file exists only until the member has loaded it, so this
+ * partitions the member until it needs a snapshot, and kills it between receiving and loading the snapshot.
  */
 async function killBeforeSnapshotLoad(strike: InjectionContext, victim: string): Promise<void> {
   const { cluster } = strike;
@@ -120,13 +120,13 @@ interface Damage {
   /** describes the damage, such as `a bit of it is flipped` */
   readonly what: string;
   readonly undo: () => void;
-  /** true if the member needs the file for its start */
+  /** true if the member cannot start without the file */
   readonly isNeeded: boolean;
 }
 
 /**
- * Starts the member with the damaged file, and checks that it exits and names the file and offset. Then undoes the
- * damage and starts it again. Returns a description of the problem, if there is one.
+ * Starts the member with the damaged file, and checks that it exits and logs the file and offset. Then undoes the
+ * damage and restarts the member. If the check fails, returns a description of the problem.
  */
 async function healDamaged(
   { cluster }: InjectionContext,
@@ -217,11 +217,11 @@ export const tornSnapshot: Inject = (strike) =>
     const bytes = readFileSync(file);
     const kept = Math.floor(strike.planned.strength * bytes.length);
     truncateSync(file, kept);
-    // do not empty the file first, because the member may be reading it
+    // 'r+' overwrites without truncating first, because the member may be reading the file
     const undo = (): void => writeFileSync(file, bytes, { flag: 'r+' });
     return {
       detail: `${kept} of ${bytes.length} bytes of ${basename(file)} are left`,
-      heal: () => healDamaged(strike, victim, file, { what: 'it is cut short', undo, isNeeded: false }),
+      heal: () => healDamaged(strike, victim, file, { what: 'it is truncated', undo, isNeeded: false }),
     };
   });
 

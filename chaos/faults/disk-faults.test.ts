@@ -25,7 +25,7 @@ function clusterOf(hits: number, ends: boolean) {
 
 const cases: Readonly<Record<string, [hits: number, ends: boolean, problem: RegExp | undefined, done: string[]]>> = {
   'exits and gives the reason': [1, true, undefined, ['started']],
-  'wrote nothing meanwhile': [0, false, undefined, ['forgiven']],
+  'writes nothing during the fault': [0, false, undefined, ['forgiven']],
   'keeps running after the error': [2, false, /replica-1 kept running after ENOSPC at /, ['killed', 'started']],
 };
 

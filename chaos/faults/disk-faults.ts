@@ -2,7 +2,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { NotNowError, victimOf } from './injector.ts';
 import type { Inject, Injected, InjectionContext } from './injector.ts';
 
-/** How long to wait for a member to exit. It is longer than the eight seconds of a graceful shutdown. */
+/** How long to wait for a member to exit. A graceful shutdown can take eight seconds, so this must be longer. */
 const diskTimeoutMs = 12_000;
 
 /** Throws NotNowError if the member's process does not answer, because it has ended or has not started. */
@@ -21,7 +21,7 @@ export const arm = (
   terms: string | undefined,
 ): Promise<void> => orNotNow(cluster.faultPoint(victim, point, terms));
 
-/** Delays every sync of the log. The fault also ends if the process restarts. */
+/** Delays every fdatasync of the Raft log, until the fault is healed or the process restarts. */
 export const slowDisk: Inject = async (strike) => {
   const victim = victimOf(strike);
   const ms = 100 + Math.round(strike.planned.strength * 900);
@@ -58,7 +58,7 @@ const refusing =
           return `${victim} kept running after ${code} at ${point}, as if the write had succeeded`;
         }
         if (!ended) {
-          // the member wrote nothing, for example because it is cut off
+          // the fault never triggered: the member tried no write, for example because it is cut off from the others
           await arm(strike, victim, point, undefined).catch(() => {});
           if (!cluster.isRunning(victim)) cluster.start(victim);
           else cluster.forgiveEnd(victim);

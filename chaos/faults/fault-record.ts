@@ -10,7 +10,7 @@ export interface FaultRecord {
   readonly toMs: number;
   /** for a fault of a node: which pods have moved, and why others could not */
   readonly note?: string;
-  /** the cluster's wrong reaction, if any */
+  /** what the cluster did wrong in response to the fault, if anything */
   readonly problem?: string;
 }
 

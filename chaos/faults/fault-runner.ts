@@ -13,11 +13,11 @@ import type { FaultRecord } from './fault-record.ts';
 export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web'> {
   /** aborts the active faults and the rest of the plan */
   readonly signal: AbortSignal;
-  /** runs when the targets of a fault work again. The next fault waits for this callback, unless it may overlap */
+  /** called when a fault's targets have recovered. The next fault waits for it, unless the faults may overlap */
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
 }
 
-/** The time limit for each of the two waits before a fault: for the replicas to recover, and for a target. */
+/** The time limit for each of the two waits before a fault: for replicas to recover, and for an available target. */
 const recoveryMs = 20_000;
 const attemptsMax = 3;
 const againMs = 2000;
@@ -126,8 +126,8 @@ export class FaultRunner {
   }
 
   /**
-   * Injects a fault. If that is impossible right now and the scenario is not random, it retries, because such a run is
-   * incomplete unless each listed fault happens.
+   * Injects a fault. Retries if that is impossible right now and the scenario is not random, because a run of a fixed
+   * scenario is incomplete unless each listed fault happens.
    */
   async #attempt(planned: PlannedFault, victims: readonly string[], number = 1): Promise<void> {
     await this.#strike(planned, victims);

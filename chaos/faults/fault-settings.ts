@@ -24,7 +24,7 @@ export interface FaultSettings extends Placed {
   readonly isExtra: boolean;
 }
 
-/** The random choices for a fault, drawn from the seed. Only the leader and the pods are looked up at run time. */
+/** The random choices for a fault, drawn from the seed. Which replica leads and which pods exist is known later. */
 export interface FaultDraw {
   readonly number: number;
   readonly entry: FaultSettings;

@@ -10,7 +10,7 @@ import { cutPods, killPods, pausePods } from './pod-faults.ts';
 import { changeVersion, cutReplicaPower, jumpClock, kill, pause, replace, stop } from './process-faults.ts';
 
 /**
- * - `own-cluster`: chaos has started the cluster itself, with proxies between the replicas and with fault points, and
+ * - `own-cluster`: the chaos run started the cluster, with fault points and proxies between the replicas, and
  *   may damage its data
  * - `loop-disks`: the replicas' folders are on loop devices
  * - `other-version`: `--mix-with` provides a second version of Kuorum
@@ -26,13 +26,13 @@ export interface FaultKind {
   readonly durationMs: TimeRange;
   /** what the fault requires of the cluster; absent if it loses no data and works in any cluster */
   readonly needs?: readonly Need[];
-  /** the fewest replicas with which this fault is possible and differs from the other faults; by default 1 */
+  /** the minimum number of replicas; default 1. With fewer, this fault is impossible or the same as another one */
   readonly replicasMin?: number;
   /** the fault's label on the timeline, shown before the names of its targets; by default the fault's name */
   readonly verb?: string;
   /** true if the replica is only degraded, and so still counts toward the majority */
   readonly soft?: boolean;
-  /** true if it never overlaps with another fault. Faults that hit all replicas never overlap either */
+  /** true if this fault never runs at the same time as another. The default is true if it hits all replicas */
   readonly alone?: boolean;
 }
 

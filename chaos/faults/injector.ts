@@ -8,9 +8,9 @@ import type { FaultDraw } from './fault-settings.ts';
 export interface Injected {
   /** the details of the fault */
   readonly detail: string;
-  /** Called when the planned duration is over. The fault lasts until this resolves with a note for the report. */
+  /** Prolongs the fault beyond its planned duration, until the promise resolves. Returns a note for the report. */
   linger?(): Promise<string>;
-  /** Ends the fault. Returns a description of the problem, if there was one. */
+  /** Ends the fault. If something went wrong, returns a description of it. */
   heal(): Promise<string | undefined>;
 }
 
@@ -36,8 +36,8 @@ export class NotNowError extends Error {
 }
 
 /**
- * Handles a failed request at the start of a fault. Another fault may have taken the API down, so this postpones the
- * fault and is not a violation.
+ * Handles a failed request at the start of a fault. The failure is not a violation, because another fault may have
+ * taken the API down. The new fault is postponed.
  */
 export function postpone(error: unknown): never {
   throw new NotNowError(`a request to the API failed: ${messageOf(error)}`, { cause: error });

@@ -18,8 +18,8 @@ const activeFaults = new WeakMap<PeerNetwork, Set<LinkFault>>();
 const strongestFirst: readonly LinkMode[] = ['drop', 'reset', 'delay'];
 
 /**
- * Sets each link to the mode of its strongest active fault. A link can have several faults, because each of its two
- * replicas can have one.
+ * Sets each link to the mode of its strongest active fault. A link can have several faults at once, because the replica
+ * at each end can be the victim of one.
  */
 function updateLinks(network: PeerNetwork, links: readonly Link[], active: ReadonlySet<LinkFault>): void {
   const faults = [...active].sort((a, b) => strongestFirst.indexOf(a.mode) - strongestFirst.indexOf(b.mode));

@@ -56,7 +56,7 @@ type Change = (strike: InjectionContext, node: string) => Promise<unknown>;
 
 /**
  * Returns a fault that makes a node unreachable.
- * Unless the scenario sets a duration, the fault lasts until the node's pods run on another node.
+ * Unless the scenario sets a duration, the fault lasts until the node's pods have been replaced on other nodes.
  */
 const silencing =
   (detail: string, begin: Change, end: Change): Inject =>

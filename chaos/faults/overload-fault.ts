@@ -31,8 +31,8 @@ const put = (client: GrpcClient, timeoutMs: number): Promise<unknown> =>
   callEtcd(client, 'KV/Put', { key, value }, timeoutMs);
 
 /**
- * With `--auth`, permissions change all the time.
- * A write that is refused because of such a change has still gone through the Raft log, so it counts as answered.
+ * With `--auth`, the chaos run keeps changing permissions, which can make the store refuse a write. Such a write has
+ * still gone through the Raft log, so it counts as answered.
  */
 function ignoreAuthChange(error: unknown): void {
   if (!messageOf(error).includes('revision of auth store is old')) throw error;
@@ -58,7 +58,7 @@ async function recoveryProblem(cluster: ChaosCluster, name: string, beforeMs: nu
     if (ms <= Math.max(quickMs, slowdownMax * beforeMs)) return undefined;
     if (systemClock.monotonicMs() > deadline) {
       const now = ms === Infinity ? 'fail' : `take ${ms} ms`;
-      return `${name} has not recovered after ${recoveryMs / 1000} s: ${probeWrites} writes ${now}, and took ${beforeMs} ms before`;
+      return `${name} has not recovered after ${recoveryMs / 1000} s: ${probeWrites} writes now ${now}; before the overload they took ${beforeMs} ms`;
     }
     await sleep(100);
   }
@@ -101,7 +101,7 @@ export const overload: Inject = async ({ cluster, victims, planned }) => {
     }),
   ]);
   return {
-    detail: `writes at ${place.name}; ${counts.answered} calls answered, ${counts.failed} refused or timed out`,
+    detail: `flooded ${place.name} with writes; ${counts.answered} calls answered, ${counts.failed} refused or timed out`,
     heal: async () => {
       const problems = await Promise.all(victims.map((name) => recoveryProblem(cluster, name, beforeMs)));
       return problems.find((problem) => problem !== undefined);

@@ -15,7 +15,7 @@ const contextOf = (answer: (name?: string) => Promise<unknown>): InjectionContex
 const errors = [new ApiError(500, '', 'etcdserver: no leader'), new Error('connect ECONNREFUSED')];
 
 for (const fault of ['pod-kill', 'pod-pause', 'pod-cut', 'kubelet-kill'] as const) {
-  void t.test(`an API error before ${fault} begins postpones the fault, and does not fail the run`, async (t) => {
+  void t.test(`if an API call fails before ${fault} begins, the fault is postponed and the run goes on`, async (t) => {
     for (const error of errors) {
       const injecting = faultKindOf(fault).inject(contextOf(() => Promise.reject(error)));
       await t.rejects(injecting, { name: /^NotNowError$/, message: new RegExp(error.message) });

@@ -78,7 +78,7 @@ const containersOf = ({ status }: Pod): string[] =>
   );
 
 export const pausePods = onNodes('SIGSTOP to all processes', async (pod, node) => {
-  // signal twice, because a process may have forked meanwhile
+  // signal twice, because the first round may miss a child process that is forked at that moment
   await node.signalContainers(containersOf(pod), 'STOP');
   await node.signalContainers(containersOf(pod), 'STOP');
   return () => node.signalContainers(containersOf(pod), 'CONT');

@@ -4,7 +4,7 @@ import { tolerates } from '../../api/pods/tolerations.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { counted } from '../../base/text/counted.ts';
 
-/** If a pod tolerates an unreachable node for longer than this, a node fault does not wait for its eviction. */
+/** A node fault waits for the eviction only of pods that tolerate an unreachable node for at most this long. */
 export const tolerationSecondsMax = 60;
 const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' } as const;
 const namesMax = 3;
@@ -34,7 +34,7 @@ function obstacleOf(pod: Pod): string | undefined {
 export interface Moves {
   /** true if more pods may move if we wait longer */
   readonly isPending: boolean;
-  /** for the report */
+  /** says which pods moved and which did not, for the chaos report */
   readonly text: string;
 }
 

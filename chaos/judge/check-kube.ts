@@ -47,7 +47,7 @@ function* readProblems(read: KubeRead, writes: Numbered): Generator<string> {
   if (done > 0 && !mayBeGone) yield `${how} does not find ${read.object}, but write ${done} had been acknowledged`;
 }
 
-/** Checks that no read is stale or shows an unwritten value, and that resourceVersions of lists never go back. */
+/** Checks that no read is stale or shows a value that nobody wrote, and that list resourceVersions never decrease. */
 export function checkReads({ reads, writes }: Pick<KubeHistory, 'reads' | 'writes'>): Violation[] {
   const objects = writesByObject(writes);
   const found: Violation[] = [];

@@ -13,7 +13,7 @@ const searchOperationsMax = 2000;
 export interface CheckedRun {
   readonly violations: readonly Violation[];
   readonly checked: RunResult['checked'];
-  /** the checked history, to be saved if it has violations */
+  /** the history that was checked; the caller saves it if there are violations */
   readonly history: History;
 }
 

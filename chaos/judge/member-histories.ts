@@ -53,7 +53,7 @@ async function stateOf(client: StoreClient): Promise<MemberState> {
   };
 }
 
-/** Reads from one member the events on the keys that the test load writes, from revision `from` to `until`. */
+/** Reads one member's watch events for the test load's keys, from revision `from` to revision `until`. */
 function historyOf(client: StoreClient, from: number, until: number): Promise<Event[]> {
   return new Promise((resolve, reject) => {
     const found: Event[] = [];

@@ -13,7 +13,7 @@ const tablesIn = (listing: string): readonly string[] => [
 ];
 
 /**
- * Call this after all faults. Restarts the node, and checks that its new Service proxy writes the same nftables rules.
+ * Call this after the last fault. Restarts the node, and checks that its new proxy recreates the same nftables rules.
  * The new proxy writes a second set of tables, and then deletes the old set. Returns a description of the problem, if
  * there is one.
  */
@@ -35,7 +35,7 @@ async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Pro
   return web.untilNodeReady(node);
 }
 
-/** Describes each node whose rules differ from freshly written ones. */
+/** Returns a problem for each node whose nftables rules differ from those that a restarted Service proxy writes. */
 export async function checkNodeRules(cluster: ChaosCluster, web: WebLoad): Promise<string[]> {
   const problems = cluster.nodeNames.map((node) =>
     problemOf(cluster, web, node).catch((error: unknown) => `cannot check the rules of ${node}: ${messageOf(error)}`),

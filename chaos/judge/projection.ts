@@ -39,7 +39,7 @@ export class Projection {
     return 1 + low;
   }
 
-  /** Converts the revision of a request. 0 means now, and stays 0. */
+  /** Converts the revision that a request asks for. 0 means the current revision, and stays 0. */
   #asked(revision: number | undefined): number | undefined {
     return revision === undefined || revision === 0 ? revision : this.revision(revision);
   }

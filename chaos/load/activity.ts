@@ -1,4 +1,4 @@
-/** One call of the load, for availability and throughput. Times are milliseconds since the start of the run. */
+/** One finished client call, recorded to compute availability and throughput. Times are ms since the run began. */
 export interface Done {
   readonly startMs: number;
   readonly endMs: number;
@@ -8,13 +8,13 @@ export interface Done {
 
 export type ApiName = 'etcd' | 'kubernetes';
 
-/** The completed operations of the load, by API. */
+/** The calls that the load-generating clients have finished, by API. */
 export class Activity {
   readonly done: Readonly<Record<ApiName, Done[]>> = { etcd: [], kubernetes: [] };
   readonly errors = new Map<string, number>();
   #startMs = performance.now();
 
-  /** Starts the clock. */
+  /** Makes now the time 0 of `nowMs`. */
   begin(): void {
     this.#startMs = performance.now();
   }

@@ -10,7 +10,7 @@ const keyCount = 24;
 /** The state that a client has seen. The client uses it to build requests that refer to existing data. */
 export interface Memory {
   readonly client: number;
-  /** the revision of the last answer */
+  /** the store revision in the last response */
   revision: number;
   readonly seen: Map<Key, { readonly value: string; readonly modRevision: number; readonly version: number }>;
   lease: LeaseName;

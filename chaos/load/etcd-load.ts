@@ -17,7 +17,7 @@ export interface LoadContext {
   readonly recorder: Recorder;
   readonly activity: Activity;
   readonly random: Random;
-  /** aborts when the load stops, which ends a client's pause between two calls early */
+  /** aborts when the load stops, to cut short a client's pause between two calls */
   readonly stopping?: AbortSignal;
 }
 
@@ -78,8 +78,8 @@ function remember(memory: Memory, request: Request, response: Response): void {
 
 /**
  * A client of the etcd API that sends one call after another to its assigned replica, and fails over to the next
- * replica if that one does not respond. The clients stay spread over the replicas, so if no client gets a response, the
- * cluster is down.
+ * replica if that one does not respond. Clients are assigned to different replicas, so if none of them gets a response,
+ * the whole cluster is down.
  */
 export class EtcdLoadClient {
   readonly #context: LoadContext;

@@ -3,8 +3,8 @@ import type * as Net from 'node:net';
 
 /**
  * The program that the client pods run: it keeps connections to a Service open and sends two requests per second on
- * each. Port 8080 answers with the milliseconds that the slowest connection has waited. A container runs only the
- * source of this function, so the function may only use its parameters.
+ * each. Port 8080 reports the age in ms of the oldest unanswered request. The container gets only this function's
+ * source text, so the function must not refer to anything else in this module.
  */
 export function holdConnections(load: (name: string) => unknown, host: string): void {
   const net = load('node:net') as typeof Net;

@@ -1,6 +1,6 @@
 /**
- * The history that Kubernetes API clients record while they write, read and watch ConfigMaps. Each write has the
- * resourceVersion that it is based on as a precondition.
+ * The history that Kubernetes API clients record while they write, read and watch ConfigMaps. Each write is conditional
+ * on the resourceVersion that it is based on.
  */
 
 /**

@@ -96,8 +96,8 @@ export class KubeRecorder {
   }
 
   /**
-   * Lists the objects with a consistent read, and records a read of each of `names`. Returns false if there is no
-   * response.
+   * Lists the objects with a consistent read, and records a read of each of `names`. Returns false if the request
+   * fails.
    */
   async list(rest: RestClient, names: Iterable<string>): Promise<boolean> {
     const wanted = [...names];

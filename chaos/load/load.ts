@@ -56,7 +56,7 @@ export class Load {
   readonly #names = new Set<string>();
   readonly #running: Running[] = [];
   readonly #stopping = new AbortController();
-  /** watchers, which continue until they have seen the last write */
+  /** the watch clients. They keep running after the other clients stop, until they have seen the last write */
   readonly #watching: Running[] = [];
   #etcdWatchers: WatchLoadClient[] = [];
   #watchers: KubeWatcher[] = [];
@@ -146,7 +146,7 @@ export class Load {
 
   /**
    * Stops the clients, makes a last write to each API, and reads the ConfigMaps once more. Stops the watchers once they
-   * have seen the last write. Allows each API a minute for this, and returns what did not succeed.
+   * have seen the last write. Each API gets a minute for this. Returns a message for each step that failed.
    */
   async finish(): Promise<string[]> {
     this.#stopping.abort();

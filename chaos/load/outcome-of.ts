@@ -1,6 +1,6 @@
 import type { Outcome, StateError } from '../../check/history.ts';
 
-/** The error messages that say something about the store's state, mapped to the names that a history uses. */
+/** Maps etcd errors that reveal the store's state to their names in the history that the checker verifies. */
 const stateErrors: Readonly<Record<string, StateError>> = {
   'etcdserver: mvcc: required revision has been compacted': 'compacted',
   'etcdserver: mvcc: required revision is a future revision': 'future-revision',
@@ -9,7 +9,7 @@ const stateErrors: Readonly<Record<string, StateError>> = {
   'etcdserver: key not found': 'key-not-found',
 };
 
-/** Errors of requests that were never proposed, or never sent. */
+/** Errors that prove that a request was never sent, or never proposed to Raft. */
 const neverApplied = [/^No connection established/, /^etcdserver: too many requests/, /ECONNREFUSED/];
 
 /** Returns the outcome of a failed call. It is unknown unless the error proves that nothing changed. */

@@ -10,8 +10,8 @@ const silentMsMax = 3000;
 
 /**
  * Watches all of the workload's keys for the whole run, and records the order of revisions. The clients' history is
- * checked against this order. Wrong events in this watch would be noticed too: they would contradict acknowledged
- * writes, or the members' own histories at the end.
+ * checked against this order. If this watch itself delivered wrong events, the check would fail too: they would
+ * contradict acknowledged writes, or the members' final histories.
  */
 export class TruthWatch {
   readonly records: RevisionRecord[] = [];

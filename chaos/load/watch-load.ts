@@ -9,7 +9,7 @@ import type { OpenWatch } from './watch-stream.ts';
 
 const openMs: readonly [number, number] = [1500, 10_000];
 const reopenAfterMs = 100;
-/** How long to wait for a progress notification before closing a watch. The notification reveals missing events. */
+/** How long to wait for a progress notification before closing a watch. With it, the checker can detect lost events. */
 const drainMs = 300;
 const askEveryMs = 200;
 
@@ -33,7 +33,7 @@ export class WatchLoadClient {
   #seen = 0;
   #at: number;
   #stopped = false;
-  /** true once `comeTo` has begun: the current watch then stays open after its planned time */
+  /** set by `comeTo`, to keep the current watch open beyond its planned end */
   #stays = false;
   #open: { readonly watch: Watch; readonly stream: OpenWatch } | undefined;
   #cancel = (): void => {};
@@ -120,7 +120,7 @@ export class WatchLoadClient {
   }
 }
 
-/** Returns the request that continues a broken watch. Undefined if the server never created it, or canceled it. */
+/** Returns the request that resumes a broken watch; undefined if the server canceled the watch or never created it. */
 function resumed({ request, responses }: Watch): WatchRequest | undefined {
   if (responses.some(({ kind }) => kind === 'canceled')) return undefined;
   const last = responses.findLast((response) => response.kind === 'events' && response.fragment !== true);

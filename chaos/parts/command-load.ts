@@ -3,7 +3,7 @@ import { checkOf } from '../report/run-result.ts';
 import type { Part, Run } from '../run.ts';
 
 export interface CommandLoad extends Part {
-  /** resolves with the exit code. The faults end when the command exits */
+  /** resolves with the command's exit code. Fault injection stops when the command exits */
   readonly ended: Promise<number>;
 }
 

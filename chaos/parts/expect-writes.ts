@@ -13,7 +13,7 @@ const periodMs = 50;
 const timeoutMs = 2000;
 const firstWriteMs = 30_000;
 
-/** Keeps updating a ConfigMap of its own, and measures the pauses between the writes that succeed. */
+/** Repeatedly updates a dedicated ConfigMap, and measures the gaps between successful writes. */
 export async function expectWrites(run: Run, { writesResumeWithinMs, place }: WritesExpectation): Promise<Part> {
   const rest = RestClient.of(run.cluster.layout.kubeconfig);
   const name = `kuorum-chaos-${nameSuffix(5)}`;

@@ -50,7 +50,7 @@ async function perform(run: Run, step: SetUpStep): Promise<void> {
   }
 }
 
-/** Runs a command after each fault. */
+/** Returns a checker that expects the scenario's command to succeed after each fault. */
 function expectCommand(run: Run, { run: script, withinMs, place }: RunExpectation): Part {
   const problems: string[] = [];
   let runs = 0;
@@ -61,7 +61,7 @@ function expectCommand(run: Run, { run: script, withinMs, place }: RunExpectatio
     while (problem !== undefined && run.nowMs() + againMs < deadlineMs && !run.signal.aborted) {
       await pause(againMs, run.signal);
       const next = await attempt(deadlineMs - run.nowMs());
-      // an attempt that the deadline has cut short is less informative than the previous one
+      // if the deadline cut this attempt short, keep the previous attempt's error, which says more
       if (next === undefined || run.nowMs() < deadlineMs) problem = next;
     }
     runs++;

@@ -9,7 +9,7 @@ export interface Outage {
 export interface Availability {
   /** the fraction of the time in which writes succeeded, from 0 to 1 */
   readonly available: number;
-  /** periods longer than `outageMinMs` without an acknowledged write of any client */
+  /** periods longer than `outageMinMs` in which no client had a write acknowledged */
   readonly outages: readonly Outage[];
   readonly longestMs: number;
   readonly calls: number;
@@ -17,7 +17,7 @@ export interface Availability {
   readonly writes: number;
 }
 
-/** A gap between writes counts as an outage from this length on. Shorter gaps are normal, even under constant load. */
+/** A gap between writes that is longer than this is an outage. Shorter gaps are normal, even under constant load. */
 export const outageMinMs = 300;
 
 /**
@@ -40,8 +40,8 @@ function* gaps(times: readonly number[]): Generator<Outage> {
 const outageMaxMs = 60_000;
 
 /**
- * Describes each outage that is longer than `outageMaxMs` plus `allowedMs`. `allowedMs` is extra time for two things
- * that the user chooses: the fault durations and the pauses between calls.
+ * Describes each outage that is longer than `outageMaxMs` plus `allowedMs`. `allowedMs` allows for the fault durations
+ * and the pauses between calls that the user has configured.
  */
 export const tooLong = (api: string, { outages }: Availability, allowedMs = 0): string[] =>
   outages
@@ -53,7 +53,7 @@ export const tooLong = (api: string, { outages }: Availability, allowedMs = 0): 
 
 const lengthOf = ({ fromMs, toMs }: Outage): number => toMs - fromMs;
 
-/** Only the time after `fromMs` counts, because before the first fault the clients may still be connecting. */
+/** Measures from `fromMs` on, normally the first fault. Before that, the clients may still be connecting. */
 export function availabilityOf(done: readonly Done[], endMs: number, fromMs = 0): Availability {
   const all = [...gaps(acknowledgedAt(done, fromMs, endMs))];
   const outages = all.filter((gap) => lengthOf(gap) > outageMinMs);
@@ -72,12 +72,12 @@ export interface FaultSummary {
   readonly fault: string;
   readonly count: number;
   readonly leaderHits: number;
-  /** the median, over all faults of this kind, of the longest gap between writes that each fault caused */
+  /** each fault of this kind is measured by the longest write gap that it caused. This is the median of those gaps */
   readonly medianMs: number;
   readonly longestMs: number;
 }
 
-/** How long after its end a fault can still cause an outage, as when a returning replica disturbs the others. */
+/** How long after its end a fault can still cause an outage, for example because a replica rejoins the cluster. */
 const aftermathMs = 2000;
 
 /** Returns the cause of a write gap: among the nearby faults, the one that started closest to the gap's start. */

@@ -8,7 +8,7 @@ import { verdictText } from './verdict.ts';
 const figure = (value: string, what: string, mark = ''): string =>
   `<div><b class="${mark}">${escapeText(value)}</b><span class="dim">${escapeText(what)}</span></div>`;
 
-/** Returns the timeline chart, the figures and the violations, from the observations of our own clients. */
+/** Returns the timeline chart, the key numbers and the violations, all based on what the built-in clients saw. */
 function clientSections(result: RunResult): string {
   const { violations, faults, etcd, kubernetes } = result;
   const percent = (share: number): string => `${(share * 100).toFixed(2)} %`;
@@ -34,7 +34,7 @@ ${table(['text', 'times'], result.errors)}`;
 
 /**
  * Returns a self-contained page with the verdict, a table of the faults, and a timeline. The timeline has columns for
- * faults, workloads and the command's output.
+ * faults, workloads and the output of the user's command.
  */
 export function htmlReport(result: ChaosResult): string {
   const { faults, timeline } = result;

@@ -38,7 +38,7 @@ export interface ChaosResult extends Partial<ClientFigures> {
   readonly version: string;
   readonly machine: string;
   readonly durationMs: number;
-  /** the user's command or, if our own clients are the load, the command that repeats the run */
+  /** the user's command or, if the built-in clients generate the load, the command that repeats the run */
   readonly command: string;
   /** the exit code of the user's command */
   readonly exitCode?: number;
@@ -53,7 +53,7 @@ export interface ChaosResult extends Partial<ClientFigures> {
   readonly recording?: string;
 }
 
-/** The observations of our own clients. */
+/** What the built-in load clients observed. */
 export interface ClientFigures {
   readonly durationMs: number;
   readonly faultSummary: readonly FaultSummary[];
@@ -81,7 +81,7 @@ export interface ClientFigures {
   readonly violations: readonly Violation[];
 }
 
-/** The result of a run that used our own clients as the load. */
+/** The result of a run in which the built-in clients generated the load. */
 export type RunResult = ChaosResult & ClientFigures;
 
 export const hasFigures = (result: ChaosResult): result is RunResult => result.checked !== undefined;

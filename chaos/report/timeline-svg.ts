@@ -8,7 +8,7 @@ import type { RunResult } from './run-result.ts';
  *
  *     calls per second  ▁▂▆▇▇▇▁▁▂▇▇▇     etcd API as an area, Kubernetes API as a line
  *     replica-1         ███████░░░░░░     thick while it leads, with a strip above it for its faults
- *     replica-2         ─────────████     with the term at each change
+ *     replica-2         ─────────████     each new term is labelled under its leader
  *     outages           a red band over everything
  */
 const left = 96;

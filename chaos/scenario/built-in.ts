@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** The contents of the built-in scenario files. The build inlines them, which works only for string literal paths. */
+/** The contents of the built-in scenario files. The build inlines them, so each path must be a string literal. */
 export const builtInScenarios: ReadonlyMap<string, string> = new Map([
   ['mixed', readFileSync(new URL('../scenarios/mixed.yaml', import.meta.url), 'utf8')],
   ['kill-leader', readFileSync(new URL('../scenarios/kill-leader.yaml', import.meta.url), 'utf8')],

@@ -20,7 +20,7 @@ void t.test('planFaults draws the same faults for the same seed, and others for 
 
 for (const name of builtInScenarios.keys()) {
   void t.test(
-    `planFaults of ${name}: the first fault is not an extra one, and no fault repeats before all have run`,
+    `planFaults of ${name}: a main fault comes first, and no fault repeats before all have run`,
     async (t) => {
       const scenario = readScenario(name);
       const { faults, gapMs } = scenario;
@@ -56,7 +56,7 @@ void t.test('planLines refuses a run that is too short for one of the faults', a
   const lines = (durationMs: number) => planLines({ scenario, replicas: 3, seed: 1, durationMs, clients: {} });
   t.throws(() => lines(12_000), /my.yaml:3: kill would never happen\nThe run ends after 12 s/);
   t.equal(lines(14_000).length, 1);
-  t.equal(planLines({ scenario, replicas: 3, seed: 1, durationMs: 12_000 }).length, 1, 'only clients need a warm-up');
+  t.equal(planLines({ scenario, replicas: 3, seed: 1, durationMs: 12_000 }).length, 1, 'no warm-up without clients');
 });
 
 void t.test('snapshot faults need at least three replicas, because another replica sends the snapshot', async (t) => {

@@ -48,7 +48,7 @@ export function* planFaults(scenario: Scenario, replicas: number, random: Random
 }
 
 /**
- * How long the built-in load clients run before the first fault, and after the last one, whose effects may show late.
+ * How long the built-in load clients run before the first fault, and after the last fault to catch its late effects.
  */
 export const warmUpMs = 1500;
 export const coolDownMs = 2000;

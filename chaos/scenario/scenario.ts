@@ -54,7 +54,7 @@ export interface Scenario {
 export interface ClusterCapabilities {
   readonly replicas: readonly string[];
   readonly nodes: readonly string[];
-  /** each need that the cluster does not meet, with the text that completes the error message "FAULT needs …" */
+  /** each requirement that the cluster does not meet, with the text that completes the error message "FAULT needs …" */
   readonly lacks: Readonly<Partial<Record<Need, string>>>;
 }
 
@@ -65,8 +65,8 @@ export const hasNeed = ({ faults }: Scenario, need: Need): boolean =>
   faults.some(({ fault }) => faultKindOf(fault).needs?.includes(need));
 
 /**
- * Returns the faults without which a run is incomplete.
- * The built-in random scenarios require no particular fault, because they have more faults than fit into a short run.
+ * Returns the faults that must occur for a run to count as complete. The built-in random scenarios require none,
+ * because they have more faults than fit into a short run.
  */
 export const requiredFaults = ({ name, faults, isRandom }: Scenario): FaultEntry[] =>
   isRandom && builtInScenarios.has(name) ? [] : faults.filter(({ isExtra }) => !isExtra);

@@ -2,7 +2,7 @@
 import { YamlValue } from '../scenario/yaml-value.ts';
 
 interface Answer {
-  /** the first step in which it applies */
+  /** the answer applies from this step on */
   readonly fromStep: number;
   readonly pod: RegExp;
 }

@@ -39,8 +39,8 @@ const mainOf = (containers: readonly Container[]): Container | undefined =>
   containers[0];
 
 /**
- * Returns the environment variables that a pod of the Deployment would get. If the setup lacks a variable's ConfigMap
- * or Secret, omits the variable and calls `note`.
+ * Returns the environment variables that a pod of the Deployment would get. If a variable's ConfigMap or Secret is not
+ * among the `setup` objects, omits the variable and calls `note`.
  */
 export async function deploymentEnv(
   { metadata = {}, spec }: Deployment,

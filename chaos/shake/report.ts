@@ -39,7 +39,7 @@ export function summary(result: ShakeResult): string {
   return [
     notRunText(result),
     outcomes.length > 0 && `${ran}: ${outcomes.map((one) => `${count(one)} ${one}`).join(', ')}`,
-    warnings.length > 0 && 'The runs without faults had warnings. Code that they did not reach is not tested.',
+    warnings.length > 0 && 'The runs without faults had warnings. Code that those runs did not reach is not tested.',
     verdictText(result),
     ...findings.map(({ text, plans: ids }, index) => `  ${index + 1}. ${text} (${counted(ids.length, 'plan')})`),
     unconfirmed.length > 0 && 'Seen once, but not confirmed before the end:',
@@ -49,7 +49,7 @@ export function summary(result: ShakeResult): string {
     .join('\n');
 }
 
-/** Returns JUnit XML with a test case per plan. Plans that did not run come first, and `notRun` counts them. */
+/** Returns JUnit XML with a test case per plan. Plans that did not run come first; `notRun` is their number. */
 export function junitReport(result: ShakeResult, program: string): string {
   const { notRun, warnings, findings, plans, durationMs } = result;
   const ordered = plans.toSorted((a, b) => Number(b.outcome === 'not run') - Number(a.outcome === 'not run'));

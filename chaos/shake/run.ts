@@ -15,14 +15,14 @@ export interface Write extends Named {
   /** such as `statefulsets.apps` */
   readonly resource: string;
   readonly subresource: string;
-  /** true if it names a resourceVersion, so that the API may answer with a conflict */
+  /** true if the request has a resourceVersion as a precondition, so it can fail with a conflict */
   readonly isConditional: boolean;
   /** the paths of the fields that the request changed; none if the object is new */
   readonly paths: readonly string[];
 }
 
 /**
- * An action of the operator that must not happen more often than in a clean run, even if the final state looks right.
+ * An action of the operator. Doing it more often than in a run without faults is a bug, even if the end state is right.
  */
 export interface OperatorAction extends Named {
   readonly step: number;
@@ -34,7 +34,7 @@ export interface OperatorAction extends Named {
 export interface PastState {
   readonly step: number;
   /**
-   * if n, the state after the kind's n-th significant change (`Change.isTurn`) in the step; if absent, the step's end
+   * n selects the state after the kind's n-th significant change (`Change.isTurn`) in the step. Default: the step's end
    */
   readonly turn?: number;
 }
@@ -50,7 +50,7 @@ export type Fault =
 export interface Watched {
   readonly resource: string;
   readonly kind: string;
-  /** true if the operator lists it at resourceVersion 0, which allows a stale response */
+  /** true if the operator lists the resource at resourceVersion 0, which allows a stale response */
   readonly allowsOld: boolean;
 }
 
@@ -60,9 +60,9 @@ export interface StepOutcome {
   readonly restless: readonly (readonly [id: string, path: string])[];
   /** for each kind that has changed, the number of its significant changes (`Change.isTurn`) */
   readonly turns: Readonly<Record<string, number>>;
-  /** the quiet time before the operator's first write */
+  /** the total time in this step that the operator and the cluster were idle before the operator's first write */
   readonly reactionMs: number;
-  /** the longest quiet time before a change */
+  /** the longest idle period in this step that was followed by a change */
   readonly pauseMs: number;
 }
 
@@ -73,7 +73,7 @@ export interface Difference {
   readonly text: string;
   /** true if the difference is permanent, so that waiting longer would not help */
   readonly isFinal: boolean;
-  /** true if the run never created an object that clean runs have. A late timer in the operator cannot cause that */
+  /** true if an object of the clean runs was never created. That needs no check for a late timer in the operator */
   readonly isBehind?: boolean;
 }
 
@@ -92,12 +92,12 @@ export interface Run {
   readonly electsLeader: boolean;
   /** true if the operator listens on a fixed port */
   readonly listens: boolean;
-  /** the indexes of the faults whose injection point the run has reached, in their order */
+  /** the indexes, in order, of the faults whose injection point the run has reached */
   readonly injected: readonly number[];
   readonly durationMs: number;
   /**
    * the first step that ended in a different state from the reference.
-   * A run without faults continues after a mismatch, and reports the last such step with all differences
+   * A run without faults continues after a mismatch, and reports the last such step, with the differences of all steps
    */
   readonly mismatch?: { readonly step: number; readonly differences: readonly Difference[] };
 }

@@ -37,8 +37,8 @@ export type RunExperiment = (experiment: ExperimentOptions, isUrgent?: boolean) 
 type Mismatch = NonNullable<Run['mismatch']>;
 
 /**
- * Thrown if the operator changes something after a step was considered settled. The reference lacks that change, so it
- * is incomplete.
+ * Thrown if the operator changes something after a step was considered settled. The reference (the results of the clean
+ * runs) lacks that change, and so is incomplete.
  */
 export class LateChange extends Error {
   readonly pauseMs: number;
@@ -78,11 +78,11 @@ export class Search {
   readonly #outcomes = new Map<Plan, Omit<ShakePlan, 'id' | 'text'>>();
   /** for each step, a run without faults that stops after that step and waits for late changes */
   readonly #observations = new Map<number, Promise<void>>();
-  /** for each symptom, the repetitions of its suspect plans, which run one after the other */
+  /** for each symptom, the queue of reruns that confirm the plans that showed it; they run one at a time */
   readonly #repetitions = new Map<string, Promise<void>>();
   /** the symptoms that disappear with a longer wait, as `TYPE SYMPTOM` */
   readonly #slow = new Set<string>();
-  /** symptoms that also appeared in further clean runs */
+  /** symptoms that also appeared in a later run without faults, and so are not caused by a fault */
   readonly #byChance = new Set<string>();
   #isOver = false;
 
@@ -208,7 +208,7 @@ export class Search {
     return run.mismatch.differences.some(({ symptom }) => this.#byChance.has(symptom)) ? repeat() : run;
   }
 
-  /** Checks with a clean run that the operator has no late timer that changes the state of this step. */
+  /** Checks with a clean run that the operator makes no delayed change, such as on a timer, after this step settles. */
   #observe({ step, differences: [first] }: Mismatch): Promise<void> {
     if (first?.isFinal || first?.isBehind) return Promise.resolve();
     const { timing, ignored } = this.#settings;

@@ -1,4 +1,4 @@
-/** Each fault type of `kuorum shake` exposes the bug of a sample operator, and the fixed operators pass all plans. */
+/** Each fault type of `kuorum shake` exposes a bug in a sample operator. Without their bugs, the operators pass. */
 import t from 'tap';
 import { sharedShaker } from './testing/shared-shaker.ts';
 
@@ -17,7 +17,7 @@ const bugs: Readonly<Record<string, [faults: string[], symptom: string]>> = {
 };
 
 for (const [operator, [faults, symptom]] of Object.entries(bugs)) {
-  void t.test(`shake() finds the bug of ${operator} by ${faults.join(', ')}`, async (t) => {
+  void t.test(`shake() finds the bug in ${operator} by injecting ${faults.join(', ')}`, async (t) => {
     const { findings } = await shakeOperator(operator, faults);
     const found = findings.find(({ differences }) => differences[0] === symptom);
     const types = new Set(found?.plans.map((id) => id.split(':')[0]));
@@ -30,7 +30,7 @@ for (const [operator, [faults, symptom]] of Object.entries(bugs)) {
 }
 
 for (const operator of [...Object.keys(bugs).map((name) => `${name} fixed`), 'heartbeat']) {
-  void t.test(`shake() passes all plans of ${operator}`, async (t) => {
+  void t.test(`the operator "${operator}" passes all fault plans of shake()`, async (t) => {
     const { findings, plans } = await shakeOperator(operator);
     t.strictSame(findings, []);
     t.ok(plans.filter(({ outcome }) => outcome === 'passed').length >= 8);

@@ -11,7 +11,7 @@ import { podPortRanges } from './testbed/pod-ports.ts';
 import type { TestbedOptions } from './testbed/testbed.ts';
 
 interface TimedSettings extends SearchSettings {
-  /** the overall time limit. Only the first clean run may exceed it, because there is no result without that run */
+  /** the overall time limit. Only the first fault-free run may exceed it, because no result is possible without it */
   readonly timeMs: number;
   readonly signal: AbortSignal;
 }
@@ -27,12 +27,12 @@ interface Testbeds {
   readonly others: readonly Promise<void>[];
 }
 
-/** The part of `timeMs` that is kept for stopping the clusters. */
+/** The part of `timeMs` that is reserved for stopping the clusters. */
 const stopMsOf = (timeMs: number): number => Math.min(3000, timeMs / 10);
-/** The quiet time after which the operator is assumed to have opened its ports. */
+/** Once the operator has been idle for this long, it is assumed to have opened its ports. */
 const listenMs = 300;
 
-/** Starts the first testbed, and begins to start the others. */
+/** Starts the first testbed and waits for it. The others start in the background. */
 async function startTestbeds(pool: TestbedPool, settings: ShakeSettings): Promise<Testbeds> {
   const { jobs, scenario, timing, note } = settings;
   const run: RunExperiment = (experiment, isUrgent) => pool.run(experiment, isUrgent);
@@ -56,7 +56,7 @@ async function startTestbeds(pool: TestbedPool, settings: ShakeSettings): Promis
   return { run, others: [] };
 }
 
-/** Builds the reference from clean runs, then runs fault plans. Stops early if time is up or the signal aborts. */
+/** Builds the reference from clean (fault-free) runs, then runs fault plans. Stops early on timeout or abort. */
 export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettings): Promise<ShakeResult> {
   const { scenario, ignored, timeMs, signal, note } = settings;
   const beganMs = systemClock.monotonicMs();
@@ -73,7 +73,7 @@ export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettin
     // two clean runs reveal the fields that differ even without faults
     const running = [clean(), others.length > 0 ? Promise.race(others).then(clean) : clean()];
     const first = await Promise.race(running);
-    // derive plans from the first run, so that the report can list them if time runs out before the second ends
+    // derive plans from the first run, so that the report can list them if time runs out during the second run
     search ??= new Search(settings, run, [first, first]);
     if (cancelTimer === undefined) {
       warnings = warningsOf([first], scenario.steps);

@@ -35,7 +35,7 @@ void t.test(
   },
 );
 
-void t.test('readScenario asks which ServiceAccount is meant if several have role bindings', async (t) => {
+void t.test('readScenario requires --service-account if several accounts have role bindings', async (t) => {
   const folder = t.testdir({ '00-rights.yaml': `${binding('a')}\n---\n${binding('b')}` });
   await t.rejects(readScenario(folder, undefined, noNote), /default\/a and default\/b: .* --service-account/);
   t.equal((await readScenario(folder, 'b', noNote)).account, 'default/b');

@@ -36,7 +36,7 @@ export interface Scenario {
 /** The kinds of objects that are part of an operator's installation. */
 const installing =
   /^(Namespace|CustomResourceDefinition|ServiceAccount|(Cluster)?Role(Binding)?|\w+WebhookConfiguration|StorageClass)$/;
-/** The API groups of optional add-ons. Operators often ship objects in these groups, but work without them. */
+/** The API groups of optional add-ons. An operator's manifests often include such objects, but it runs without them. */
 const addOns = new Set(['cert-manager.io', 'monitoring.coreos.com']);
 
 const answersBytesMax = 4 * 1024 * 1024;
@@ -136,7 +136,7 @@ function answersTextOf(folder: string, name: string): string | undefined {
  *     02-patch.yaml             step 2
  *     02-answers.yaml           fake responses of pods to the operator's exec and HTTP requests, from step 2 on
  *
- * If the name of a step lacks `apply`, its namespaces and RBAC objects belong to the setup too.
+ * If the first step has no action in its file name, its namespaces and RBAC objects belong to the setup too.
  */
 export async function readScenario(folder: string, account: string | undefined, note: (text: string) => void) {
   const setup: Manifest[] = [];
@@ -158,13 +158,14 @@ export async function readScenario(folder: string, account: string | undefined, 
   for (const [index, { name, action, objects }] of files.entries()) {
     const isInstall = numberOf(name) <= 0 && actionOf(name) === undefined;
     const isFirst = action === 'apply' && steps.length === 0;
-    // the last file is always a step, even if it has kinds that match `installing`, because the operator may watch them
+    // the last file stays a step even if it holds installation kinds, because the operator may reconcile those kinds
     const mayInstall = isFirst && actionOf(name) === undefined && index < files.length - 1;
     const own: Manifest[] = [];
     for (const object of objects) {
       const { kind, metadata } = object;
       const isCustom = groups.has(groupOf(object));
-      if (!isCustom && addOns.has(groupOf(object))) note(`${name}: ${kind} ${metadata.name} is left out`);
+      if (!isCustom && addOns.has(groupOf(object)))
+        note(`${name}: ${kind} ${metadata.name} is left out, because it needs an add-on`);
       else if (isInstall ? !isCustom : mayInstall && installing.test(kind)) setup.push(object);
       else if (isFirst && kind === 'CustomResourceDefinition') setup.push(object);
       else own.push(object);

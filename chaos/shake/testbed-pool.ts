@@ -27,7 +27,7 @@ export class TestbedPool {
   readonly #ends = new Map<ChildProcess, Promise<string>>();
   readonly #free: ChildProcess[] = [];
   readonly #waiting: ((testbed: ChildProcess) => void)[] = [];
-  /** called once for each warning that the API returns for the steps' objects */
+  /** called once for each distinct warning that the API server returns about the objects in the test's steps */
   readonly #warn: (text: string) => void;
   readonly #warnings = new Set<string>();
   #isClosed = false;
@@ -91,7 +91,7 @@ export class TestbedPool {
     });
   }
 
-  /** Hands the testbed to the next waiting experiment, or marks it as free. With `unshift`, it is used next. */
+  /** Hands the testbed to the next waiting experiment, or marks it as free. `unshift` makes it the first free one. */
   #release(testbed: ChildProcess, place: 'push' | 'unshift' = 'push'): void {
     const next = this.#waiting.shift();
     if (next === undefined) this.#free[place](testbed);

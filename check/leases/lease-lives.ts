@@ -44,13 +44,13 @@ function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> 
 /**
  * Compares the recorded ends of leases (`RevisionRecord.leaseEnd`) with the answers that clients got:
  *
- *     keep-alive |---|ok, 3 s                 an end before call + 3 s is too early, unless a client revoked it
+ *     keep-alive |---|ok, 3 s                 the lease must live for 3 s from the call, unless it is revoked
  *     end                  * revision 7
  *     keep-alive              |---|ok         too late: the lease had ended (etcd issue 20271)
  *
  * A successful keep-alive that overlaps the expiry is always wrong: if it came first, it would have prevented the
- * expiry, and otherwise it came too late. A lease that is gone must have no keys. Leases whose id was granted twice are
- * skipped.
+ * expiry, and otherwise it came too late. A lease that is gone must have no keys. Keep-alives are not checked if the
+ * lease's id was granted twice.
  */
 export function checkLeaseLives(history: History, timeline: Timeline, findings: Findings): void {
   const lives = livesOf(history);

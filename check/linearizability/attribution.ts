@@ -8,7 +8,7 @@ import type { Findings } from '../report.ts';
 import type { Timeline } from '../timeline.ts';
 import type { Response } from '../history.ts';
 
-/** An answered operation and its place in the order of revisions. */
+/** An operation that got a response. The response's revision gives its position in the history. */
 export interface Placed {
   readonly operation: Operation;
   readonly response: Response;
@@ -145,7 +145,7 @@ class CandidateIndex {
     return [...found, ...this.#leaseEnds(timeline, revision).filter(({ earliest }) => earliest <= deadline)];
   }
 
-  /** If this revision deletes exactly the keys of one lease, returns that lease's expiries as candidates. */
+  /** If this revision deletes exactly the keys of one lease, returns one expiry candidate per grant of that lease. */
   #leaseEnds(timeline: Timeline, revision: number): readonly Candidate[] {
     const events = timeline.events(revision);
     const [event] = events;
@@ -166,7 +166,7 @@ class CandidateIndex {
     return ends;
   }
 
-  /** Returns the lease whose keys this revision deletes. If nothing explains the revision, that lease ended early. */
+  /** Returns the lease whose keys this revision deletes. If no candidate fits the revision, that lease ended early. */
   earlyEnd(timeline: Timeline, revision: number): LeaseName | undefined {
     return this.#leaseEnds(timeline, revision)[0]?.lease;
   }

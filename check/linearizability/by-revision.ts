@@ -1,12 +1,12 @@
 /**
  * Checks linearizability by using the revisions as the order of operations. Every answer carries its revision, so each
- * answered operation has a known place in that order: a write makes revision r, and reads of revision r come between it
- * and r + 1. The check compares each answer with the state at its place, and verifies that this order agrees with real
- * time. Only unanswered writes need a search for their place (`attribute`).
+ * answered operation has a known place in that order: a write makes revision r, and reads at r come between the writes
+ * of r and r + 1. The check compares each answer with the state at its place, and verifies that this order agrees with
+ * real time. Only unanswered writes need a search for their place (`attribute`).
  *
  *     revision      1 ──────── 2 ──────── 3 ──────── 4
  *                  reads     put a=1     ?        put b=2
- *                            reads    an unanswered write that fits, called before anyone saw 3
+ *                            reads    ? is an unanswered write that explains revision 3 and began before anyone saw 3
  *
  * The check takes n log n steps and reports the exact violation.
  * On small histories, the search in linearizability.ts confirms the result.
@@ -180,7 +180,7 @@ export class ByRevision {
     const a = earlier.response.revision;
     const b = later.response.revision;
     const text = !later.writes
-      ? `stale read: answered from revision ${b} though revision ${a} had been answered before it began`
+      ? `stale read: answered from revision ${b} though a client had seen revision ${a} before the read began`
       : earlier.writes
         ? `revision goes back: ${b} was made by a write that began after revision ${a} was acknowledged`
         : `read from the future: revision ${a} was answered before the write of revision ${b} (${describeRequest(later.operation.request)}) began`;

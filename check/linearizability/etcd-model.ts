@@ -32,7 +32,7 @@ export class EtcdState implements View {
   readonly compactRevision: number;
   readonly kvs: ReadonlyMap<Key, Kv>;
   readonly leases: ReadonlySet<LeaseName>;
-  /** a hash of all revisions so far */
+  /** a running hash of all events so far */
   readonly trail: number;
   /** the state before the newest revision */
   readonly before: EtcdState | undefined;
@@ -222,8 +222,8 @@ export class EtcdModel implements Model<EtcdState, ModelOperation> {
 }
 
 /**
- * Selects the operations for the search. It leaves out those that certainly never happened, and serializable reads,
- * which may be stale. It adds the expiry of each lease, which may be applied at any time after the lease's TTL ran out.
+ * Selects the operations for the search. It omits operations that definitely failed, and serializable reads (which may
+ * be stale). It adds the expiry of each lease, which may be applied at any time after the lease's TTL ran out.
  */
 export function timedOperations(
   history: Pick<History, 'operations' | 'unitsPerSecond' | 'initial' | 'revisions' | 'compactedByOthers'>,
@@ -271,7 +271,7 @@ export const changesState = (request: Request): boolean =>
 
 /** Describes an operation for a report. */
 export function describeModelOperation(op: ModelOperation): string {
-  if (op.id === 0) return 'the end of the history, with all its revisions';
+  if (op.id === 0) return 'the final check that every revision is explained by a write';
   return op.request.kind === 'lease-end' ? describeRequest(op.request) : describeOperation(op as Operation);
 }
 

@@ -54,7 +54,7 @@ const cases: Readonly<Record<string, { operations: Timed<RegisterOp>[]; verdict:
     verdict: 'ok',
   },
   'an unanswered write may never take effect': { operations: [w('x', 1, 0), r('x', 0, 5, 6)], verdict: 'ok' },
-  'an unanswered write takes effect once': {
+  'an unanswered write takes effect at most once': {
     operations: [w('x', 1, 0), r('x', 1, 1, 2), w('x', 2, 3, 4), r('x', 2, 5, 6), r('x', 1, 7, 8)],
     verdict: 'violation',
   },
@@ -94,7 +94,7 @@ function bruteForce(operations: readonly Timed<RegisterOp>[]): boolean {
   return search(registers.init(), operations);
 }
 
-void t.test('checkLinearizability agrees with trying every order on 3000 random histories', (t) => {
+void t.test('checkLinearizability agrees with a brute-force search on 3000 random histories', (t) => {
   const counts = { ok: 0, violation: 0, unknown: 0 };
   for (let seed = 1; seed <= 3000; seed++) {
     const random = seededRandom(seed);

@@ -26,9 +26,9 @@ export interface Model<S, O> {
   /** Returns an integer below 2^52, which is equal for equal states and almost always different for others. */
   hash(state: S): number;
   /**
-   * A position is a number that never decreases, such as etcd's revision. `position` returns its value right after
-   * `op`, if the outcome of `op` reveals it, and `at` returns its value in a state. The search prunes states whose
-   * position is higher than that of a remaining operation.
+   * A position is a number that never decreases, such as etcd's revision. `position(op)` returns the position right
+   * after `op`, if the outcome of `op` reveals it. `at(state)` returns the position of a state. The search prunes
+   * states whose position is higher than that of a remaining operation.
    */
   position?(op: O): number | undefined;
   at?(state: S): number;
@@ -39,7 +39,7 @@ export type Verdict<O> =
   | {
       readonly verdict: 'violation';
       readonly steps: number;
-      /** The longest order found. After it, one operation of `stuck` must come next, but none is possible. */
+      /** The longest valid sequence found. One of the `stuck` operations must come next, but the model allows none. */
       readonly linearized: readonly O[];
       readonly stuck: readonly O[];
     }

@@ -78,7 +78,8 @@ export function mutateRandomOperation<H extends History>(random: Random, history
 }
 
 /**
- * Returns the history with one wrong answer, and that operation's id, or undefined if `change` applies to no operation.
+ * Applies `change` to the answer of one random operation. Returns the changed history and that operation's id, or
+ * undefined if `change` fits no operation.
  */
 export function injectWrongAnswer<H extends History>(
   random: Random,

@@ -16,7 +16,7 @@ export interface Story {
 }
 
 /**
- * One client does one operation after another, the n-th from time 10n to 10n + 5 (revisions in parentheses):
+ * A single client sends these requests in order. Request n runs from time 10n to 10n + 5. Revisions are in parentheses:
  *
  *     1 put a=1 (2)       6 list (5)            11 put p, q (9)       16 put d=8, never answered (11)
  *     2 put b=2 (3)       7 grant lease 7       12 stale get a (9)    17 get d (11)

@@ -143,7 +143,7 @@ function* prevKv({ watch, delivered, truth }: Watched): Generator<string> {
   }
 }
 
-/** Every delivered event is in the true history, and arrives only after a client has requested its write. */
+/** Every delivered event really happened, and does not arrive before the request that caused it was sent. */
 function* genuine({ delivered, truth: { timeline, claims } }: Watched): Generator<string> {
   for (const { event, time } of delivered) {
     const revision = event.kv.modRevision;
@@ -195,7 +195,7 @@ export const watchChecks: Readonly<Record<string, Check>> = {
 };
 
 export interface WatchOptions {
-  /** True if the cluster was idle at the end for so long that open watches must have received all events. */
+  /** True if the run ended with an idle period long enough for all open watches to receive all events. */
   readonly caughtUp?: boolean;
 }
 

@@ -6,7 +6,7 @@ import type { Timeline } from '../timeline.ts';
 export interface Delivered {
   readonly event: Event;
   readonly time: Time;
-  /** the number of the response; all its fragments share it */
+  /** the index of the response that carried the event; all fragments of a response have the same index */
   readonly batch: number;
 }
 
@@ -49,7 +49,7 @@ export class Watched {
   readonly start: number | undefined;
   /** The last revision whose events have all arrived, or the revision before `start` if there is none. */
   readonly lastComplete: number;
-  /** The highest revision of an event. */
+  /** The highest revision among the delivered events. */
   readonly lastRevision: number;
 
   constructor(watch: Watch, truth: Truth) {

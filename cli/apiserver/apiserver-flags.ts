@@ -43,7 +43,7 @@ const load: readonly TableFlag[] = [
   count(
     'max-requests-inflight',
     400,
-    'maximum number of concurrent read requests; with priority and fairness, this limit and the write limit are added up',
+    'maximum number of concurrent read requests; with priority and fairness, all requests share the sum of this limit and the write limit',
   ),
   count('max-mutating-requests-inflight', 200, 'maximum number of concurrent write requests'),
   time('request-timeout', '1m', 'time limit for requests other than watches and streams'),
@@ -70,7 +70,7 @@ const etcd: readonly TableFlag[] = [
   { name: 'etcd-prefix', type: 'text', fallback: '/registry', text: 'prefix of every key in the store' },
   file(
     'encryption-provider-config',
-    'EncryptionConfiguration file, which says how to encrypt which resources in the store',
+    'EncryptionConfiguration file, which says which resources are encrypted in the store, and how',
   ),
   toggle('encryption-provider-config-automatic-reload', 'reload that file when it changes'),
   time('event-ttl', '1h', 'how long to keep events', 1000),
@@ -140,7 +140,7 @@ const batching = (backend: 'log' | 'webhook', mode: readonly string[]): TableFla
 };
 
 const auditing: readonly TableFlag[] = [
-  file('audit-policy-file', 'Policy file (audit.k8s.io/v1), which says which requests to record in how much detail'),
+  file('audit-policy-file', 'Policy file (audit.k8s.io/v1), which says which requests to record, and at what level'),
   file('audit-log-path', 'file for the audit log, one JSON line for each event; - for standard output'),
   count('audit-log-maxage', 0, 'number of days to keep rotated files; 0 keeps them forever'),
   count('audit-log-maxbackup', 0, 'number of rotated files to keep; 0 keeps all'),
@@ -178,7 +178,7 @@ const authentication: readonly TableFlag[] = [
   list('oidc-required-claim', 'claim that tokens must have, as claim=value; may be repeated'),
   toggle(
     'enable-bootstrap-token-auth',
-    'accept bootstrap tokens from Secrets in kube-system, with which new nodes join',
+    'accept the bootstrap tokens that new nodes use to join; they are stored as Secrets in kube-system',
   ),
   file('authentication-token-webhook-config-file', 'kubeconfig of a webhook that verifies tokens'),
   choice('authentication-token-webhook-version', ['v1beta1', 'v1'], 'API version of TokenReview requests'),

@@ -20,7 +20,7 @@ type Authentication = Pick<
 >;
 
 /**
- * Returns the prefix for OIDC user names: none if the flag is `-`. The default is the issuer, or none for email names.
+ * Returns the prefix for OIDC user names: '' if the flag is `-`. The default is `ISSUER#`, or '' for the claim `email`.
  */
 function usernamePrefix(values: FlagValues, issuer: string, claim: string): string {
   const prefix = values.text('oidc-username-prefix');

@@ -111,8 +111,8 @@ export interface FeatureGates {
 
 /**
  * Reads `A=true,B=false`. Error messages match those of Kubernetes.
- * Only a few gates take effect in Kuorum. Changing any other gate from its default only adds a warning to `notices`, or
- * throws if the gate is locked.
+ * Only a few gates take effect in Kuorum. Changing another gate from its default just adds a warning to `notices`.
+ * Changing a locked gate throws.
  */
 export function readFeatureGates(texts: readonly string[]): FeatureGates {
   const notices: Notice[] = [];

@@ -14,7 +14,7 @@ const accepted: readonly ForeignFlag[] = [
     'etcd-count-metric-poll-period etcd-db-metric-poll-interval',
     'metrics are computed when they are read',
   ),
-  ...named('duration', 'etcd-healthcheck-timeout etcd-readycheck-timeout', 'a check that hangs fails after 5 s'),
+  ...named('duration', 'etcd-healthcheck-timeout etcd-readycheck-timeout', 'health checks time out after 5 s'),
   ...named('number', 'lease-reuse-duration-seconds', 'objects that expire at the same time always share a lease'),
   ...named('number', 'delete-collection-workers', 'the server deletes the objects of a collection one by one'),
   ...named('boolean', 'watch-cache', 'lists and watches are always served from memory'),

@@ -30,7 +30,7 @@ void t.test('flags are parsed as pflag parses them', (t) => {
   t.strictSame(values.list('etcd-servers'), ['http://a:1', 'http://b:2', 'http://c:3'], 'repeated list flags append');
   t.equal(values.boolean('anonymous-auth'), false);
   t.equal(values.text('service-cluster-ip-range'), '10.0.0.0/24');
-  t.strictSame(values.list('service-account-issuer'), ['https://a', 'https://b,c'], 'issuers may hold commas');
+  t.strictSame(values.list('service-account-issuer'), ['https://a', 'https://b,c'], 'issuers may contain commas');
   t.equal(values.number('secure-port'), 2, 'the last one wins');
   t.equal(values.number('v'), 2);
   t.equal(values.text('etcd-prefix'), '/registry', 'an omitted flag has its default');
@@ -189,7 +189,7 @@ void t.test('--help lists every flag once', (t) => {
   const help = apiserverHelp();
   const names = [...apiserverFlags, ...foreignFlags].map(({ name }) => name);
   t.equal(new Set(names).size, names.length);
-  t.ok(names.length > 150, 'the flags of kube-apiserver');
+  t.ok(names.length > 150, 'there are over 150 flags, as in kube-apiserver');
   for (const name of names) t.match(help, new RegExp(`--${name}\\b`), name);
   t.end();
 });

@@ -25,7 +25,7 @@ interface GivenFlag {
 const ownFlags = new Map<string, TableFlag>(apiserverFlags.map((flag) => [flag.name, flag]));
 const others = new Map<string, ForeignFlag>(foreignFlags.map((flag) => [flag.name, flag]));
 const special: Readonly<Record<string, Flag['type']>> = { version: 'text', help: 'boolean' };
-/** Flags with one dash. Their value follows directly or in the next argument. */
+/** Flags with one dash. The value is either attached (`-v2`) or the next argument (`-v 2`). */
 const shorthands: Readonly<Record<string, string>> = { h: 'help', v: 'v' };
 /** The implied values of flags that are given without one. */
 const impliedValues: Readonly<Record<string, string>> = { version: 'true' };
@@ -68,7 +68,7 @@ function readLine(args: readonly string[]): GivenFlag[] {
 }
 
 /**
- * Returns a flag's value. If the flag occurs several times, a list gets all items, and otherwise the last value wins.
+ * Returns a flag's value. If the flag occurs several times, lists are concatenated; for other types the last one wins.
  */
 function valueOf(flag: TableFlag, texts: readonly string[]): FlagValue {
   if (flag.type !== 'list') return readTableFlag(flag, texts.at(-1) ?? '');

@@ -23,8 +23,8 @@ export interface ReloadedFileOptions<T> {
 }
 
 /**
- * Reads a file again when it changes. At startup, an invalid file throws a UserError.
- * Later it only logs an error, and the old content stays in use.
+ * Reloads a file when it changes. If the file is invalid at startup, the constructor throws a UserError. If it becomes
+ * invalid later, an error is logged, and the old content stays in use.
  */
 export class ReloadedFile<T> {
   readonly #options: ReloadedFileOptions<T>;

@@ -131,7 +131,7 @@ function goawayChanceFrom(text: string): number {
   return chance;
 }
 
-/** `1.36` or `kube=1.36`, as for kube-apiserver */
+/** Parses --emulated-version: `1.36` or `kube=1.36`, as in kube-apiserver. */
 function emulatedMinorFrom([text, ...others]: readonly string[]): ServedMinor | undefined {
   if (text === undefined) return undefined;
   const found = servedMinors.find((minor) => [`1.${minor}`, `kube=1.${minor}`].includes(text.trim()));
@@ -149,7 +149,7 @@ function checkAddress(values: FlagValues, flag: string): string | undefined {
 }
 
 /**
- * Reads all settings of `kuorum apiserver` except TLS and logging. Throws a UserError that names the flag.
+ * Reads all settings of `kuorum apiserver` except TLS and logging. If a flag is invalid, throws a UserError naming it.
  */
 export function serverSettings(
   { values, given }: ApiserverSettings,

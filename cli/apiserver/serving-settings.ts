@@ -59,7 +59,7 @@ interface SniFiles extends Pair {
   readonly names: readonly string[] | undefined;
 }
 
-/** Reads `cert,key` or `cert,key:name1,name2`. */
+/** Parses a value of --tls-sni-cert-key: `cert,key` or `cert,key:name1,name2`. */
 function sniFiles(text: string): SniFiles {
   const [files = '', names] = text.split(':');
   const [cert, key, ...rest] = files.split(',').map((part) => part.trim());

@@ -38,7 +38,7 @@ async function oneMember(t: Test): Promise<TestCluster> {
   return cluster;
 }
 
-void t.test('backUp saves and verifies a backup, keeps the newest few, and leaves other files alone', async (t) => {
+void t.test('backUp saves and verifies a backup, deletes old backups, and leaves other files alone', async (t) => {
   const cluster = await oneMember(t);
   const to = join(directory, 'kept');
   const options = { address: addressOf(gone, cluster.clientUrl(0)), directory: to, keep: 2, signal: never };
@@ -49,7 +49,7 @@ void t.test('backUp saves and verifies a backup, keeps the newest few, and leave
     if (i === 0) {
       writeFileSync(join(to, 'mine.db'), 'not a backup');
       writeFileSync(join(to, `${file.slice(to.length + 1)}.999999999-abcd.part`), 'a run that was killed');
-      writeFileSync(join(to, `${file.slice(to.length + 1)}.${process.pid}-abcd.part`), 'one that runs');
+      writeFileSync(join(to, `${file.slice(to.length + 1)}.${process.pid}-abcd.part`), 'a run in progress');
     }
     files.push(file.slice(to.length + 1));
   }

@@ -31,13 +31,13 @@ export interface Backup {
 }
 
 /**
- * `kuorum-20260102T030405Z.db`, which sorts by time. Further files with the same timestamp get `-1`, `-2` and so on.
+ * Matches names such as `kuorum-20260102T030405Z.db`. Further backups in the same second get `-1`, `-2` and so on.
  */
 const namePattern = /^kuorum-\d{8}T\d{6}Z(-\d+)?\.db$/;
 
 const currentStamp = (): string => `kuorum-${rfc3339(systemClock.nowMs()).replace(/[-:]/g, '')}`;
 
-/** Returns an unused name with the current time, which sorts after existing names with the same timestamp. */
+/** Returns an unused name with the current time. The name sorts after existing names with the same timestamp. */
 function nextName(names: readonly string[]): string {
   const stamp = currentStamp();
   const numbers = names.filter((name) => namePattern.test(name) && name.startsWith(stamp)).map(numberOf);
@@ -120,11 +120,11 @@ function report({ file, status, removed, ahead }: Backup, ms: number): void {
   if (ahead.length === 0) return;
   process.stderr.write(
     `${rfc3339(systemClock.nowMs())} some backups in ${dirname(file)} have names with a future time: ${ahead.join(', ')}. ` +
-      'The clock is wrong, or was when they were saved. --keep ignores these files: correct the clock, or delete them yourself\n',
+      'The clock is wrong now, or was wrong when they were saved. --keep ignores these files: correct the clock, or delete them yourself\n',
   );
 }
 
-/** Makes one backup, or one per interval until `signal` aborts. A failed periodic backup is printed, not thrown. */
+/** Makes one backup, or one per interval until `signal` aborts. Errors of periodic backups are printed, not thrown. */
 export async function backUpEvery(options: BackupOptions): Promise<void> {
   const { everyMs, once, signal } = options;
   do {

@@ -47,7 +47,7 @@ void t.test(
     const { restoring } = await withClusterLock(dataDir, async () => {
       const restoring = restoreCluster(backup, { file, bumpRevision: 1000 });
       await sleep(300);
-      t.notOk(existsSync(join(dataDir, 'cluster.json')), 'it waits until no other command is running');
+      t.notOk(existsSync(join(dataDir, 'cluster.json')), 'the restore waits for the cluster lock');
       return { restoring };
     });
     await restoring;
@@ -80,7 +80,7 @@ void t.test(
     t.not(
       second[0]!.identity.clusterId,
       first[0]!.identity.clusterId,
-      'a new cluster ID keeps the old data from joining',
+      'a new cluster ID keeps replicas with old data from joining',
     );
     t.match(second[0]!.meta, { revision: 10 });
     const aside = readdirSync(dataDir).filter((name) => name.includes('.before-restore-'));

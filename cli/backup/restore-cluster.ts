@@ -48,7 +48,7 @@ function refuseRunning(layout: Layout): void {
   );
 }
 
-/** Makes a new store for each replica beside the old one. The caller swaps them in once all are ready. */
+/** Restores the backup into a new folder for each replica. The caller replaces the old stores once all are ready. */
 async function makeStores(layout: Layout, backup: string, options: RestoreClusterOptions): Promise<Restored[]> {
   const salt = randomBytes(16).toString('hex');
   // An earlier restore may have bumped the revision. Clients have seen the bumped revision, so this restore must start

@@ -63,7 +63,7 @@ async function receive(
     const hash = createHash('sha256');
     let version = '';
     let bytes = 0;
-    // hold back the last bytes: they are the SHA-256, which must not be hashed
+    // keep the last 32 bytes out of the hash, because they are the expected SHA-256
     let tail: Uint8Array = new Uint8Array(0);
     for await (const message of connection.snapshot(signal)) {
       version = message.version;

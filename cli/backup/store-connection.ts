@@ -16,7 +16,7 @@ import { readPem } from '../flags/read-pem.ts';
 export interface StoreAddress {
   /** `http://h:1`, `https://h:1`, or `h:1` */
   readonly endpoints: readonly string[];
-  /** PEM. An endpoint without a scheme uses TLS if `ca` or `cert` is present */
+  /** the certificates and key, as PEM. An endpoint without a scheme uses TLS if `ca` or `cert` is present */
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
   /** the user, if the store has authentication enabled */
   readonly user?: { readonly name: string; readonly password: string };
@@ -50,8 +50,8 @@ function userOf({ user, password }: StoreOptions): StoreAddress['user'] {
 }
 
 /**
- * Returns the address from `--endpoints`.
- * The default is the local cluster in `dataDir` with its certificates, or else etcd's default address.
+ * Returns the address from `--endpoints`. Without that flag, returns the address and certificates of the cluster in
+ * `dataDir`, or etcd's default address if there is no such cluster.
  */
 export function storeAddress(options: StoreOptions, dataDir: string): StoreAddress {
   const { endpoints, cacert, cert, key } = options;

@@ -32,7 +32,7 @@ function refusalOf(layout: Layout, replica: ReplicaPlace, { identity, removed, s
   return foreignData(layout, replica, { identity, state });
 }
 
-/** Returns what to verify: the cluster's replicas that have or had data, or `directory` if it holds no cluster. */
+/** Returns what to verify: the replicas that have or had data, or `directory` itself if it holds no cluster. */
 function targetsIn(directory: string): Target[] {
   if (statSync(directory, { throwIfNoEntry: false })?.isFile() === true) {
     const command = `kuorum snapshot status ${shellQuote(directory)}`;

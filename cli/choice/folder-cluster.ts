@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { dataDirOf, loadState } from '../../cluster/files.ts';
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 
-/** Returns the cluster in this folder, if there is one. */
+/** Returns the cluster that --data-dir or --file selects, or else the current folder's cluster, if there is one. */
 export function folderCluster(place: ClusterPlace): Layout | undefined {
   const dataDir = dataDirOf(place);
   const isNamed = place.dataDir !== undefined || place.file !== undefined;

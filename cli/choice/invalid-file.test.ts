@@ -14,7 +14,7 @@ function folderFor(text: string): string {
   return dataDirOf({ file });
 }
 
-void t.test('a mistake in a key other than dataDir is a warning, except for up, reset and restore', (t) => {
+void t.test('a mistake outside dataDir is only a warning, but up, reset and restore refuse it', (t) => {
   for (const mistake of ['replcas: 1', 'replicas: 2', 'nodes: {number: 1}', 'timeouts: {election: 50ms}']) {
     t.equal(folderFor(mistake), join(dir, '.kuorum'), mistake);
     t.equal(folderFor(`${mistake}\ndatadir: other`), join(dir, 'other'));

@@ -38,7 +38,7 @@ export function clusterOf(access: KubeAccess): UsersCluster {
   }
 }
 
-/** Returns advice to append to the message of a failed request if nothing listens at the server's address, or ''. */
+/** Returns advice to append to the error message if the connection was refused; '' for other errors. */
 export const refusedAdvice = (error: unknown): string =>
   error instanceof ApiError && error.code === 0 && error.message.includes('ECONNREFUSED')
     ? '\nNo API server listens there. If the cluster is stopped, start it with `kuorum up`'

@@ -163,7 +163,7 @@ function registerRestore(program: Command): void {
 function registerVerify(program: Command): void {
   program
     .command('verify')
-    .argument('[dir]', `${dataDirText}, or the data directory of a member`)
+    .argument('[dir]', `a member's data directory, or ${dataDirText}`)
     .description('check the data of a stopped cluster or member for damage; changes nothing')
     .addHelpText('after', '\nExamples:\n  kuorum verify\n  kuorum verify m1.etcd\n  kuorum verify m1.etcd/raft')
     .action(async (dir: string | undefined) => {

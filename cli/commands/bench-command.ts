@@ -25,7 +25,7 @@ export function registerBenchCommand(program: Command): void {
       "kill the store's leader under load; show the drop in throughput, and check that no write is lost",
     )
     .option('--duration <time>', 'length of each phase of a measurement', '1s')
-    .option('--once', 'run each measurement once, not three times: quicker, but shows no ranges and no winner')
+    .option('--once', 'run each measurement once, not three times: quicker, but too noisy for a comparison')
     .option('--endpoints <urls>', 'measure this etcd or Kuorum store, with test keys that are deleted afterwards')
     .option('--cacert <file>', "CA certificate that signed the store's certificates")
     .option('--cert <file>', 'client certificate for the store')

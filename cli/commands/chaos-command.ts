@@ -30,7 +30,7 @@ export function registerChaosCommand(program: Command): void {
       '--runtime <runtime>',
       'simulated or oci (default: oci if the scenario has node faults, pod-pause or pod-cut, else simulated)',
     )
-    .option('--clients <n>', 'number of etcd API clients; five more use the Kubernetes API (default: 5)')
+    .option('--clients <n>', 'number of etcd API clients, in addition to five Kubernetes API clients (default: 5)')
     .option('--period <time>', 'average pause between two calls of a client (default: 25ms)')
     .option('--auth', "turn the store's authentication on, and keep changing a user's permissions")
     .option(

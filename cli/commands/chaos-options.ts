@@ -1,4 +1,4 @@
-/** Turns the flags of `kuorum chaos` and its scenario into the settings of a run. Flags win over the file. */
+/** Combines the flags of `kuorum chaos` with the scenario into the settings of a run. Flags take precedence. */
 import { existsSync, readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { dayMs } from '../../base/clock.ts';
@@ -58,7 +58,7 @@ function planNewCluster(flags: ChaosFlags, scenario: Scenario, hasCommand: boole
   const hitsNodes = hasFaultOf(scenario, 'node');
   const needsPods = scenario.setUp.length > 0 || scenario.expect.some((each) => !('writesResumeWithinMs' in each));
   const nodes = scenario.nodes ?? (hasCommand || hitsNodes || needsPods || hasFaultOf(scenario, 'pods') ? 2 : 0);
-  if (nodes === 0) refuseFlags(flags, ['runtime'], 'without a command or nodes');
+  if (nodes === 0) refuseFlags(flags, ['runtime'], 'in a run that has no command and no nodes');
   const runtime =
     flags.runtime ?? scenario.runtime ?? (hitsNodes || hasNeed(scenario, 'containers') ? 'oci' : 'simulated');
   const lacks: ClusterCapabilities['lacks'] = {
@@ -95,7 +95,7 @@ export const targetsExistingCluster = ({ dataDir }: ChaosFlags): boolean =>
 export const scenarioNameOf = (command: readonly string[], flags: ChaosFlags): string =>
   flags.scenario ?? (command.length > 0 || targetsExistingCluster(flags) ? 'failover' : 'mixed');
 
-/** `tell` receives a notice about skipped faults and ignored keys. */
+/** Returns the settings of a run. Calls `tell` to report skipped faults and ignored keys of the scenario. */
 export function settingsOf(command: readonly string[], flags: ChaosFlags, tell: (text: string) => void): ChaosSettings {
   const { duration, clients = '5', period = '25ms', auth = false, mixWith, runtime } = flags;
   const hasCommand = command.length > 0;

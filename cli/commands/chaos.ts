@@ -84,7 +84,7 @@ async function runWith(command: readonly string[], settings: ChaosSettings, flag
   const guard = killDescendantsOnExit(couldNotRun);
   const env = { ...process.env };
   const isOwn = settings.newCluster !== undefined;
-  // components that chaos restarts in the user's cluster must keep running after this process exits
+  // processes with this variable are killed at exit, but components that we restart in the user's cluster must survive
   if (!isOwn) delete process.env[guard.variable];
   if (settings.clients !== undefined) print(settings.repeat);
   const cluster = await clusterFor(settings, flags, signal);

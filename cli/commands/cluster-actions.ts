@@ -133,7 +133,7 @@ export async function status(dataDir: string, output: string | undefined): Promi
 
 export interface KubeconfigOptions {
   path?: boolean;
-  /** the file to merge into; true for kubectl's own file */
+  /** the file to merge into; true means kubectl's default kubeconfig */
   merge?: string | true;
   context?: string;
 }

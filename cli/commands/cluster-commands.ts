@@ -119,7 +119,7 @@ function registerReading(program: Command): void {
 
 function registerDoctor(program: Command): void {
   const doctor = withCluster(program.command('doctor'))
-    .description('find out why a cluster does not start or work, and suggest a fix for each problem; applies no fix')
+    .description('find out why a cluster does not start or work, and suggest fixes without applying them')
     .option('--replicas <n>', 'as for `kuorum up`', wholeNumber('--replicas'))
     .option('--nodes <n>', 'as for `kuorum up`', wholeNumber('--nodes'))
     .option('--runtime <runtime>', 'as for `kuorum up`')
@@ -133,7 +133,7 @@ function registerDoctor(program: Command): void {
 
 function registerKill(program: Command): void {
   const kill = withCluster(program.command('kill <component>'))
-    .description('send SIGKILL to a replica, a node, the balancer, the router, the link or the leader (kill leader)')
+    .description('send SIGKILL to a replica, a node, the balancer, the router, the link, or the current leader')
     .option('--kubelet-only', "leave a node's containers running")
     .action(async (component: string, options: ClusterPlace & { kubeletOnly?: boolean }) => {
       await (await import('./cluster-actions.ts')).kill(dataDirOf(options), component, options.kubeletOnly === true);

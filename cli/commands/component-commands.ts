@@ -101,7 +101,7 @@ interface SelfParsingComponent {
   readonly run: (args: string[]) => Promise<'run' | 'help' | 'version'>;
 }
 
-/** Components with many Go-style flags. They parse their flags and print their help themselves. */
+/** Components with many Go-style flags. They bypass commander, and do their own flag parsing and help output. */
 const selfParsingComponents: readonly SelfParsingComponent[] = [
   {
     name: 'etcd',
@@ -184,7 +184,7 @@ export function registerComponentCommands(program: Command): void {
   });
   program
     .command('host-cluster', { hidden: true })
-    .description('run a cluster for the library, which sends requests to this process')
+    .description('run a cluster for the JavaScript library, which sends requests to this process')
     .action(async () => (await import('../../library/host.ts')).hostCluster(readFlags));
   program
     .command('shake-rig', { hidden: true })

@@ -24,7 +24,7 @@ export interface DashboardFlags extends ClusterPlace {
   readonly open?: boolean;
 }
 
-/** The folder of the built page: in `dist`, beside the bundle. */
+/** The folder with the dashboard's built web assets: `dist/dashboard`, next to the JavaScript bundle. */
 export const pageFolder =
   import.meta.url === undefined
     ? join(__dirname, 'dashboard')
@@ -63,7 +63,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
   const own = folderCluster(flags);
   const paths = chosenKubeconfigs(flags.kubeconfig, own?.kubeconfig, isNamed ? {} : process.env);
   const { config, context, namespace } = loadUsersCluster(paths, flags.context);
-  // the kubeconfig may point to a cluster other than this folder's
+  // the kubeconfig may point to a different cluster than the one that belongs to the project folder
   const isOwn = own !== undefined && config.servers[0] === own.balancerUrl;
   const replicas = isOwn ? clusterReplicas(own.dataDir, flags.teach === true) : undefined;
   if (flags.teach === true && !isOwn)
@@ -84,7 +84,7 @@ export async function dashboard(flags: DashboardFlags): Promise<void> {
     if (key === 'q') end();
     else if (key === 'o') void show(running, open);
   });
-  if (hasKeys) print(pc.dim('The link works once. Press o for another one, q to quit'));
+  if (hasKeys) print(pc.dim('The link works once. Press o for a new link, q to quit'));
   await ended;
   await running.close();
   process.exit(0);

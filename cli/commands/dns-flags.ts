@@ -17,7 +17,7 @@ export const dnsFlags: readonly Flag[] = [
   {
     name: 'upstream',
     type: 'list',
-    text: 'IP addresses of the nameservers for names outside the cluster (default: those now in /etc/resolv.conf)',
+    text: 'IP addresses of the nameservers for names outside the cluster (default: follows /etc/resolv.conf)',
   },
   {
     name: 'status-bind-address',

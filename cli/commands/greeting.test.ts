@@ -7,8 +7,8 @@ const endpoint = { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://a' };
 const cases: Record<string, [yaml: string, environment: NodeJS.ProcessEnv, isBalancerNew: boolean, said: RegExp]> = {
   'no settings': ['', {}, true, /^$/],
   'an endpoint in the environment': ['', endpoint, true, /^Logs go to http:\/\/a\/v1\/logs$/],
-  'the same for a running balancer': ['', endpoint, false, /^The cluster keeps its original OTEL_ variables/],
-  'an endpoint in the file for a running balancer': ['otlp: {endpoint: "http://a"}', {}, false, /^$/],
+  'OTEL_ endpoint, balancer already up': ['', endpoint, false, /^The cluster keeps its original OTEL_ variables/],
+  'endpoint in cluster.yaml, balancer already up': ['otlp: {endpoint: "http://a"}', {}, false, /^$/],
   'log kinds without an endpoint': ['otlp: {logs: [audit]}', {}, true, /^Logs are not sent: .* --otlp-endpoint/],
   'a header with a colon': [
     '',

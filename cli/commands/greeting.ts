@@ -38,7 +38,7 @@ export function logsLines(
       return [pc.yellow('Logs are not sent: the other otlp settings need --otlp-endpoint or otlp.endpoint')];
     }
     if (isBalancerNew) return [`Logs go to ${settings.url}`, ...ignoredSettingsOf(environment).map(pc.yellow)];
-    // the plan already reports a changed otlp.endpoint
+    // if otlp.endpoint has changed, the plan of `up` already tells the user
     if (otlp.endpoint !== '') return [];
     return ['The cluster keeps its original OTEL_ variables. To change them, run `kuorum down` and `kuorum up`'];
   } catch (error) {
@@ -52,7 +52,7 @@ export function greeting(layout: Layout, ms: number, isBalancerNew: boolean): st
   const awaited = awaitedMachines(layout);
   if (awaited.length > 0)
     return pc.yellow(
-      `Started, but ${awaitedText(awaited)}. It becomes ready by itself when they are back. If their addresses have changed, run \`kuorum machine find ADDRESS\``,
+      `Started, but ${awaitedText(awaited)}. The cluster becomes ready by itself when those machines are back. If their addresses have changed, run \`kuorum machine find ADDRESS\``,
     );
   const services = layout.nodes.length === 0 ? undefined : serviceUrlOf(layout);
   const command = (text: string, why: string): string => `  ${pc.cyan(text.padEnd(58))}${pc.dim(why)}`.trimEnd();

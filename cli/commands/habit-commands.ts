@@ -12,7 +12,7 @@ const list = '`kuorum list` shows your clusters';
 const remove = '`kuorum down` stops the cluster of this folder, and `kuorum reset` deletes it with all its data';
 const kubeconfig = '`kuorum kubeconfig` prints the kubeconfig, and with --merge adds it to your own';
 
-/** Hints for users who type a command of kind, k3d or minikube. The first matching pattern wins. */
+/** Hints for users who type a subcommand of the tools `kind`, `k3d` or `minikube`. The first matching pattern wins. */
 const answers: readonly (readonly [RegExp, string])[] = [
   [/^(get|export) kubeconfig|^update-context/, kubeconfig],
   [/^export logs/, '`kuorum record FILE` saves objects, events and logs; `kuorum logs` prints logs'],

@@ -49,8 +49,8 @@ export interface RemovalFlags extends ClusterPlace {
 const lifeMsMax = 168 * 3_600_000;
 const pollMs = 200;
 /**
- * How long `find` waits for a connection to a machine that it has found. Two pending dials to stale addresses may have
- * to time out first: one to that machine, and one to another machine with the same address.
+ * How long `find` waits for a connection to a machine that it has found. Two connection attempts may have to time out
+ * first: one to that machine's old address, and one to another machine whose old address the found machine now has.
  */
 const connectMs = 15_000;
 const undoMs = 5000;
@@ -179,7 +179,7 @@ export async function find(dataDir: string, addresses: readonly string[]): Promi
   };
   await longWaits.during(() => `a connection with ${missing().join(', ')}`, connect());
   if (missing().length === 0) return print('All machines are connected');
-  const advice = `No answer yet from ${missing().join(', ')}. Pass their addresses as arguments, or run this command there with the address of this machine`;
+  const advice = `No answer yet from ${missing().join(', ')}. Pass their addresses as arguments, or run this command on those machines with the address of this one`;
   if (found.length === 0) throw new UserError(advice);
   print(advice);
 }

@@ -21,7 +21,7 @@ const withPlace = (command: Command): Command =>
 export function registerMachineCommands(program: Command): void {
   const invite = withPlace(program.command('invite'))
     .description('open a port for other machines, and print the command that lets one of them join')
-    .option('--replica', 'the new machine also runs a replica; three such machines survive the loss of one')
+    .option('--replica', 'the new machine also runs a replica; with replicas on three machines, one machine may fail')
     .option('--ttl <duration>', 'how long the token is valid', '1h')
     .action(async (flags: MachineActions.InviteFlags) => (await actions()).invite(dataDirOf(flags), flags));
   examples(invite, 'kuorum invite\nkuorum invite --replica --ttl 10m');

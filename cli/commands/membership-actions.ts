@@ -68,7 +68,7 @@ export async function memberList(dataDir: string): Promise<void> {
 
 export type MemberChange = 'add' | 'promote' | 'remove' | 'replace';
 
-/** Advice for changes that a multi-machine cluster refuses. Such a cluster's link processes choose the voters. */
+/** Advice for the changes that a multi-machine cluster refuses because its link processes choose the voters. */
 const adviceOnMachines: Partial<Record<MemberChange, string>> = {
   promote: 'Learners are promoted automatically when the resulting number of voters is odd',
   remove: 'Use `kuorum machine remove` or `kuorum leave`',

@@ -8,7 +8,7 @@ interface MemberCommand {
   readonly usage: string;
   readonly text: string;
   readonly example: string;
-  /** absent for `list` */
+  /** the membership change that the command makes; absent for `list` */
   readonly change?: MemberChange;
 }
 

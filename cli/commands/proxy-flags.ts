@@ -21,7 +21,7 @@ export const proxyFlags: readonly Flag[] = [
     type: 'list',
     text: 'open NodePorts only on node addresses in these IP ranges (default all but loopback)',
   },
-  { name: 'proxy-mode', type: 'text', text: 'nftables or iptables (default the first that is installed)' },
+  { name: 'proxy-mode', type: 'text', text: 'nftables or iptables (default nftables, if it is installed)' },
   {
     name: 'masquerade-all',
     type: 'boolean',
@@ -40,7 +40,7 @@ export const proxyFlags: readonly Flag[] = [
     fallback: '127.0.0.1:10249',
     text: 'IP address and port of /metrics, /healthz and /proxyMode; "" for none',
   },
-  { name: 'init-only', type: 'boolean', fallback: 'false', text: 'exit at once, because there is nothing to prepare' },
+  { name: 'init-only', type: 'boolean', fallback: 'false', text: 'exit at once; this proxy has no init steps' },
   { name: 'cleanup', type: 'boolean', fallback: 'false', text: 'remove all rules of the proxy and exit' },
   ...loggingFlags,
 ];

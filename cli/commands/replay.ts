@@ -52,10 +52,10 @@ function introduce(about: RecordingMetadata, revision: number | undefined, kubec
   const { recordedAt, cluster, command, exitCode } = about;
   const why = command === undefined ? '' : `, after \`${command}\` ended with exit code ${exitCode}`;
   const moment = revision === undefined ? recordedAt : `revision ${revision}, from a recording of ${recordedAt}`;
-  print(`${cluster} as it was at ${moment}${why}. Nothing runs in it, and you can change it.\n`);
+  print(`${cluster} as it was at ${moment}${why}. Nothing runs in this copy, and you can change its objects.\n`);
   print(`  export KUBECONFIG=${shellQuote(kubeconfig)}`);
   print('  kubectl get pods,events -A\n');
-  print('Ctrl-C ends it.');
+  print('Ctrl-C ends the replay.');
 }
 
 /** Starts a cluster from a recording. It runs until `command` exits or the user presses Ctrl-C. */

@@ -78,7 +78,7 @@ async function deleteRemains(folder: string): Promise<boolean> {
   }
   if (!(await deleteLeftoverFolders(folder))) return false;
   rmdirSync(folder);
-  print(`Deleted what \`rm\` had left of a cluster in ${folder}`);
+  print(`Deleted the cluster files that \`rm\` had left behind in ${folder}`);
   return true;
 }
 
@@ -88,7 +88,7 @@ export async function reset(place: ClusterPlace, yes: boolean): Promise<void> {
   if (await deleteRemains(folder)) return;
   // this throws if the folder lacks our state file, so that we never delete a folder that is not ours
   const { config, dataDir } = loadStateOrDefaults(resolveDataDir(folder));
-  // scripts need no confirmation
+  // ask for confirmation only in a terminal, not in scripts
   if (!yes && canAsk()) {
     if (otherMachines(config.machines).length > 0 && haltOf(dataDir) === undefined) {
       print('Other machines treat this one as a member. `kuorum leave` takes it out of their cluster first');

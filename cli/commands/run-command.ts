@@ -23,7 +23,7 @@ export function runCommand(name: string, args: readonly string[], kubeconfig: st
     for (const signal of endSignals) {
       process.on(signal, () => {
         isInterrupted = true;
-        // do not forward Ctrl-C on a terminal, because the terminal sends it to the command too
+        // on a terminal, do not forward SIGINT: Ctrl-C already sends it to the command
         if (signal !== 'SIGINT' || !process.stdin.isTTY) command.kill(signal);
       });
     }

@@ -19,7 +19,7 @@ export interface RunOptions {
   readonly runtime?: string;
   /** files and folders with manifests */
   readonly apply?: readonly string[];
-  /** the file for the recording of a failed run */
+  /** where to save the cluster's recording (for `kuorum replay`) if the command fails */
   readonly record?: string;
 }
 

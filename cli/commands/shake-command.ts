@@ -7,22 +7,22 @@ import type { ShakeFlags } from './shake.ts';
 export function registerShakeCommand(program: Command): void {
   const shake = program
     .command('shake <command...>')
-    .description('find bugs in your operator: run it through steps with one fault at a time, and compare the results')
+    .description('find bugs in your operator: replay your steps with one fault each, and compare with a fault-free run')
     .requiredOption(
       '--steps <dir>',
       'folder with manifests such as 00-crd.yaml, 01-apply.yaml, 02-patch.yaml, 03-delete.yaml',
     )
-    .option('--time <time>', 'end within this time, such as 5m; the most promising plans run first')
+    .option('--time <time>', 'end within this time, such as 5m; the plans most likely to find a bug run first')
     .option(
       '--plan <id>',
       'run only this plan, or all plans with this prefix, such as crash or crash:2; may be repeated',
       (id, ids?: readonly string[]) => [...(ids ?? []), id],
     )
     .option('--jobs <n>', 'number of plans that run in parallel (default: the number of CPUs plus one, at most 8)')
-    .option('--ignore <file>', 'fields that are not compared, in lines such as "Database status.attempts"')
+    .option('--ignore <file>', 'file of fields not to compare, with lines such as "Database status.attempts"')
     .option(
       '--service-account <name>',
-      "the operator's service account as NAMESPACE/NAME, or none for full access (default: the one in the steps)",
+      "the operator's service account as NAMESPACE/NAME, or 'none' for full access (default: found in the manifests)",
     )
     .option(
       '--controllers <list>',

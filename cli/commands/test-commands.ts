@@ -23,7 +23,7 @@ function registerRecordings(program: Command): void {
 
   const replay = program
     .command('replay <file> [command...]')
-    .description('open a recording as a cluster on this machine, until Ctrl-C or until a given command exits')
+    .description('run a recording as a cluster on this machine, until Ctrl-C or until the given command exits')
     .option(
       '--at <moment>',
       'open the cluster as it was at this time (UTC) or at this revision: 14:05:09, 2026-01-02T14:05:09Z or 318',
@@ -46,7 +46,7 @@ export function registerTestCommands(program: Command): void {
     .description('start a temporary cluster, run a command with KUBECONFIG set, and delete the cluster; for tests')
     .option(
       '--apply <path>',
-      'first apply this manifest, folder of manifests or kustomization; may be repeated',
+      'apply this manifest, folder of manifests or kustomization before the command runs; may be repeated',
       listed,
     )
     .option('--replicas <n>', 'number of control plane replicas: 1 (default), 3, 5 or 7', wholeNumber('--replicas'))

@@ -37,13 +37,13 @@ import { printHeading, printProgress, printSteps } from './plan-text.ts';
 import { ProgressLine } from '../progress-line.ts';
 
 const statusPeriodMs = 2000;
-/** The lock timeout. Long enough for another `up` to start the cluster. */
+/** How long to wait for the cluster's lock: long enough for a concurrent `up` to finish starting the cluster. */
 const timeoutMs = 200_000;
 
 /** Reloads the cluster's layout, because `kuorum scale` may have changed it. */
 const current = ({ layout }: Cluster): Cluster => new Cluster(findState(layout.dataDir) ?? layout);
 
-/** Lets the key `d` open the dashboard. The dashboard's code is loaded only at that key press. */
+/** Opens the dashboard when the user presses `d`. The dashboard's code is not loaded until then. */
 async function listenForDashboard({ layout }: Cluster): Promise<void> {
   const { listenToKeys } = await import('../dashboard/terminal-keys.ts');
   let open: (() => Promise<void>) | undefined;
@@ -115,7 +115,7 @@ async function startAll(plan: Plan): Promise<Running> {
   const starting = cluster.run(plan, { progress: printProgress, say: print, signal: interrupted });
   const faults = await Promise.race([starting, untilAborted(interrupted).then(() => undefined)]);
   if (faults === undefined) {
-    starting.catch(() => {}); // expected, because the components are being stopped
+    starting.catch(() => {}); // the start is expected to fail after an interrupt
     if (!ranBefore) await stopAll(cluster, interrupted);
   }
   return { cluster, interrupted, ranBefore, isBalancerNew: plan.stopped.includes('front'), faults };
@@ -133,7 +133,7 @@ async function planFor(options: UpOptions, place: FoundFolder, dataDir: string):
   return Cluster.plan({ config: await onWantedPorts(config, options), origin }, print);
 }
 
-/** Prints the steps. It does not take the lock, because that would create a file. */
+/** Prints the steps that `up` would perform. It does not lock the cluster, because locking creates a file. */
 async function dryRun(options: UpOptions, place: FoundFolder): Promise<void> {
   const original = originalOf(place.folder);
   if (original !== undefined) {
@@ -146,7 +146,7 @@ async function dryRun(options: UpOptions, place: FoundFolder): Promise<void> {
 
 export async function up(options: UpOptions): Promise<void> {
   const began = systemClock.monotonicMs();
-  // if the terminal closes, this process must still stop the cluster
+  // ignore write errors, so that this process can still stop the cluster after its terminal has closed
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   reportLongWaits();
   const place = folderToStart(options);

@@ -11,7 +11,7 @@ export interface UpgradeOptions {
   readonly dryRun?: boolean;
 }
 
-/** Restarts the components that run from a different installation than this command. */
+/** Restarts each component that runs from another Kuorum installation, so that it runs from this one. */
 export async function upgrade(dataDir: string, { allowOutage = false, dryRun = false }: UpgradeOptions): Promise<void> {
   const change = async (layout: Layout): Promise<void> => {
     const { name } = layout.config;

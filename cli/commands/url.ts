@@ -15,7 +15,7 @@ import { closest } from '../../base/text/suggest.ts';
 
 const apiTimeoutMs = 10_000;
 
-/** Accepts kubectl's forms, such as `svc/hello` and `ingress/shop`. A plain name can be a Service or an Ingress. */
+/** Accepts kubectl's forms, such as `svc/hello` and `ingress/shop`. A name without a prefix may mean either kind. */
 function readName(text: string): { readonly name: string; readonly isIngress: boolean } {
   const isIngress = /^(ingress(es)?|ing)\//i.test(text);
   return { name: text.replace(/^(services?|svc|ingress(es)?|ing)\//i, ''), isIngress };
@@ -52,7 +52,7 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
       process.stderr.write(
         `kuorum: the rules of the Ingress only match paths under ${[...new Set(paths)].join(', ')}\n`,
       );
-    // if a Service has the same name, it gets the plain host name, and the Ingress needs the prefix `ingress.`
+    // if a Service has the same name, the Ingress's host name needs the prefix `ingress.` to tell them apart
     return { urls: [`http://${service === undefined ? '' : 'ingress.'}${name}.${namespace}.localhost:${namesPort}`] };
   }
   const labelSelector = `kubernetes.io/service-name=${name}`;

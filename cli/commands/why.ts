@@ -87,7 +87,7 @@ function summary(
   return `${problems.length > 0 ? counted(problems.length, 'problem') : healthyText} with ${target}.${others}`;
 }
 
-/** Returns the problems of the replicas, if `kuorum up` runs the cluster on this machine. */
+/** Returns the problems of the control plane's replicas if `kuorum up` runs this cluster locally; otherwise none. */
 async function ownProblems(flags: WhyFlags, server: string | undefined): Promise<Scope['more']> {
   const own = folderCluster(flags);
   if (own === undefined || own.balancerUrl !== server) return [];
@@ -108,8 +108,8 @@ function failureText(error: unknown, replicas: Scope['more'] = []): string {
 }
 
 /**
- * Lists the kinds that could not be read. It leaves out kinds that the user has no permission to read, unless they
- * often have problems (`mainKinds`). `-o json` lists all unread kinds.
+ * Lists the kinds that could not be read. It leaves out kinds that the user may not read, except for `mainKinds`, which
+ * often have problems. `-o json` lists all unread kinds.
  */
 function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
   const matters = ({ kind, reason }: Reading['unread'][number]): boolean => {

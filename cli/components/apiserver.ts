@@ -23,7 +23,7 @@ const logFrom = (values: FlagValues): Log =>
 
 /** A client that runs in the process of the API server. */
 interface OwnClient {
-  /** its identity, as a line of --token-auth-file */
+  /** the client's token and user, as a line in the format of --token-auth-file */
   readonly tokenLine: string;
   start(bindAddress: string | undefined, port: number, log: Log): Part;
 }

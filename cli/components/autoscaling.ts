@@ -30,7 +30,7 @@ export const autoscalingFlags: readonly Flag[] = [
     name: `${prefix}-initial-readiness-delay`,
     type: 'duration',
     fallback: '30s',
-    text: 'a pod that became unready this soon after its start counts as never having been ready',
+    text: 'a pod that became unready within this time after its start counts as never ready',
   },
   { name: concurrency, type: 'number', fallback: '5', text: 'number of autoscalers to handle at a time' },
 ];

@@ -35,7 +35,7 @@ void t.test('an API server flag does not change how the server connects to the n
   t.strictSame(Object.keys(apiServer ?? {}), ['authorizers', 'eventTtlSeconds']);
 });
 
-void t.test('invalid values are refused before the cluster’s files exist', async (t) => {
+void t.test('invalid flag values are refused even if the cluster has no files yet', async (t) => {
   const check = (flags: ComponentFlags) => checkClusterFlags(layoutOf(parseClusterConfig('', 'test')), { flags });
   await t.rejects(
     check({ 'kube-controller-manager': { controllers: '*,-cronjobs' } }),
@@ -68,7 +68,7 @@ void t.test('errors about component flags name the flag', (t) => {
   t.end();
 });
 
-void t.test('authorizer flags may repeat the built-in Node and RBAC, or name a file', async (t) => {
+void t.test('authorization flags may list the default modes Node and RBAC again, or name a config file', async (t) => {
   const head = 'apiVersion: apiserver.config.k8s.io/v1\nkind: AuthorizationConfiguration\n';
   const dataDir = t.testdir({ 'authorizers.yaml': `${head}authorizers: [{ type: RBAC, name: rbac }]\n` });
   const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'test'), dataDir });

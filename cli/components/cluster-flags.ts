@@ -43,8 +43,8 @@ const argsOf = (flags: Flags): string[] =>
   );
 
 /**
- * Returns the authorization modes that go before the user's modes. The cluster needs Node and RBAC, so they are added
- * unless the user lists them or passes `--authorization-config`.
+ * Returns the authorization modes to prepend to the user's. The cluster needs Node and RBAC, so they are added unless
+ * the user lists them or passes `--authorization-config`.
  */
 function ownAuthorizers(flags: Flags = {}): string[] {
   const given = [flags['authorization-mode'] ?? []].flat().join(',').split(',');
@@ -90,8 +90,8 @@ function apiserverOptions(
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
   const changed = Object.entries(serverSettings(settings, log, admitKeys)).filter(([name, value]) =>
-    // two Egress objects never compare equal, so check the flag. If it is unset, keep the cluster's own Egress, which
-    // can reach the nodes
+    // two Egress objects never compare equal, so check whether the user set the flag. If not, keep the cluster's own
+    // Egress, which can reach the nodes
     name === 'egress' ? settings.given.has('egress-selector-config-file') : !isDeepStrictEqual(value, before[name]),
   );
   return Object.fromEntries(changed);

@@ -124,7 +124,7 @@ export const cloudControllerManagerFlags: readonly Flag[] = [
     name: 'check-provider',
     type: 'boolean',
     fallback: 'false',
-    text: 'only run the conformance checks against the provider, and exit; needs no cluster',
+    text: 'run the conformance checks against the provider and exit; needs no cluster',
   },
   controllersFlag,
   { name: 'cluster-name', type: 'text', fallback: 'kubernetes', text: 'name of the cluster, which providers can use' },
@@ -183,7 +183,7 @@ export const kubeletFlags: readonly Flag[] = [
   {
     name: 'rotate-certificates',
     type: 'boolean',
-    text: 'request a new client certificate before the present one expires',
+    text: 'request a new client certificate before the current one expires',
   },
   {
     name: 'rotate-server-certificates',
@@ -221,7 +221,7 @@ export const kubeletFlags: readonly Flag[] = [
   {
     name: 'cloud-provider',
     type: 'text',
-    text: 'if set to external, a new node takes no pods until a cloud controller manager has initialized it',
+    text: 'if set to external, a new node accepts no pods until a cloud controller manager has initialized it',
   },
   { name: 'root-dir', type: 'text', fallback: '/var/lib/kubelet', text: 'directory for volumes, logs and state' },
   {

@@ -20,7 +20,7 @@ function networkFrom(text: string): 'own' | 'current' {
   throw new UserError(`--network must be own or current, not "${text}"`);
 }
 
-/** Returns the flags to pass on when a non-root user's runtime is restarted as root in a user namespace. */
+/** For a non-root user, the runtime restarts as root in a user namespace. Returns the flags for that process. */
 const flagsForRoot = (values: FlagValues): string[] =>
   ['network', 'pod-cidr', 'log-level', 'logging-format'].flatMap((name) =>
     values.isGiven(name) ? [`--${name}=${values.text(name)}`] : [],

@@ -15,13 +15,13 @@ import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import { memberPlatformWithFaults } from '../../cluster/processes/faults/fault-server.ts';
 import { logFormatOf } from '../log-format.ts';
 
-/** etcd's levels that Kuorum does not distinguish. */
+/** Maps the etcd log levels that Kuorum lacks to the nearest Kuorum level. */
 const logLevels = lookupTable<string>({ dpanic: 'fatal', panic: 'fatal' });
 
 function logFrom(values: FlagValues): Log {
   const outputs = values.list('log-outputs');
   if (outputs.length > 1 && outputs.includes('default')) {
-    throw new UserError('--log-outputs: default cannot be combined with others');
+    throw new UserError('--log-outputs: "default" cannot be combined with other outputs');
   }
   const level = values.text('log-level');
   try {

@@ -27,7 +27,7 @@ export const foreignProxyFlags: readonly ForeignFlag[] = [
     'feature-gates',
     'show-hidden-metrics-for-version',
   ),
-  ...withoutEffect('NodePorts never open on loopback addresses', 'boolean', 'iptables-localhost-nodeports'),
+  ...withoutEffect('NodePorts are never served on loopback addresses', 'boolean', 'iptables-localhost-nodeports'),
   ...withoutEffect('the masquerade bit is always 14', 'number', 'iptables-masquerade-bit'),
   ...withoutEffect(noIpvs, 'text', 'ipvs-exclude-cidrs', 'ipvs-scheduler'),
   ...withoutEffect(noIpvs, 'boolean', 'ipvs-strict-arp'),

@@ -42,7 +42,7 @@ function valueOf(values: FlagValues, flag: string, like: unknown): unknown {
   return Array.isArray(like) ? values.list(flag) : values.text(flag);
 }
 
-/** Merges the file of --config with the flags. A flag's default applies only if the file does not set the field. */
+/** Merges the --config file with the flags. A flag's default applies only if the file does not set the field. */
 export function kubeletSettings(values: FlagValues, log: Log): KubeletSettings {
   const path = values.optional('config');
   try {

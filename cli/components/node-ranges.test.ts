@@ -4,7 +4,7 @@ import { FlagValues } from '../flags/flags.ts';
 import type { FlagValue } from '../flags/flags.ts';
 import { rangeSource } from './node-ranges.ts';
 
-/** Calls `rangeSource` with the given flags. Other string flags have their defaults, and the rest are unset. */
+/** Calls `rangeSource` with the given flags. Of the other flags, strings have their defaults and the rest are unset. */
 const sourceOf = (given: Readonly<Record<string, FlagValue>>) => {
   const defaults = controllerManagerFlags.map(
     ({ name, type, fallback }) => [name, type === 'text' ? fallback : undefined] as const,

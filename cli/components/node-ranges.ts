@@ -6,7 +6,7 @@ import type { FlagValues } from '../flags/flags.ts';
 
 const maskSizes = { IPv4: 24, IPv6: 64 } as const;
 
-/** The component that assigns pod CIDRs to nodes. `nobody` leaves that to kubelets or other programs. */
+/** Who assigns pod CIDRs to nodes: this process from `ranges`, the cloud provider, or (`nobody`) another program. */
 export type RangeSource = { readonly ranges: NodeRanges } | 'provider' | 'nobody';
 
 function clusterRanges(values: FlagValues): readonly string[] {

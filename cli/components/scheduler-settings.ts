@@ -19,7 +19,7 @@ function configurationIn(path: string): SchedulerConfiguration {
   }
 }
 
-/** Merges the file of --config with the flags. Defaults of flags apply only if there is no such file. */
+/** Merges the --config file with the flags. The flags' defaults apply only without --config. */
 export function schedulerSettings(values: FlagValues): SchedulerSettings {
   const path = values.optional('config');
   const file = path === undefined ? undefined : configurationIn(path);

@@ -13,7 +13,7 @@ const pageMs = 60_000;
 
 /** Writes an HTML file that redirects to `url` and that only this user can read. Returns the file's URL. */
 function forwardingPage(url: string): string {
-  // a browser in a snap has its own /tmp, and cannot read hidden folders
+  // a browser installed as a snap package has its own /tmp, and cannot read hidden folders in the home folder
   const parent = existsSync(join(homedir(), 'snap')) ? homedir() : tmpdir();
   const folder = mkdtempSync(join(parent, 'kuorum-dashboard-'));
   const remove = (): void => {

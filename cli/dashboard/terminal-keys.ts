@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 const controlC = '\u0003';
 const controlZ = '\u001a';
 
-/** False for a background job, which would be stopped as soon as it read from the terminal. */
+/** True if this process is in the foreground. A background job is suspended if it reads from the terminal. */
 function ownsTerminal(): boolean {
   try {
     const text = execFileSync('ps', ['-o', 'pgid=,tpgid=', '-p', String(process.pid)], { encoding: 'utf8' });

@@ -56,7 +56,7 @@ void t.test('doctor finds what prevents the creation of a cluster, and changes n
   });
 });
 
-void t.test('doctor finds crashed components, expired certificates and data of another version', async (t) => {
+void t.test('doctor finds crashed components, expired certificates and data of a newer Kuorum', async (t) => {
   const dataDir = join(dir, 'data');
   const layout = saveState({ ...parseClusterConfig('replicas: 1\nnodes: {count: 0}', 'c'), dataDir }, []);
   await ensurePki(layout);

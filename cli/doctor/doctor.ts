@@ -70,7 +70,7 @@ async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   return findings.length > 0 ? findings : [ok('machines', losses)];
 }
 
-/** Returns the layout of the existing cluster, or else of the configured one. Returns a finding if reading fails. */
+/** Returns the existing cluster's layout, or else the one that `up` would create. Returns a finding on any error. */
 function subjectOf(options: UpOptions): { layout: Layout; hasData: boolean } | Finding {
   try {
     const place = folderToStart(options);
@@ -95,7 +95,7 @@ export async function examine(options: UpOptions): Promise<Finding[]> {
   return [...(await checkMachine(toStart)), description, ...(await checkCluster(layout, hasData))];
 }
 
-/** Removes the harmless cgroups that deleted clusters left behind. */
+/** Removes the cgroups that deleted clusters left behind. They are harmless, so the finding is always `ok`. */
 function leftCgroups(): Finding {
   const { length } = removeLeftoverCgroups();
   return ok(

@@ -48,7 +48,7 @@ export function checkOpenFiles(files = openFilesLimit()): Finding {
 
 const processBytes = 150 * 1024 * 1024;
 
-/** Checks that there is enough free memory to start this many more processes. */
+/** Checks that there is enough free memory to start `processes` additional processes. */
 export function checkMemory(processes: number, freeBytes = freemem()): Finding {
   const mebibytes = (bytes: number): string => `${Math.round(bytes / 1024 / 1024)} MiB`;
   const needed = processes * processBytes;

@@ -1,8 +1,8 @@
 import { UserError } from '../../base/user-error.ts';
 
 /**
- * The suites that etcd accepts for TLS 1.2: their standard names (https://www.iana.org/assignments/tls-parameters) and
- * OpenSSL's names.
+ * The TLS 1.2 cipher suites that etcd accepts. Maps each standard name
+ * (https://www.iana.org/assignments/tls-parameters) to OpenSSL's name.
  */
 const openSslNames: Readonly<Record<string, string>> = {
   TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256: 'ECDHE-ECDSA-AES128-GCM-SHA256',

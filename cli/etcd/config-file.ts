@@ -5,7 +5,7 @@ import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { GivenFlag } from './go-flags.ts';
 
-/** The keys of the TLS sections and their flags. `*` stands for '' or 'peer-'. */
+/** Maps each key of the file's TLS sections to its flag. `*` becomes 'peer-' in the peer section, and '' otherwise. */
 const securityKeys: Readonly<Record<string, string>> = {
   'cert-file': '*cert-file',
   'key-file': '*key-file',
@@ -18,7 +18,7 @@ const securityKeys: Readonly<Record<string, string>> = {
   'allowed-hostname': '*cert-allowed-hostname',
   'skip-client-san-verification': '*skip-client-san-verification',
 };
-/** Flags whose name is different for the client port. */
+/** Exceptions to `securityKeys`: these flags of the client section begin with `client-`. */
 const clientNames: Readonly<Record<string, string>> = {
   'cert-allowed-hostname': 'client-cert-allowed-hostname',
   'cert-allowed-cn': 'client-cert-allowed-cn',
@@ -69,7 +69,7 @@ export function readConfigFile(path: string, typeOf: (name: string) => string | 
     const type = name === undefined ? undefined : typeOf(name);
     if (name === undefined || type === undefined) throw new UserError(`--config-file ${path}: unknown key ${key}`);
     const text = textOf(`--config-file ${path}: ${key}`, value, type);
-    // etcd's sample file writes an empty string for a value that is not set
+    // except for string flags, treat '' as not set, because etcd's sample file uses it that way
     if (text !== undefined && (text !== '' || type === 'text')) given.push({ name, text });
   };
   for (const [key, value] of Object.entries(content)) {

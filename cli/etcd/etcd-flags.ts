@@ -28,7 +28,7 @@ const member: readonly TableFlag[] = [
     '2h',
     'time without activity after which the server pings a client; 0 disables pings',
   ),
-  time('grpc-keepalive-timeout', '20s', 'time to wait for the reply before the server closes the connection'),
+  time('grpc-keepalive-timeout', '20s', 'time to wait for the reply to a ping before closing the connection'),
   toggle('enable-grpc-gateway', 'serve the JSON gateway: POST /v3/kv/range and so on', true),
   list('listen-client-http-urls', 'URLs for the JSON gateway, health and metrics; client URLs then serve only gRPC'),
   list('listen-metrics-urls', 'additional URLs for /metrics and /health'),
@@ -53,7 +53,7 @@ const clustering: readonly TableFlag[] = [
     name: 'auto-compaction-retention',
     type: 'text',
     fallback: '0',
-    text: 'history to keep: a time such as 30m or 5 (hours), or a number of revisions; 0 keeps everything',
+    text: 'history to keep: a time such as 30m (a bare number means hours), or a number of revisions; 0 keeps all',
   },
 ];
 
@@ -72,7 +72,7 @@ const security: readonly TableFlag[] = [
     'peer-client-cert-file',
     'certificate for connections to other members (default the certificate of the peer port)',
   ),
-  file('peer-client-key-file', 'private key of that certificate'),
+  file('peer-client-key-file', 'private key for --peer-client-cert-file'),
   file('peer-trusted-ca-file', "CA that must have signed the peers' certificates"),
   list('peer-cert-allowed-cn', 'accept only peer certificates with one of these common names'),
   list('peer-cert-allowed-hostname', 'accept only peer certificates that are valid for one of these host names'),

@@ -2,7 +2,7 @@ import type { ForeignFlag } from '../flags/foreign-flag.ts';
 
 const noBbolt = 'the store is not a bbolt file';
 const accepted: readonly ForeignFlag[] = [
-  { name: 'max-wals', type: 'number', why: 'the log deletes old entries automatically' },
+  { name: 'max-wals', type: 'number', why: 'old WAL entries are deleted automatically' },
   { name: 'max-snapshots', type: 'number', why: 'a member keeps one snapshot' },
   { name: 'initial-election-tick-advance', type: 'boolean', why: 'a starting member learns of the leader immediately' },
   { name: 'backend-batch-interval', type: 'duration', why: noBbolt },
@@ -31,7 +31,7 @@ const accepted: readonly ForeignFlag[] = [
   {
     name: 'peer-skip-client-san-verification',
     type: 'boolean',
-    why: "members do not compare the addresses in peers' certificates",
+    why: "members never verify the addresses in peers' certificates",
   },
   {
     name: 'log-rotation-config-json',

@@ -37,7 +37,7 @@ export function parseInitialCluster(text: string): Record<string, string[]> {
 }
 
 const electionMsMax = 50_000;
-/** etcd's rule: the loss of a few heartbeats must not trigger an election. */
+/** As in etcd, the election timeout must span this many heartbeats, so that losing a few triggers no election. */
 const heartbeatsPerElectionMin = 5;
 
 function checkTimes(values: FlagValues): void {

@@ -22,7 +22,7 @@ export function linkWalDir(dataDir: string, walDir: string): void {
   }
   if (!found.isSymbolicLink()) {
     throw new UserError(
-      `--wal-dir: ${inside} already contains a log. Move its files to ${wanted} and delete that folder first`,
+      `--wal-dir: ${inside} already contains a log. First move its files to ${wanted}, and delete ${inside}`,
     );
   }
   const target = existsSync(inside) ? realpathSync(inside) : readlinkSync(inside);

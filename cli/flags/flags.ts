@@ -9,7 +9,7 @@ export interface Flag {
   readonly name: string;
   /**
    * `number` is an integer, and `float` may have a fraction. `ms` is a number of milliseconds, and `duration` a string
-   * such as `5s` or `100ms`. Both are parsed into milliseconds
+   * such as `5s` or `100ms`. The getters return `ms` and `duration` in milliseconds
    */
   readonly type: 'text' | 'number' | 'float' | 'boolean' | 'list' | 'ms' | 'duration';
   readonly text: string;
@@ -115,7 +115,7 @@ const readers: Readonly<Record<Flag['type'], (flag: string, text: string) => Fla
   },
 };
 
-/** Throws a UserError that names the flag. */
+/** Parses a flag's value. If it is invalid, throws a UserError that names the flag. */
 export const readFlag = (flag: Pick<Flag, 'name' | 'type'>, text: string): FlagValue =>
   readers[flag.type](flag.name, text);
 

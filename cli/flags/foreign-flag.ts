@@ -6,13 +6,13 @@ import { readFlag, type Flag, type FlagValue } from './flags.ts';
 export interface ForeignFlag {
   readonly name: string;
   readonly type: Flag['type'];
-  /** the reason, for the log or the error */
+  /** why the flag has no effect; shown in the log or in the error */
   readonly why: string;
   /** the values that agree with Kuorum's behaviour. Others are refused. If absent, all values are accepted */
   readonly only?: readonly string[];
 }
 
-/** Defines several ineffective flags that share the reason `why`. */
+/** Defines several flags that have no effect, all for the reason `why`. */
 export const withoutEffect = (why: string, type: ForeignFlag['type'], ...names: readonly string[]): ForeignFlag[] =>
   names.map((name) => ({ name, type, why }));
 
@@ -71,7 +71,7 @@ export function flagLines({ name, type, fallback, choices, text }: TableFlag): s
   return `  --${name}${placeholder}\n${' '.repeat(indent)}${text}${known}`;
 }
 
-/** Lists the names of foreign flags, wrapped into lines, for the end of a help text. */
+/** Lists the names of upstream flags that have no effect, wrapped into lines, for the end of a help text. */
 export const foreignNames = (
   flags: readonly ForeignFlag[],
   which: (only: readonly string[] | undefined) => boolean,

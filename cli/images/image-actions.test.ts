@@ -21,7 +21,7 @@ function archiveOf(tag: string, file: string): Buffer {
   );
 }
 
-/** Gives the test its own image store, clusters and PATH. */
+/** Gives the test its own image store, state folder for clusters, and PATH. */
 function setup(t: Test): string {
   const root = t.testdir({ bin: {} });
   const before = {

@@ -42,7 +42,7 @@ function warnAboutOwnership({ keepsOwnership }: ImageStore): void {
 }
 
 async function loadInto(store: ImageStore, { content, name, done }: ImageSource): Promise<StoredImage[]> {
-  // if both the export and the load fail, report the error of the exporting program
+  // if both the exporting program (such as `docker save`) and the load fail, report the program's error
   const [loaded, saved] = await Promise.allSettled([store.load(content, name), done]);
   if (saved.status === 'rejected') throw saved.reason;
   if (loaded.status === 'rejected') throw loaded.reason;

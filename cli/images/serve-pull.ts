@@ -18,7 +18,7 @@ async function outcomeOf({ folder, reference, auth }: PullRequest): Promise<Pull
 export async function servePull(): Promise<void> {
   const lines = createInterface({ input: process.stdin });
   const [line] = (await once(lines, 'line')) as [string];
-  // exit if the node stops waiting. Its next pull resumes the download
+  // stdin closes when the node stops waiting, so exit. The node's next pull resumes the download
   lines.once('close', () => process.exit(1));
   const outcome = await outcomeOf(JSON.parse(line) as PullRequest);
   process.stdout.write(`${JSON.stringify(outcome)}\n`, () => process.exit(0));

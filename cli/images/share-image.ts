@@ -38,7 +38,7 @@ export async function loadAndShare(
   }
 }
 
-/** Stops offering these images to machines that join. */
+/** Stops offering these images to machines that join the clusters later. */
 export function stopSharing(clusters: readonly Layout[], images: readonly StoredImage[]): void {
   for (const layout of clusters) forgetArchives(layout, namesOf(images));
 }

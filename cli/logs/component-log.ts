@@ -20,7 +20,7 @@ type Copy = (path: string, start: number, end: number) => Promise<void>;
 const copy: Copy = (path, start, end) =>
   pipeline(createReadStream(path, { start, end: end - 1 }), process.stdout, { end: false });
 
-/** Copies the lines for which `format` returns a string. It buffers an incomplete line until the rest arrives. */
+/** Prints `format(line)` for each line, unless that is undefined. Buffers an incomplete line until the rest arrives. */
 function lineCopy(format: (line: string) => string | undefined): Copy {
   let rest = '';
   return async (path, start, end) => {
@@ -36,7 +36,7 @@ function lineCopy(format: (line: string) => string | undefined): Copy {
 export interface ComponentLogFlags extends LineFilter {
   readonly follow?: boolean;
   readonly tail?: number;
-  /** json or text; the default is text on a terminal, and json elsewhere */
+  /** json or text; the default is text if stdout is a terminal, and json otherwise */
   readonly output?: string;
 }
 

@@ -20,7 +20,7 @@ const podFlags = [
   'maxLogRequests',
 ] as const;
 
-/** Returns the components of this folder's cluster, if there is one. */
+/** Returns the components of the cluster in the data directory, or [] if there is no cluster. */
 function componentsHere(flags: PodLogsFlags): readonly string[] {
   try {
     return ownComponents(loadState(dataDirOf(flags)));

@@ -137,7 +137,7 @@ export async function printPodLogs(what: string | undefined, flags: PodLogsFlags
   } catch (error) {
     if (abort.signal.aborted) return;
     if (error instanceof TooManyLogsError)
-      throw new UserError(`${error.message}; choose fewer, or set --max-log-requests`);
+      throw new UserError(`${error.message}; select fewer pods or containers, or set --max-log-requests`);
     if (error instanceof ApiError || error instanceof PodScopeError)
       throw new UserError(error.message + refusedAdvice(error), 1, { cause: error });
     throw error;

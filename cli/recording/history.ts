@@ -25,7 +25,7 @@ const timeText = ({ manager, operation, subresource, time }: ManagedFieldsEntry)
 
 /**
  * Returns the field manager that made a change. Its entry in managedFields has a new time or, within the same second,
- * different fields. Undefined if a manager wrote the same fields twice in a second.
+ * different fields. Returns undefined if a manager wrote the same fields twice in a second.
  */
 function authorOf(before: KubeObject | undefined, after: KubeObject): string | undefined {
   const [old, now] = [before, after].map((object) => object?.metadata?.managedFields ?? []);
@@ -84,7 +84,7 @@ export function isNamed({ kind = '', metadata }: KubeObject, target: string): bo
   );
 }
 
-/** Objects of these kinds change all the time, or belong to every cluster. */
+/** The default history omits these kinds, because their objects change all the time or exist in every cluster. */
 const noisyKinds = new Set(['Lease', 'Event', 'APIService', 'ServiceCIDR', 'IPAddress']);
 const isHeartbeat = (line: string): boolean => line.includes('.lastHeartbeatTime: ');
 /** A date with a time, or a Unix timestamp in any unit from seconds to nanoseconds. */
@@ -138,9 +138,9 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
 }
 
 /**
- * Yields the history of `target` with field values or, by default, that of all objects without values. `marks` has two
- * kinds of lines: `318 fault: crash` adds a message after the change at that revision, and `320 by the operator` names
- * the author of a deletion.
+ * Yields the history of `target`, or of all objects if there is no target. Only the former shows field values. `marks`
+ * has two kinds of lines: `318 fault: crash` adds a message after the change at that revision, and `320 by the
+ * operator` names the author of a deletion.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {
   const waiting = [...marks.matchAll(/^(\d+) (?!by )(.+)$/gm)];
@@ -176,8 +176,8 @@ export function revisionAt(changes: Iterable<ObjectChange>, moment: string): num
 }
 
 /**
- * Converts a time of day to a timestamp on the day of the newest change. Uses the day before instead if the result
- * would be over an hour after that change, and the recording reaches back far enough.
+ * Converts a time of day to a timestamp on the day of the newest change. Uses the previous day if that timestamp is
+ * over an hour after the newest change and the recording covers that time of the previous day.
  */
 function onRecordedDay(clock: string, times: readonly number[]): number {
   const newestMs = times.reduce((a, b) => Math.max(a, b));

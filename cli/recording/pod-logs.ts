@@ -5,7 +5,7 @@ import { pods, resourcePath } from '../../client/resources.ts';
 import type { KubeClient } from '../../client/types.ts';
 import type { RecordedFile } from './recording-file.ts';
 
-/** Limits on the container logs in a recording. If there are more than `podsMax` pods, unready ones come first. */
+/** Limits on the container logs in a recording. With more than `podsMax` pods, unready pods get priority. */
 const podsMax = 200;
 const containerBytesMax = 256 * 1024;
 const concurrency = 8;

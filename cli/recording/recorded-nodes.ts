@@ -74,7 +74,7 @@ export interface RecordedNodesOptions {
   /** the unpacked recording */
   readonly folder: string;
   readonly recordedAt: string;
-  /** for the server that plays the kubelets; the API server does not check its certificate */
+  /** the key pair of the server that stands in for the kubelets; the API server does not verify it */
   readonly tls: { readonly cert: string; readonly key: string };
 }
 

@@ -20,13 +20,13 @@ import { TarParser } from '../../node/images/tar-parser.ts';
  */
 export interface RecordingMetadata {
   readonly format: 1;
-  /** the version that wrote the file */
+  /** the Kuorum version that wrote the file */
   readonly kuorum: string;
   /** RFC 3339 */
   readonly recordedAt: string;
   readonly cluster: string;
   readonly network: ClusterConfig['network'];
-  /** the command that failed */
+  /** the user's command whose failure triggered the recording */
   readonly command?: string;
   readonly exitCode?: number;
 }

@@ -96,7 +96,7 @@ const copied = function* (entries: Iterable<BoltEntry>): Generator<BoltEntry> {
   for (const { key, value } of entries) yield { key: key.slice(), value: value.slice() };
 };
 
-/** Writes a copy of the snapshot without the parts that `cut` leaves out. */
+/** Writes a copy of the snapshot, trimmed as `cut` specifies. */
 export async function writeTrimmed(backup: BackupFile, file: string, cut: StoreCut): Promise<void> {
   const kept = planOf(backup, cut);
   const contentOf = (name: string): Iterable<BoltEntry> => {

@@ -45,7 +45,7 @@ void t.test(
     const output = said().map(({ args }) => String(args[0]));
     t.match(output.join(''), /becomes the only member of the cluster, which had 5 voters/);
     const best = await readSurvivor(dirs[1]!, silentLog);
-    t.strictSame(best.confState.voters, [best.memberId], 'the member that ran longest is the only voter');
+    t.strictSame(best.confState.voters, [best.memberId], 'the most up-to-date member is the only voter');
     t.equal(best.lastRevision, 3);
     t.equal((await readSurvivor(dirs[0]!, silentLog)).confState.voters.length, 5, 'the other member is unchanged');
     const copies = readdirSync(dirname(dirs[1]!)).filter((name) =>

@@ -72,7 +72,7 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
   const step = printReport(plan.report, plan.step);
   if (isDryRun) return printDryRun([stepText(step)]);
   await confirm(yes);
-  // plan again, because other machines may have come back while the user read the report
+  // plan again, which throws if other machines came back while the user read the report
   if (!yes) planRecovery({ ...observed, reports: await askMachines(layout) });
   noteStarted(layout);
   await withRun(layout, { say: print }, (run) => performSteps([step], run));
@@ -97,7 +97,7 @@ async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRu
   );
 }
 
-/** `dataDirs` is the folder of a local cluster, or the data directories of the remaining members. */
+/** Runs `kuorum recover`. `dataDirs` is a local cluster's folder, or the data directories of the remaining members. */
 export async function recover(dataDirs: readonly string[], yes: boolean, isDryRun = false): Promise<void> {
   const dirs = dataDirs.map((dir) => resolve(dir));
   const [first = ''] = dirs;

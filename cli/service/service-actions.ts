@@ -33,7 +33,7 @@ function unitNamed(name: string): string {
   throw new UserError(`--unit must consist of letters, digits, -, _ and dots, not ${JSON.stringify(name)}`);
 }
 
-/** Returns the contents of the units that `install` has written, by their names. */
+/** Returns the unit files that `install` has written, as a map from file name to contents. */
 function ownUnits(folder: string): Map<string, string> {
   const files = existsSync(folder) ? readdirSync(folder, { withFileTypes: true }) : [];
   const units = files.filter((file) => file.isFile() && file.name.endsWith('.service'));
@@ -56,7 +56,7 @@ function systemctl(isSystem: boolean, ...args: string[]): string | undefined {
 
 function checkMayChange(isSystem: boolean): void {
   if (process.platform !== 'linux') throw new UserError('`kuorum service` needs Linux with systemd');
-  if (isSystem && process.getuid?.() !== 0) throw new UserError('--system needs root. Leave it out for a user unit');
+  if (isSystem && process.getuid?.() !== 0) throw new UserError('--system needs root. For a user unit, omit --system');
 }
 
 /** Writes and enables a unit that runs the cluster. A system unit runs as the user who owns `dataDir`. */
@@ -110,7 +110,7 @@ export function uninstall(dataDir: () => string, { system = false, unit }: Servi
       known.length > 0
         ? `Name one of these with --unit: ${known.join(', ')}`
         : `Try it ${system ? 'without' : 'with'} --system`;
-    throw new UserError(`${folder} has no ${chosen ? `${chosen} of Kuorum` : 'unit of this cluster'}. ${others}`);
+    throw new UserError(`${folder} has no ${chosen ? `Kuorum unit ${chosen}` : 'unit of this cluster'}. ${others}`);
   }
   const failure = systemctl(system, 'disable', '--now', chosen);
   rmSync(join(folder, chosen));

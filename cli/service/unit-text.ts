@@ -12,7 +12,7 @@ export interface UnitFacts {
   readonly uid: number | undefined;
 }
 
-/** The first line of each unit, by which later commands recognize it. */
+/** The first line of each unit that we write. Later commands recognize our units by this line. */
 export const unitMark =
   '# Written by `kuorum service install`, which overwrites changes. Use `systemctl edit` for yours.';
 
@@ -30,7 +30,7 @@ const quoted = (text: string): string => `"${plain(text).replaceAll(/["\\]/g, '\
 /** Quotes an argument of a command, and escapes `$`, because systemd expands variables there. */
 const argument = (text: string): string => quoted(text).replaceAll('$', '$$$$');
 
-/** The line that ties a unit to its cluster. Without it, the unit would create a new cluster after `kuorum reset`. */
+/** Lets the unit start only if its cluster exists. Otherwise it would create a new cluster after `kuorum reset`. */
 export const conditionOf = (dataDir: string): string => `ConditionPathExists=${plain(join(dataDir, 'cluster.json'))}`;
 
 export function unitText({ clusterName, dataDir, program: [node, kuorum], environment, uid }: UnitFacts): string {

@@ -27,7 +27,7 @@ const join = (parts: readonly string[]): string => parts.filter((part) => part !
 
 /**
  * Returns the status line of `kuorum up` with at most `columns` characters.
- * A longer line would wrap, and redrawing it would fill the terminal.
+ * A longer line would wrap, and each redraw would leave a stale row on the screen.
  */
 export function statusLine(status: ClusterStatus, columns = Infinity): string {
   const parts = partsOf(status);

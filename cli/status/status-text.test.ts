@@ -28,7 +28,7 @@ void t.test('damageLines announces automatic healing only for replicas that need
   t.strictSame(linesFor('kuorum recover', 'kuorum recover', undefined), [
     'replica-1 is damaged: a bad log',
     'replica-2 is damaged: a bad log',
-    'The other replicas do not form a majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`',
+    'Healing is impossible without a majority of intact replicas. Run `kuorum recover`, or `kuorum restore FILE`',
   ]);
   t.end();
 });

@@ -55,7 +55,7 @@ export function damageLines(replicas: readonly ReplicaStatus[]): string[] {
   const toRepair = replicas.filter(({ damage }) => damage?.repair);
   const commands = [...new Set(toRepair.map(({ damage }) => `\`${damage?.repair}\``))].join(' and ');
   const advice = commands.includes('kuorum recover')
-    ? 'The other replicas do not form a majority, so none can heal. Run `kuorum recover`, or `kuorum restore FILE`'
+    ? 'Healing is impossible without a majority of intact replicas. Run `kuorum recover`, or `kuorum restore FILE`'
     : `To rebuild ${toRepair.length === 1 ? 'it' : 'them'} from the other replicas, run ${commands}`;
   const lines = toRepair.map(({ name, damage }) => `${name} is damaged: ${damage?.cause}`);
   return [

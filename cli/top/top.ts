@@ -98,7 +98,7 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
     const rows = usageRows(history, present, of);
     if (flags.output === 'json') print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
     else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));
-    else process.stderr.write('kuorum: nothing was measured yet; nodes measure every 15 s\n');
+    else process.stderr.write('kuorum: no usage data yet; nodes measure usage every 15 s\n');
   } catch (error) {
     if (error instanceof UserError) throw error;
     throw new UserError(`cannot read the resource usage: ${messageOf(error)}${refusedAdvice(error)}`, 1, {

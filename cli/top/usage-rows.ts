@@ -39,7 +39,7 @@ function groups(series: readonly UsageSeries[], of: 'nodes' | 'pods'): UsageRow[
 }
 
 /**
- * Returns the running nodes or pods, highest CPU usage first. `present` supplies the current usage for nodes that keep
+ * Returns the running nodes or pods, highest CPU usage first. `present` supplies the current usage of those that have
  * no history.
  */
 export function usageRows(

@@ -10,8 +10,8 @@ import type { ClientConfig } from '../types.ts';
 
 export const connectTimeoutMs = 3_000;
 /**
- * After an attempt to connect times out, the next one gets `connectTimeoutMs` more, up to this limit. A slow server
- * therefore stays reachable.
+ * After each connect timeout, the next attempt's timeout grows by `connectTimeoutMs`, up to this limit. This keeps a
+ * slow server reachable.
  */
 const connectTimeoutMsMax = 9_000;
 /** a request fails after a closing or overloaded server has refused it this many times */
@@ -61,7 +61,7 @@ export class Http2Connections {
     return undefined;
   }
 
-  /** Pings the server on all connections; rejects if one does not respond. Returns false if there are none. */
+  /** Pings the server on all connections; rejects if a ping gets no response. False if no connection is open. */
   async ping(signal: AbortSignal): Promise<boolean> {
     if (this.#open.size === 0) return false;
     const answers = [...this.#open.keys()].map((connection) => connection.ping());

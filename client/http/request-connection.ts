@@ -245,7 +245,7 @@ export class RequestConnection implements StreamTable<Exchange, AnswerHead> {
   }
 
   /**
-   * Handles GOAWAY: the server will only process requests up to `lastStreamId`, so later ones fail with NotSentError.
+   * Handles GOAWAY: the server ignores streams above `lastStreamId`, so their requests fail with NotSentError.
    */
   #goAway(lastStreamId: number): void {
     this.#isClosing = true;

@@ -19,7 +19,7 @@ interface Exchange {
 }
 
 /**
- * The connections to one API server. A server that is paused or cut off without a reset would keep watches open
+ * The connections to one API server. A server that is paused or cut off without a TCP reset would keep watches open
  * forever. So if the server is silent for a while during a request, we send a ping (with HTTP/1.1 a request for
  * `/livez`). If the ping gets no answer either, all requests to that server fail.
  */

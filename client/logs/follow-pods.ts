@@ -23,7 +23,7 @@ export interface NewSource {
 }
 
 /**
- * Returns the logs of a pod that are not in `known`. A container's previous run is included only if we already know
+ * Returns a pod's log sources that are not in `known`. A container's previous run is included only if we already know
  * another of its runs. That catches a run that began and ended between two updates of the pod.
  */
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
@@ -40,7 +40,7 @@ class Follower {
   readonly #options: PodLogsOptions;
   /** each log that we have started to read, and whether its container still runs, as far as we know */
   readonly #known = new Map<string, boolean>();
-  /** the newest run of each container, by `nameOf`. Log requests cannot name a run, so they get this run's log */
+  /** the newest run of each container, by `nameOf`. A log request cannot choose a run: it always gets the newest */
   readonly #newest = new Map<string, LogSource>();
   #open = 0;
   #isFull = false;
@@ -107,7 +107,7 @@ class Follower {
   }
 }
 
-/** Returns the new lines of all pods in the scope until the signal aborts. */
+/** Yields the new log lines of all pods in `options.scope`, until the signal aborts. */
 export async function* followPods(
   options: PodLogsOptions,
   positions: ReadonlyMap<LogSource, Position>,

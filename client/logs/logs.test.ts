@@ -101,7 +101,7 @@ void t.test('sourcesOfPod lists the container runs whose logs can be requested',
   t.end();
 });
 
-void t.test('newSources also finds a container run that began and ended between two updates', (t) => {
+void t.test('newSources also finds a container run that began and ended between two pod updates', (t) => {
   const pod = sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c3', lastState: ended('c2') }));
   const found = (...known: string[]): string[] =>
     newSources(pod, new Map(known.map((id) => [`u/app/${id}`, false]))).map(({ source }) => source.containerId);

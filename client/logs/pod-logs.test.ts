@@ -56,7 +56,7 @@ void t.test('podLogs merges the logs of matching pods, then follows them and new
   const logs = withLogs(
     client,
     {
-      // three responses: the earlier lines, a stream that breaks, and the resumed stream, which repeats the last second
+      // three responses: the earlier lines, a stream that breaks, and the resumed stream, which repeats the last line
       a: [line(1, 'a1') + line(4, 'a4'), line(4, 'a4') + line(5, 'a5'), `${line(5, 'a5')}${line(6, 'a6')}…`],
       b: [line(2, 'b2') + line(3, 'b3')],
       c: [`${line(7, 'c7')}…`],
@@ -118,7 +118,7 @@ void t.test('podLogs does not duplicate the lines of a restarted container', asy
   t.equal(copies, 1);
 });
 
-void t.test('podLogs reports forbidden nodes only if deleted pods were asked for', async (t) => {
+void t.test('if listing nodes is forbidden, podLogs fails only when asked for deleted pods', async (t) => {
   const list = async (ref: unknown) => {
     if (ref === pods) return { metadata: {}, items: [] };
     throw new ApiError(403, 'Forbidden', 'nodes is forbidden');

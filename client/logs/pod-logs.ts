@@ -60,7 +60,7 @@ export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[
 async function deletedHistory(options: PodLogsOptions): Promise<AsyncIterable<LogLine[]>[]> {
   const { client, scope, range = {}, signal, containers, onSource } = options;
   const found = await deletedPodLogs(client, scope, range, signal, containers).catch((error: unknown) => {
-    // a user who may not list nodes gets the refusal only after asking for deleted pods
+    // this lookup needs permission to list nodes. Report a 403 only if the user explicitly asked for deleted pods
     if (isForbidden(error) && options.deleted !== true) return [];
     throw error;
   });

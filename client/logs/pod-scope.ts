@@ -19,7 +19,7 @@ import {
 import { controllerOf } from '../types.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../types.ts';
 
-/** The pods whose logs are read, including those that do not exist yet. */
+/** Selects the pods whose logs are read. It also applies to pods that are created later. */
 export interface PodScope {
   /** default: all namespaces */
   readonly namespace?: string;

@@ -4,7 +4,7 @@ import type { LogSource } from './types.ts';
 export interface ContainerChoice {
   /** default: all */
   readonly includes?: (container: string) => boolean;
-  /** also init containers; default true */
+  /** whether to include init containers; default true */
   readonly init?: boolean;
 }
 

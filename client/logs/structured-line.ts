@@ -1,7 +1,7 @@
 import { objectIn } from '../../base/json-object.ts';
 
 export interface StructuredLine {
-  /** `15:04:05.123`, in UTC */
+  /** the time of day, such as `15:04:05.123`: in UTC for a numeric timestamp, otherwise as the line writes it */
   readonly clock?: string;
   /** `INFO`, `ERROR`, … */
   readonly level?: string;

@@ -30,7 +30,7 @@ export class FakeStatus extends Error {
   }
 }
 
-/** Lets a test refuse requests: return an error as the response, or nothing to continue. */
+/** Lets a test refuse requests: return the error to respond with, or undefined to let the request through. */
 export type Intercept = (method: string, path: string) => FakeStatus | undefined;
 
 /**

@@ -168,7 +168,7 @@ export class FakeStore {
 
 const deletion = '$deleteFromPrimitiveList/';
 
-/** Applies a patch by RFC 7386, plus the directive of strategic merge patches that removes list entries. */
+/** Applies a JSON merge patch (RFC 7386). Also supports `$deleteFromPrimitiveList` from strategic merge patches. */
 function mergePatch(target: unknown, patch: unknown): unknown {
   if (typeof patch !== 'object' || patch === null || Array.isArray(patch)) return patch;
   const result: Record<string, unknown> = typeof target === 'object' && target !== null ? { ...target } : {};

@@ -32,7 +32,7 @@ interface Answer {
 }
 
 export interface UsageHistory {
-  /** the time between two samples: 15 for the last hour, 300 for the last day */
+  /** the seconds between two samples: 15 if the range is `hour`, 300 if it is `day` */
   readonly periodSeconds: number;
   readonly series: readonly UsageSeries[];
   /** nodes that returned no history, because their kubelet is not Kuorum's or did not respond */

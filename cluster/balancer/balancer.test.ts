@@ -96,7 +96,7 @@ async function start(t: Test) {
   const spread = async (): Promise<[Agent, Agent]> => {
     const found = new Map<Server, Agent>();
     await eventually(
-      'both get connections',
+      'both servers get connections',
       async () => {
         const agent = connection();
         found.set(await serverOf(agent), agent);
@@ -130,25 +130,22 @@ void t.test(
   },
 );
 
-void t.test(
-  'the balancer moves waiting clients away from a paused API server, and keeps idle connections',
-  async (t) => {
-    const { servers, connection, ask, serverOf, spread } = await start(t);
-    const [waiting] = await spread();
-    const quiet = connection();
-    while ((await serverOf(quiet)) !== servers[0]) quiet.destroy();
-    servers[0].process.kill('SIGSTOP');
-    const cut = t.rejects(ask('/pid', waiting), 'a request that waits for the paused server is cut off');
-    const places = await Promise.all([0, 1, 2, 3].map(() => serverOf(connection())));
-    t.ok(
-      places.every((place) => place === servers[1]),
-      'new clients reach the other server',
-    );
-    await cut;
-    servers[0].process.kill('SIGCONT');
-    t.equal(await serverOf(quiet), servers[0], 'over the same connection');
-  },
-);
+void t.test('the balancer cuts connections that wait for a paused API server, but keeps idle ones', async (t) => {
+  const { servers, connection, ask, serverOf, spread } = await start(t);
+  const [waiting] = await spread();
+  const quiet = connection();
+  while ((await serverOf(quiet)) !== servers[0]) quiet.destroy();
+  servers[0].process.kill('SIGSTOP');
+  const cut = t.rejects(ask('/pid', waiting), 'a request that waits for the paused server is cut off');
+  const places = await Promise.all([0, 1, 2, 3].map(() => serverOf(connection())));
+  t.ok(
+    places.every((place) => place === servers[1]),
+    'new clients reach the other server',
+  );
+  await cut;
+  servers[0].process.kill('SIGCONT');
+  t.equal(await serverOf(quiet), servers[0], 'over the same connection');
+});
 
 void t.test('the balancer forwards large responses completely, and serves its unix socket', async (t) => {
   const { servers, ask, connection, socket } = await start(t);

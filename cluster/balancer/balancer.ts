@@ -19,7 +19,7 @@ export interface BalancerOptions {
   readonly outerHost?: string;
   /** a unix socket for nodes that run in their own network namespace, from where `host` is unreachable */
   readonly socket?: string;
-  /** returns the API servers on `host`. Called for each connection */
+  /** returns the current API servers, which are reached at `host`. Called for each connection */
   readonly backends: () => readonly BackendPlace[];
   /** the CA certificate (PEM) that must have signed the API servers' certificates */
   readonly ca: string;
@@ -41,7 +41,7 @@ const socketOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, kee
 /** Proxies TCP between clients and live API servers. It does not terminate TLS. */
 class TcpBalancer {
   readonly #options: BalancerOptions;
-  /** the prober shares this list */
+  /** updated in place, because the prober holds the same array */
   readonly #backends: Backend[];
   readonly #server: Server;
   /** a second listener with the same handler, on the unix socket */
@@ -87,7 +87,7 @@ class TcpBalancer {
       const { log } = this.#options;
       log.warn(
         { socket, error: messageOf(error) },
-        'cannot listen on the socket for nodes with a network of their own',
+        'cannot listen on the unix socket for nodes that run in their own network namespace',
       );
     }
   }
@@ -118,7 +118,7 @@ class TcpBalancer {
     new PassedConnection(client, this.#options.host, onWaiting).passTo(chooseBackend(this.#backends, this.#next++));
   }
 
-  /** If an API server does not answer pings but another does, moves its connections there or closes them. */
+  /** If `backend` does not answer pings but other backends do, moves its connections to them or closes them. */
   #release(backend: Backend): void {
     const others = this.#backends.filter((other) => other.silences === 0);
     if (backend.silences === 0 || others.length === 0) return;

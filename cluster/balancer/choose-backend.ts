@@ -10,7 +10,7 @@ export interface BackendHealth {
  * Returns the order in which to try the backends for connection number `turn`. Healthy backends come first, local ones
  * before remote ones. They rotate with `turn`, so that connections spread round-robin.
  *
- *     failures 0 3 0, turn 1  →  third, first, second
+ *     three backends with 0, 3 and 0 failures, turn 1  →  third, first, second
  */
 export function chooseBackend<B extends BackendHealth>(backends: readonly B[], turn: number): B[] {
   const rotate = (group: B[]): B[] => {

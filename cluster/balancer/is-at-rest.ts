@@ -4,7 +4,7 @@ interface Resting extends Pick<Backend, 'failures' | 'silences' | 'runs'> {
   readonly connections: Iterable<{ readonly isWaiting: boolean }>;
 }
 
-/** True if no client waits for this API server and it seems healthy. It needs no ping, which would just wake it up. */
+/** True if this API server seems healthy and no client waits for it. We do not ping it then, to let it stay idle. */
 export function isAtRest({ failures, silences, connections, runs }: Resting): boolean {
   if (failures > 0 || silences > 0) return false;
   for (const { isWaiting } of connections) if (isWaiting) return false;

@@ -84,7 +84,7 @@ export class PassedConnection {
     this.#upstream = upstream;
     backend.connections.add(this);
     let isConnected = false;
-    // the last backend gets no timeout, because it may only be busy
+    // the last backend gets no timeout, because it may just be busy and there is no other to try
     const cancelTimeout =
       this.#untried.length === 0 ? () => {} : systemClock.after(connectTimeoutMs, () => upstream.destroy());
     upstream.on('error', () => upstream.destroy());
@@ -101,7 +101,7 @@ export class PassedConnection {
     });
   }
 
-  /** Called if the API server refuses or closes the connection. */
+  /** Called when the API server refuses or closes the connection. */
   #closed(): void {
     if (this.isMovable && this.#untried.length > 0) this.passTo(this.#untried);
     else this.#client.destroySoon(); // closes once the server's last data is sent

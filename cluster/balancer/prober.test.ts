@@ -7,7 +7,7 @@ import { newBackend } from './backend.ts';
 import { Prober } from './prober.ts';
 
 void t.test(
-  'the prober counts a busy API server’s missed pings without opening a new connection for each',
+  'the prober counts each ping that a busy API server misses, but does not reconnect after each',
   async (t) => {
     const sockets: Socket[] = [];
     const server = createServer((socket) => sockets.push(socket.on('error', () => {}))).listen(0, '127.0.0.1');

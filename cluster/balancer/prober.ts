@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts';
 import type { Backend } from './backend.ts';
 import { isAtRest } from './is-at-rest.ts';
 
-/** The time between pings while a client waits or an API server has failed. */
+/** The time between pings while a client waits for a response, or while an API server is unhealthy. */
 const periodMs = 400;
 const roundsPerReadiness = 5;
 const restingPeriodMs = 2_000;
@@ -16,11 +16,11 @@ const readyTimeoutMs = 1000;
  * paused or dead.
  */
 const pingTimeoutMs = 350;
-/** An unanswered probe is aborted after this time. Until then it keeps its connection, even after its timeout. */
+/** A probe that has timed out counts as failed, but its request stays open. It is aborted this long after it began. */
 const lateMsMax = 10_000;
 /**
- * The probe timeout for an API server on another machine, where a new connection takes four round trips. If that
- * machine stops responding, the link process notices before this timeout.
+ * The probe timeout for an API server on another machine. It is longer, because connecting takes four round trips. That
+ * does not delay failover: the link process notices an unresponsive machine sooner.
  */
 const remoteTimeoutMs = 3000;
 

@@ -1,4 +1,4 @@
-// Checks that an API server that stops gracefully drops no request, no matter when a client connects or sends.
+// Checks that an API server's graceful shutdown drops no request, no matter when a client connects or sends one.
 import t from 'tap';
 import { HttpServer } from '../../apiserver/transport/http-server.ts';
 import { sleep } from '../../base/clock.ts';

@@ -17,7 +17,7 @@ const renewalsPerGracePeriod = 2;
 export async function runFleet(layout: Layout, log: Log): Promise<Part[]> {
   const client = createKubeClient({
     servers: [layout.balancerUrl, ...layout.replicas.map((replica) => replica.apiUrl)],
-    // use the admin certificate, because a node's identity may only change that node
+    // all nodes share this client, so it uses the admin certificate: a node's identity may change only that node
     ...(await renewedPair(layout, 'admin', log, 'ca')),
     userAgent: 'kuorum-nodes',
   });

@@ -35,7 +35,7 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const folderCheckMs = 2000;
 
-/** Ends the process if the cluster's folder was deleted, because commands need that folder to stop the process. */
+/** Ends the process if the cluster's folder was deleted, because `kuorum down` could no longer stop it. */
 function folderGuard(layout: Layout): Part {
   let cancel = (): void => {};
   const failed = new Promise<Error>((resolve) => {
@@ -48,8 +48,8 @@ function folderGuard(layout: Layout): Part {
 }
 
 /**
- * Restarts crashed components. The balancer restarts all other components. The balancer itself is restarted by the link
- * process or a replica.
+ * Restarts crashed components. In the balancer (`front`), it covers all other components. In the link process or a
+ * replica, it covers only the balancer.
  */
 function restarter(layout: Layout, own: string, log: Log): Part[] {
   if (process.env['KUORUM_FRONT_HEALS'] === undefined) return [];

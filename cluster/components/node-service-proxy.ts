@@ -44,7 +44,7 @@ export async function serviceProxyOf(
     return { name: 'NetworkPolicies', stop };
   }
   const machineRange = machineRangeOf(layout);
-  // queries to these addresses go to CoreDNS if it has pods, and otherwise to the built-in nameserver
+  // the built-in nameserver answers at these addresses while CoreDNS has no pods, so the proxy must not reject queries
   const answeredElsewhere = layout.dnsServiceAddresses;
   const options = { client, nodeName: name, podCidrs, machineRange, answeredElsewhere, families, log: own };
   const start = (): ServiceProxy => startServiceProxy(options);

@@ -42,8 +42,8 @@ async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletS
 }
 
 /**
- * The standard kubelet port, at which Prometheus expects kubelets.
- * Nodes that use the host network all have the same addresses, so each uses any free port instead.
+ * The standard kubelet port, which Prometheus expects. Only nodes with their own network namespace use it. Nodes on the
+ * host network share their addresses, so each takes any free port.
  */
 const kubeletPort = 10_250;
 /** How long pods get to terminate when the node stops. Less than the grace period of the node's process. */
@@ -93,7 +93,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
   });
   const server = await kubeletServerOf(layout, node.name, log);
   const configured = kubeletConfigurationOf(node);
-  // register the node with its taints: `kuorum up` also sets them, but a pod could be scheduled before it does
+  // set the taints at registration. `kuorum up` sets them too, but only later, when a pod may already be scheduled
   const { taints } = marksOf(layout.config.nodes.groups, node.name);
   const settings = { ...configured, registerWithTaints: [...configured.registerWithTaints, ...taints] };
   const anyAddress = familiesOf(node.podCidr).includes('IPv6') ? '::' : '0.0.0.0';

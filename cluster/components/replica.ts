@@ -38,7 +38,7 @@ const ownFirst = (layout: Layout, replica: ReplicaPlace): ReplicaPlace[] => [
 
 /** Allows a cluster of one replica to grow to seven in one step. */
 const maxLearners = 6;
-/** Grace periods for in-flight requests: when the process stops, and when only its API server stops. */
+/** Grace periods for in-flight requests: the first if the process stops, the second if only its API server stops. */
 const stopGraceMs = 1000;
 const handOverGraceMs = 10_000;
 
@@ -46,7 +46,7 @@ export interface ReplicaOptions extends ComponentSettings {
   readonly controllers?: ComponentOptions['controllers'] | undefined;
   /** if false, writes do not wait for the disk, so a power failure may lose acknowledged ones */
   readonly isDurable?: boolean;
-  /** runs once the API server is ready, before the controllers start and keep it busy */
+  /** runs when the API server is ready but still idle, because the controllers have not started yet */
   readonly beforeControllers?: () => Promise<void>;
 }
 
@@ -99,7 +99,7 @@ async function startMember(
   return { member, port };
 }
 
-/** Starts the controllers after this process' API server is up. They need it, and starting earlier would delay it. */
+/** Starts the controllers once this process' API server is up. Earlier, they would only slow down its start. */
 function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>): Part {
   let starting: Promise<Part[]> | undefined;
   let stopped = false;
@@ -150,9 +150,9 @@ async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServer
       ...(await renewedPair(layout, 'apiserver-kubelet-client', log, 'ca')),
       preferredAddressTypes: ['InternalIP', 'ExternalIP', 'Hostname'],
       hosts: hasNodeNetwork(layout)
-        ? // a simulated node of another machine reports a loopback address, so use its address in the layout
+        ? // a simulated node of another machine reports a loopback address, so take the node's address from the layout
           { get: (node) => nodesElsewhere(latest()).find(({ name }) => name === node)?.addresses[0] }
-        : // nodes in this machine's network report the machine's address, but their kubelets listen on loopback only
+        : // nodes that share the host's network report the host's address, but their kubelets listen on loopback only
           new Map(layout.nodes.map(({ name, podCidr }) => [name, loopbacksFor(podCidr)[0] ?? ''])),
     },
   };
@@ -182,7 +182,7 @@ function networkOf(
 
 /** Lets the API server call the member in its own process directly, as the user named in `certificate`. */
 function ownMemberOf(port: InProcessPort, certificate: string): Pick<ApiServerOptions, 'ownMember'> {
-  if (!port.isOpen) return {}; // the user has chosen another gRPC server
+  if (!port.isOpen) return {}; // the member uses a non-default gRPC server, without in-process calls
   const commonName = /^CN=(.*)$/m.exec(new X509Certificate(certificate).subject)?.[1];
   return { ownMember: () => port.connect({ peer: 'API server of this process', commonName }) };
 }
@@ -212,7 +212,7 @@ async function storeOf(layout: Layout, replica: ReplicaPlace, options: ReplicaOp
 
 /**
  * Starts a whole replica in this process: the store member and the API server. The controllers and the scheduler run in
- * threads while the replica holds their Leases. The parts use the same protocols as separate processes would.
+ * threads while the replica holds their Leases. The parts communicate just as separate processes would.
  */
 export async function startReplica(
   layout: Layout,

@@ -14,8 +14,8 @@ function readFrom(path: string, start: number): Buffer {
 }
 
 /**
- * Copies a log longer than `bytesMax` to `<path>.1`, and truncates the original. A rename would not work: the writing
- * process has the file open as its stderr, which Node.js also uses for fatal errors.
+ * Copies a log longer than `bytesMax` to `<path>.1`, and truncates the original. A rename would not work: the process
+ * would keep writing to the renamed file, which is its stderr. Node.js writes fatal errors there, too.
  */
 export async function setLogAside(path: string, bytesMax: number): Promise<void> {
   if (sizeOf(path) <= bytesMax) return;

@@ -31,7 +31,7 @@ async function makeFirstObjects(layout: Layout): Promise<void> {
 }
 
 /**
- * Runs a whole cluster in this process, which takes half the CPU time of separate processes.
+ * Runs a whole cluster in this process, using half as much CPU time as separate processes.
  * Meant for clusters that are deleted when they stop. Resolves when the API server is ready; nodes join soon after.
  */
 export async function runWholeCluster(

@@ -32,7 +32,7 @@ export interface AddressFile extends Listening {
   readonly addresses: readonly Address[];
 }
 
-/** Returns the addresses of this machine that others may reach, IPv4 first. */
+/** Returns the addresses at which other machines might reach this one, IPv4 first. */
 export const interfaceHosts = (): string[] =>
   outsideAddresses(['all']).sort((a, b) => Number(a.includes(':')) - Number(b.includes(':')));
 

@@ -8,8 +8,8 @@ import type { KeyPair } from '../state/pki/certificate.ts';
 import { readPair } from '../state/pki/cluster-pki.ts';
 
 /**
- * A machine's key pair. `key` is the hash of the public key, and identifies the machine. The certificate only
- * transports the public key in TLS, so its names and validity period are not checked.
+ * A machine's key pair. `key` is the hash of the public key, and identifies the machine. The certificate serves only to
+ * carry the public key in the TLS handshake, so its names and validity period are not checked.
  */
 export interface Identity {
   readonly key: string;

@@ -21,8 +21,8 @@ const waitMs = 60_000;
 t.setTimeout(10 * waitMs);
 
 /**
- * Starts three links on loopback. `a` has a replica. It learns the others' addresses only when they connect, so it
- * cannot dial first.
+ * Starts the links of three machines on loopback. Only machine `a` has a replica. `a` learns the others' addresses only
+ * when they connect to it, so they always dial first.
  */
 async function threeLinks(t: Test) {
   const folder = t.testdir();
@@ -79,7 +79,7 @@ void t.test('machines find each other through a third machine, and open streams 
   ]);
   const bytes = Buffer.alloc(3_000_000, 'stream');
   const stream = await a.open(machines[1]!, { service: 'echo' });
-  t.ok((await buffer(stream.end(bytes))).equals(bytes), 'a stream carries the data after its first message, then EOF');
+  t.ok((await buffer(stream.end(bytes))).equals(bytes), 'after its opening message, a stream carries data and EOF');
 });
 
 async function listening(t: Test, serve: (socket: Socket) => unknown): Promise<number> {
@@ -147,7 +147,7 @@ void t.test('a copy of a connected machine is refused and reported, but a restar
 });
 
 void t.test(
-  'a machine that `kuorum recover` gave up learns the time of the recovery, and can report that it was needless',
+  'a machine that `kuorum recover` treated as lost learns when the recovery happened, and can overrule it',
   async (t) => {
     const { a, b, machines, start } = await threeLinks(t);
     for (const link of [a, b]) link.stop();
@@ -163,7 +163,7 @@ void t.test(
     });
     former.learn(recovered.addresses);
     await eventually('b learns of the recovery', () => ages.length > 0, waitMs);
-    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'after the notice, b is still in its own table');
+    t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'b stays in its own machine table');
     await former.overrule(machines[0]!);
     await eventually('the recovered machine is overruled', () => overruledBy.join() === 'b', waitMs);
   },
@@ -197,7 +197,7 @@ void t.test('unknown clients get no reply, whatever they send, and cannot lock m
   ];
   const answers = inputs.map(async (input) => text((await dialA(3)).end(input)).catch(() => ''));
   t.strictSame([...new Set(await Promise.all(answers))], ['']);
-  t.equal(strangers.length, 3, 'only complete messages reach the services for unknown machines');
+  t.equal(strangers.length, 3, 'only well-formed opening messages reach serveStranger');
 
   const { port } = a.addresses[0]!;
   const plain = connect(port, host).on('error', () => {});

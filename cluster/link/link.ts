@@ -54,11 +54,11 @@ export interface LinkOptions {
   serve(socket: Socket, from: Machine, opening: OpeningMessage): void;
   /** serves a stream opened by a client whose key is not in the table */
   serveStranger(socket: Socket, key: string, opening: OpeningMessage): void;
-  /** false if none of this machine's replicas runs */
+  /** true if at least one of this machine's replicas is running */
   hasVote?(): boolean;
-  /** called repeatedly while another machine claims that a recovery has removed this machine */
+  /** called repeatedly while another machine claims that `kuorum recover` has removed this machine */
   onRecovered?(sender: Machine, agoMs: number): void;
-  /** called when machine `name`, which `kuorum recover` assumed was lost, reports that it still serves */
+  /** called when `kuorum recover` has dropped machine `name` as lost, but that machine reports that it still serves */
   onOverruled?(name: string): void;
   /** called when the table has changed, or a machine has started or stopped answering */
   onChange(): void;
@@ -192,7 +192,7 @@ export class Link {
     }
   }
 
-  /** Merges newer addresses, rechecks this machine's addresses, and forwards changes to the other machines. */
+  /** Merges the addresses in `heard` into the known ones, rechecks our own, and sends changes to the other machines. */
   learn(heard: readonly Address[]): void {
     const { dataDir, host, log } = this.#options;
     const hosts = hostsOf(this.#file, host === undefined ? interfaceHosts() : [host]);
@@ -310,7 +310,7 @@ export class Link {
       if (service === 'channel') sendMessage(socket, { isRemoved: true });
     } else if (service === 'overrule') this.#options.onOverruled?.(checked(isMachineName, opening['name']));
     else if (service === 'channel') {
-      // do not send `isRemoved`: an older Kuorum would obey it and stop, even if it still serves with a majority
+      // do not send `isRemoved`: a machine with an older Kuorum would stop, even if it still serves with a majority
       sendMessage(socket, { recoveredAgoMs: Math.max(0, Math.round(systemClock.nowMs() - recovery.atMs)) });
     }
     socket.destroySoon();

@@ -1,7 +1,7 @@
 /**
- * Finds machines on the local network when their addresses are unknown. `kuorum machine find` broadcasts the public key
- * of each missing machine by UDP, and that machine's link process echoes it. An echo is only a hint: the TLS connection
- * that follows verifies the key.
+ * Finds machines on the local network when their addresses are unknown. `kuorum machine find` broadcasts each missing
+ * machine's public key by UDP, and that machine's link process echoes the key. An echo is only a hint: the TLS
+ * connection that follows verifies the key.
  */
 import { type Socket, createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -15,7 +15,7 @@ const echoesMax = 8;
 /** Queries and echoes differ, so that two machines never answer each other's echoes in a loop. */
 const queryOf = (key: string): string => `kuorum? ${key}`;
 const echoOf = (key: string): string => `kuorum! ${key}`;
-/** VXLAN uses the link's port number for UDP, so searches use the next number. */
+/** Searches use the link's port plus one, because VXLAN already uses the UDP port with the link's number. */
 const searchPortOf = (linkPort: number): number => (linkPort % 65_535) + 1;
 
 /**

@@ -69,7 +69,7 @@ export class RefusalError extends UserError {}
 
 /** Another operation holds the lease for changing the cluster. The same call may succeed later. */
 export class BusyError extends RefusalError {
-  /** such as "`kuorum upgrade` on b" */
+  /** the operation that holds the lease, and its machine, such as "`kuorum upgrade` on b" */
   readonly holder: string;
 
   constructor(holder: string) {

@@ -34,7 +34,7 @@ void t.test('a token still parses after mail or chat has added line breaks and q
   t.end();
 });
 
-void t.test('a mutated token is either refused or well-formed', (t) => {
+void t.test('a randomly corrupted token is either refused or parsed into a well-formed token', (t) => {
   const random = seededRandom(1);
   const outcomes = new Set<string>();
   for (let round = 0; round < 3000; round++) {
@@ -73,7 +73,7 @@ void t.test('machine tables and address records with any one invalid value are r
   t.end();
 });
 
-void t.test('messages arrive whole however the bytes are split, and the bytes after them stay unread', async (t) => {
+void t.test('readMessage reassembles messages from chunks of any size, and leaves later bytes unread', async (t) => {
   const random = seededRandom(2);
   for (let round = 0; round < 20; round++) {
     const messages = Array.from({ length: 3 }, () => ({ text: 'ü'.repeat(random.below(round * 2000 + 1)) }));

@@ -1,4 +1,4 @@
-/** The two ends of a connection between machines: TLS 1.3, in which each side proves its key. */
+/** Accepts and dials connections between machines. They use mutual TLS 1.3, and a key identifies each machine. */
 import { once } from 'node:events';
 import type { AddressInfo, Socket } from 'node:net';
 import { connect, createServer } from 'node:tls';
@@ -104,7 +104,7 @@ export async function openPort(options: PortOptions): Promise<Port> {
 
 async function dialHost(own: Identity, key: string, host: string, port: number, over: AbortSignal): Promise<TLSSocket> {
   const options = { host, port, secureContext: own.context, ALPNProtocols, allowHalfOpen: true };
-  // no CA signs a machine's key, so the comparison below replaces the usual check
+  // no CA signs a machine's certificate, so skip chain verification and compare its key with the expected one below
   const socket = connect({ ...options, rejectUnauthorized: false }).setNoDelay();
   socket.on('error', () => socket.destroy());
   try {

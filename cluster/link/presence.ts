@@ -1,6 +1,6 @@
 /**
- * A machine counts as silent after this many ticks without a message. Ticks are used instead of time, because they do
- * not pass while this process is stalled.
+ * A machine counts as silent after this many ticks without a message. We count ticks instead of time, so that a stall
+ * of this process does not make other machines look silent.
  */
 export const silentTicks = 5;
 /**
@@ -10,10 +10,10 @@ export const silentTicks = 5;
 const silentTicksMax = 4 * silentTicks;
 const pauseTicksMax = 10;
 
-/** `silent`: its channels are open, but carry nothing. `closed`: it has no channel. */
+/** `silent`: the channels to the machine are open, but no messages arrive. `closed`: no channel to it is open. */
 export type PresenceState = 'up' | 'silent' | 'closed';
 
-/** Tracks whether another machine responds, since when, and when to dial it next. Pure. */
+/** Tracks whether another machine responds, since when, and when to dial it next. It does no I/O. */
 export class Presence {
   state: PresenceState = 'closed';
   /** ticks since the machine started or stopped answering */
@@ -34,7 +34,7 @@ export class Presence {
     }
   }
 
-  /** Enters `state` if that is a change to or from `up`, and returns true. Ignores any other change. */
+  /** Enters `state` and returns true, but only for a change to or from `up`. Otherwise it returns false. */
   enter(state: PresenceState): boolean {
     if ((state === 'up') === (this.state === 'up')) return false;
     const endsShortSilence = this.state === 'silent' && this.ticks < 2 * this.silentTicks;

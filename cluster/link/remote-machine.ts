@@ -15,7 +15,7 @@ const giveUpMs = 30_000;
 const callBacksMax = 1000;
 
 /**
- * A control connection for pings and for machine table and address updates. One is enough, dialed by either side.
+ * A control connection for pings and updates of the machine table and addresses. Only one side needs to dial it.
  */
 interface Channel {
   readonly socket: TLSSocket;
@@ -23,7 +23,7 @@ interface Channel {
   readonly isDialed: boolean;
   readonly path: string;
   /**
-   * the id of the other side's process, and its start on this machine's monotonic clock. Older versions send neither
+   * the remote process's run id, and its start time on our monotonic clock. Older versions send neither
    */
   readonly run: unknown;
   readonly startedMs: number;
@@ -36,16 +36,16 @@ export interface RemoteMachineOptions {
   readonly tickMs: number;
   /** connects to the machine, at `host` or at any known address */
   dial(host?: string): Promise<TLSSocket>;
-  /** identifies this process, so that others can tell it from a twin: another process that uses the same machine key */
+  /** identifies this process, so that peers can detect a twin (a second process that uses the same machine key) */
   run(): { readonly run: string; readonly ageMs: number };
   /** returns the machine table and the machines' addresses, which a new channel sends first */
   news(): object;
   onNews(news: Record<string, unknown>): void;
-  /** called when a second machine with the same key was refused */
+  /** called when a twin of the remote machine was refused */
   onCopy(host: string): void;
   /** serves a stream that the machine has asked for */
   serve(socket: TLSSocket, opening: Record<string, unknown>): void;
-  /** `trouble` is undefined if the machine answers */
+  /** called when the machine's reachability changes; `trouble` says why it is unreachable, or is undefined */
   onChange(trouble: string | undefined): void;
 }
 
@@ -55,8 +55,8 @@ const pathOf = ({ localAddress, remoteAddress }: Socket): string =>
   `${localAddress} ${remoteAddress}`.replaceAll('::ffff:', '');
 
 /**
- * Another machine. Each stream to it has its own connection, so that bulk data never delays a heartbeat. If only the
- * other machine can open connections, this one asks it over the channel to call back:
+ * The link to another machine. Each stream has its own connection, so that bulk data never delays a heartbeat. If only
+ * the other machine can open connections, we ask it over the channel to call back:
  *
  *     channel  ── {callBack: id} ──▶
  *     stream   ◀── {service: 'call-back', id} ──   then  ── {service: …} ──▶
@@ -181,7 +181,7 @@ export class RemoteMachine {
     this.#options.onChange({ up: undefined, silent: 'it is silent', closed: ending }[state]);
   }
 
-  /** Reports each new reason why a channel cannot be opened. */
+  /** Reports why a channel cannot be opened, unless the reason is the same as last time. */
   #noteTrouble(error: unknown): void {
     if (this.isUp || this.#isStopped || messageOf(error) === this.#trouble) return;
     this.#trouble = messageOf(error);
@@ -220,8 +220,8 @@ export class RemoteMachine {
   }
 
   /**
-   * Returns the channel of another process with the same key, if that process still answers.
-   * After a plain restart, the old process does not answer.
+   * Returns the channel of another process with the same machine key, if that process still answers. This tells a twin
+   * from a restart, after which the old process is silent.
    */
   async #twinOf({ run }: Channel): Promise<Channel | undefined> {
     const others = (): Channel[] => this.#live().filter((each) => each.run !== undefined && each.run !== run);
@@ -272,7 +272,7 @@ export class RemoteMachine {
         if ('challenge' in message) this.#send(channel, { echo: message['challenge'] });
         if ('echo' in message) channel.echoed = Number(message['echo']);
         if ('table' in message || 'twin' in message) this.#options.onNews(message);
-        // errors can be ignored here, because the other side then stops waiting with its own error
+        // a failed call-back can be ignored, because the other side times out and reports its own error
         if ('callBack' in message && isDialed) this.#answerCallBack(socket, message['callBack']).catch(() => {});
       }
     } catch (error) {

@@ -1,4 +1,4 @@
-/** Checks the JSON that other machines and unknown clients send. Each string and list has a maximum length. */
+/** Validates JSON from other machines and untrusted clients. Each string and list has a maximum length. */
 import { type Machine, type MachineTable, type Recovery, removedKeysMax } from '../state/config/machine-table.ts';
 
 export type Shape<T> = (value: unknown) => value is T;

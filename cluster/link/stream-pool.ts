@@ -25,8 +25,8 @@ const drained = (socket: Socket): Promise<void> =>
   });
 
 /**
- * Copies bytes in both directions with backpressure, until the sockets at both ends have closed. The connection can
- * then carry another stream, if it is still open.
+ * Relays bytes between `socket` and `connection` with backpressure, until `socket` and its counterpart on the other
+ * machine have closed. If the connection is still open after that, it can carry another stream.
  */
 async function carry(connection: Socket, socket: Socket): Promise<void> {
   const send = (frame: Buffer): boolean => !connection.writable || connection.write(frame);
@@ -67,7 +67,7 @@ export class StreamPool {
   }
 
   /**
-   * Connects a client to the target with this name on the other machine. Resolves when the client's socket and the
+   * Connects a client to the target called `name` on the other machine. Resolves when the client's socket and the
    * target's socket have closed.
    */
   async pass(client: Socket, name: string): Promise<void> {

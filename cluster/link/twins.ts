@@ -8,7 +8,7 @@ import type { Identity } from './identity.ts';
 import { sendMessage } from './messages.ts';
 import { dialMachine } from './port.ts';
 
-/** A copy of some machine whose connection this machine has refused. */
+/** A record that this machine refused a connection, because it came from a copy of a known machine. */
 export interface RefusedCopy {
   /** the name of the machine that was copied */
   readonly of: string;

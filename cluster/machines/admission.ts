@@ -1,4 +1,4 @@
-/** The inviter's side of a join. `offer` is a dry run that lets the joining machine run its checks before `admit`. */
+/** The inviter's side of a join. `offer` is a dry run of `admit`, so the joining machine can run its checks first. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
@@ -97,7 +97,7 @@ async function probeFromAll(host: Host, probed: Probed): Promise<ObservedByInvit
 
 /**
  * Returns the cluster's settings and machine table to a joining machine. If that machine sends its port, this also runs
- * the checks of `admit`: the store must have a quorum, and the running replicas must reach a joining replica.
+ * the checks of `admit`: the store must have a quorum, and the running replicas must be able to dial a joining replica.
  */
 export async function offer(host: Host, key: string, opening: OpeningMessage): Promise<Offer> {
   const layout = host.layout();

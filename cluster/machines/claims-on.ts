@@ -25,7 +25,7 @@ export async function claimsOn(layout: Layout, machine: string): Promise<string[
         : [];
     });
   } catch {
-    return []; // the later removal of the machine will report why the API does not respond
+    return []; // the next step, removing the machine, will report why the API does not respond
   } finally {
     await client.close();
   }

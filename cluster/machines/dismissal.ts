@@ -14,7 +14,7 @@ import type { Host } from './admission.ts';
 const servedFileOf = ({ dataDir }: Layout): string => linkFileOf(dataDir, 'served');
 
 /**
- * While a machine with a replica is unreachable, records when the cluster last served. If that machine runs
+ * While a machine with a replica is unreachable, records when the cluster last served requests. If that machine runs
  * `kuorum recover` meanwhile, the record shows that the majority was not lost.
  */
 export async function noteServing({ layout, link }: Host): Promise<void> {
@@ -49,7 +49,7 @@ export async function answerRecovery({ layout, link }: Host, sender: Machine, re
   );
 }
 
-/** Stops this machine: its recovery assumed a lost majority, but machine `name` reports that the majority serves. */
+/** Stops this machine after a mistaken `kuorum recover`: machine `name` reports that the majority is still serving. */
 export function yieldToMajority({ layout, link }: Host, name: string): void {
   // keep running if the recovered cluster has gained new voters, because it has its own majority then
   if (otherMachines(link.table).filter(isVoting).length > (layout().replicas.length > 0 ? 0 : 1)) return;

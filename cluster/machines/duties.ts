@@ -35,13 +35,13 @@ const signMs = 30_000;
 const withLock = (layout: Layout, log: Log, work: (layout: Layout) => Promise<void>): Promise<void> =>
   changeCluster(layout.dataDir, work, (line) => log.info({}, line));
 
-/** Stops this link process so that it counts as stopped by a command, not as crashed. */
+/** Ends this link process, and removes its run record first so that the exit is not reported as a crash. */
 function endLink(layout: Layout): void {
   forgetRun(layout, linkName);
   process.kill(process.pid, 'SIGTERM');
 }
 
-/** Performs a membership change. Takes the lease only if the plan has steps, which is rare. */
+/** Performs a membership change. Takes the cluster-wide change lease only if there is work to do, which is rare. */
 async function performMemberRequest(host: Host, wish: MemberRequest, what: string, log: Log): Promise<void> {
   const options = {
     ...optionsOfLink(host, what),
@@ -73,7 +73,7 @@ const tidyInvitations: Duty = async (host) => {
     if (key !== undefined && !hasArrived && host.link.isUp({ key })) {
       saveInvitation(dataDir, { ...invitation, hasArrived: true });
     } else if (systemClock.nowMs() >= untilMs) {
-      // a stamp above 0 in a machine's address record shows that its link process has run at least once
+      // a machine's address record has a `stamp` (version) above 0 once the machine's link process has run
       const hasRun = host.link.addresses.some((address) => address.key === key && address.stamp > 0);
       if (key !== undefined && !hasArrived && !hasRun) await removeMachine(host, key);
       deleteInvitation(dataDir, invitation);
@@ -81,7 +81,7 @@ const tidyInvitations: Duty = async (host) => {
   }
 };
 
-/** Closes the link's port if no other machine is left or invited, and this machine has all replicas again. */
+/** Reverts to single-machine mode once this machine has all replicas, and no other machine is left or invited. */
 const closeIfAlone: Duty = ({ layout, link }, own, log) => {
   const isAlone = (): boolean => otherMachines(link.table).length === 0 && invitationsIn(layout().dataDir).length === 0;
   if (!own.isFirst || own.replicas.length !== layout().config.replicas || !isAlone()) return undefined;
@@ -127,7 +127,7 @@ const renewCertificates: Duty = async ({ layout, link }, _, log) => {
   log.info({ renewed }, 'renewed certificates');
 };
 
-/** Stops all components of a removed machine, because the cluster runs its pods elsewhere now. */
+/** Stops all components after this machine was removed from the cluster, because its pods now run elsewhere. */
 const stopRemoved = (layout: Layout, why: string, log: Log): Promise<void> =>
   withLock(layout, log, async (now) => {
     log.warn({}, why);
@@ -145,7 +145,7 @@ export function startPeriodicTasks(host: Host, log: Log, more: Readonly<Record<s
     'delete expired invitations': tidyInvitations,
     'close the port': closeIfAlone,
     'renew the certificates': throttled(certificateCheckMs, renewCertificates),
-    // a link may have died after changing the table in the store, but before telling the other machines
+    // another link process may have died after changing the table in the store, but before announcing the change
     'read the machine table': throttled(
       tableCheckMs,
       onVotersOnly(async () => void (await changeTable(host.layout(), host.link))),

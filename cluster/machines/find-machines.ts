@@ -1,6 +1,6 @@
 /**
  * `kuorum machine find`: gets the new addresses of other machines from the user and from the local network.
- * The link process forwards them to the other machines, like any address change.
+ * The link process then tells the rest of the cluster, like any address change.
  */
 import { join } from 'node:path';
 import { hostPort } from '../../base/net/host-port.ts';
@@ -34,8 +34,8 @@ export interface FoundMachine {
 }
 
 /**
- * Resolves with the machines at these addresses, and any other unreachable machines that a search of the local network
- * finds. Each machine is identified by its key.
+ * Resolves with the machines that answer at the given addresses. Also searches the local network for machines that are
+ * still unreachable, and includes those it finds. Each machine is identified by its key.
  */
 export async function findMachines(layout: Layout, texts: readonly string[]): Promise<FoundMachine[]> {
   const { machines } = layout.config;

@@ -138,7 +138,7 @@ async function labelNodes(layout: Layout): Promise<void> {
   }
 }
 
-/** Opens the port for other machines, and returns a token that lets one join. The caller holds the cluster's lock. */
+/** Listens for other machines, and returns a token with which one can join. The caller must hold the cluster's lock. */
 export async function invite(before: Layout, options: InviteOptions, say: ReportProgress): Promise<string> {
   const { dataDir, config } = before;
   const listening = listeningOf(options, config.port, readAddressFile(addressFileOf(dataDir)));

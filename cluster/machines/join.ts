@@ -50,12 +50,12 @@ export interface JoinOptions extends MachineChoices {
   readonly token: Token;
   /** this machine's cluster.yaml and flags */
   readonly own: Wanted;
-  /** runs the caller's own checks, and throws for settings that do not fit this machine */
+  /** the caller's additional checks; throws if the cluster's settings cannot work on this machine */
   check(layout: Layout): Promise<void>;
 }
 
 const dialMs = 10_000;
-/** Longer than the inviter's timeout for reaching a majority. */
+/** The timeout for the inviting machine's answer. It exceeds that machine's own timeout for reaching a quorum. */
 const answerMs = 90_000;
 
 const askInviter = <T>(identity: Identity, token: Token, request: Request): Promise<T> =>

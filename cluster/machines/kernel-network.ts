@@ -1,7 +1,7 @@
 /**
  * With `network.vxlan`, the kernel carries pod traffic between two machines, if both enable the setting and no NAT is
- * between them. Each pair has a VXLAN device at either end. The device is created from the machine's own network
- * namespace, so its UDP socket stays there. The device itself lives in the router's namespace:
+ * between them. Each such pair of machines has a VXLAN device at both ends. The device is created from the machine's
+ * own network namespace, so its UDP socket stays there. The device itself lives in the router's namespace:
  *
  *     node-1 ── router's network: kuorum-vx3 ┄┄ eth0 ══ UDP ══ eth0 ┄┄ kuorum-vx1 ── node-3
  *
@@ -25,7 +25,7 @@ export interface KernelTunnel {
   readonly ranges: readonly string[];
 }
 
-/** All VXLAN devices are in this interface group, so that one `ip` command removes those of an earlier link process. */
+/** The interface group of all VXLAN devices, so that one `ip` command can remove all that an earlier run left. */
 const group = 0x6b;
 /**
  * The next hops of the tunnels' routes. No interface has these addresses; they only select the other end's MAC address.

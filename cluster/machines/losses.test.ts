@@ -14,15 +14,15 @@ void t.test('the status says which machine failures the cluster survives, based 
     ['AAA -w', serve('a'), /^The cluster does not survive the loss of a\. Add two more machines/],
     ['A b', serve('ab'), /^The cluster does not survive the loss of a\. Add one more machine/],
     ['A B', serve('ab'), /^The cluster does not survive the loss of a or b\. Add one more machine/],
-    ['A b c', serve('a'), /^The cluster does not survive the loss of a\. Learners vote once/],
+    ['A b c', serve('a'), /^The cluster does not survive the loss of a\. Learners become voters/],
     ['A B C', serve('abc'), /^The cluster survives the loss of any one machine$/],
     ['A B C D E', serve('abcde'), /^The cluster survives the loss of any 2 machines$/],
     ['A B C', `${serve('ab')} c:stopped`, /loss of a or b\. Bring back the replicas of c with `kuorum up` there$/],
     ['A B C', serve('ab'), /`kuorum up` there\. If a machine was reset .* `kuorum machine remove c` instead$/],
     ['A B C', `${serve('ab')} c:learns`, /^The cluster does not survive the loss of a or b/],
-    ['A B C', 'c:stopped', /^Whether the cluster takes writes is unknown here, because no answer comes from a, b\./],
+    ['A B C', 'c:stopped', /^This machine cannot tell if the cluster serves, because no answer comes from a, b\./],
     ['A B C', 'a:waits b:stopped', /^The machines that answer have no majority, because no answer comes from c/],
-    ['A B C', 'a:serves', /^The cluster serves, but not all of its voters answer here/],
+    ['A B C', 'a:serves', /^The cluster serves, but some voters are unreachable from here/],
     [
       'A B C d',
       'a:stopped b:stopped c:waits d:waits',
@@ -36,7 +36,7 @@ void t.test('the status says which machine failures the cluster survives, based 
   t.end();
 });
 
-void t.test('a recovery is refused if another machine could not be asked or has better data', (t) => {
+void t.test('a recovery is refused if another machine could not be asked or has newer data', (t) => {
   const recover = (text: string, answers: string, lastIndex = 10): string => {
     const table = tableOf(text);
     return checkOthersAreLost({ ...table, own: 'a' }, reportsOf(table, answers), { votes: 1, lastIndex }).join('\n');

@@ -1,6 +1,6 @@
 /**
  * The entry point for the commands `invite`, `join`, `leave`, `machine remove` and `image load`.
- * A cluster of one machine never loads it.
+ * A cluster of one machine never loads this module.
  */
 export { parseToken } from '../link/token.ts';
 export { type MachineChoices, invite } from './invite.ts';

@@ -19,7 +19,7 @@ import type { Link } from '../link/link.ts';
 import { StreamPool } from '../link/stream-pool.ts';
 
 export interface Mirrored {
-  /** the same on all machines: `replica-4 peer`, `node-3` */
+  /** the endpoint's name, which is the same on all machines, such as `replica-4 peer` or `node-3` */
   readonly name: string;
   /** a loopback port, or the path of a unix socket */
   readonly at: number | string;
@@ -32,7 +32,7 @@ export interface Mirrored {
 
 const connectionsMax = 5000;
 
-/** Returns the endpoints of `owner` that the machine `user` may reach. Workers do not reach the store. */
+/** Returns the endpoints of machine `owner` that machine `user` may reach. Workers do not get the store's ports. */
 export function mirroredOf(layout: Layout, owner: Machine, user: Machine): Mirrored[] {
   const replicas = everyPlace(layout).filter((_, i) => owner.replicas.includes(i + 1));
   const all = replicas.flatMap((replica): Mirrored[] => [
@@ -113,7 +113,7 @@ export class Mirror {
   }
 
   async #listen(machine: Machine, { name, at, isOfStore }: Mirrored): Promise<() => void> {
-    // a TCP client that half-closes has given up, so its connection to the other machine is freed at once
+    // treat a TCP client's half-close as a disconnect, so that its connection to the other machine is freed at once
     const server = createServer({ noDelay: true, allowHalfOpen: typeof at === 'string' }, (client) => {
       client.on('error', () => client.destroy());
       if (isOfStore) this.#storeStreams.set(client, machine);

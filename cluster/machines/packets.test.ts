@@ -38,7 +38,7 @@ void t.test('a packet is routed to the machine that hosts its destination pod or
   t.strictSame(
     [...whole.keys()].filter((length) => routes.find(whole.subarray(0, length))),
     [],
-    'a short packet is dropped',
+    'a truncated packet is dropped',
   );
   t.end();
 });

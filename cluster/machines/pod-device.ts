@@ -9,7 +9,7 @@ const device = 'kuorum-link';
 const deviceAddress = '169.254.2.1';
 const socketAddress = '169.254.2.2';
 const port = 4789;
-/** The devices of all machines have this MAC address, so they need no ARP. */
+/** The VXLAN device has this same MAC address on every machine, so it needs no ARP. */
 const hardwareAddress = '02:6b:00:00:00:01';
 /**
  * The offset of the last byte of a packet's source MAC address. `deliver` overwrites this byte, because a device drops

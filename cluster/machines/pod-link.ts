@@ -1,7 +1,7 @@
 /**
  * Carries the packets of pods and nodes between machines. A VXLAN device in the router's namespace hands them to a UDP
- * socket of this process, which sends them over the link. The kernel would drop VXLAN packets for its own network, so
- * the device's UDP endpoint and this process' socket each have their own network namespace:
+ * socket of this process, which sends them over the link. The kernel drops VXLAN packets that a network namespace sends
+ * to itself, so the device's UDP endpoint and this process' socket each have their own namespace:
  *
  *     node-1 ── router's network: kuorum-link ┄┄ device's network ── socket's network ┄┄ this process ═══▶ other machine
  */
@@ -30,7 +30,7 @@ interface Outbound {
 export class PodLink {
   readonly #host: Host;
   readonly #log: Log;
-  /** by the machine's key */
+  /** the outgoing stream to each machine, by machine key */
   readonly #outbound = new Map<string, Outbound>();
   readonly #kernel = new KernelNetwork();
   #routes = new PacketRoutes<Machine>([]);
@@ -99,8 +99,8 @@ export class PodLink {
   }
 
   /**
-   * Sends a packet. Two machines that cannot dial each other relay through a machine with a replica. A packet is
-   * relayed at most once.
+   * Sends a packet. Two machines that cannot dial each other relay through a third machine that runs a replica. A
+   * packet is relayed at most once.
    */
   #send(packet: Buffer, mayDetour: boolean): void {
     const { link } = this.#host;

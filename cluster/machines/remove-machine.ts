@@ -19,8 +19,8 @@ import { changeTable } from './stored-table.ts';
 const planMs = 60_000;
 
 /**
- * The options for a change that runs in the link process. Such a change does not wait for other changes, because its
- * caller retries.
+ * The options for a change that runs in the link process. If another change is in progress, it fails at once instead of
+ * waiting, because its caller retries.
  */
 export const optionsOfLink = ({ layout, link }: Host, what: string): RunOptions => ({
   what,
@@ -76,7 +76,7 @@ export async function planLeave(layout: Layout): Promise<Step[]> {
   }
   const own = ownMachine(machines);
   if (own === undefined) return [];
-  refuseRemoved(layout.config); // a clone of a machine has the same key, and must not remove the original
+  refuseRemoved(layout.config); // a cloned machine has the original's key, and must not remove the original
   const nodes = layout.nodes.map(({ name }) => name).filter((name) => stateOf(layout, name).state === 'running');
   return [...(nodes.length > 0 ? [{ do: 'drain', nodes } as const] : []), await askingStep(layout, own)];
 }

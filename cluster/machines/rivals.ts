@@ -1,4 +1,4 @@
-/** Finds machines that a recovery assumed lost, but that continue as a separate cluster. */
+/** Finds machines that `kuorum recover` treated as lost, but that still run as a separate cluster (split brain). */
 import { hostPort } from '../../base/net/host-port.ts';
 import { dayMs, systemClock } from '../../base/clock.ts';
 import { readAddressFile } from '../link/addresses.ts';

@@ -34,8 +34,8 @@ export type Service = (socket: Socket, from: Machine, opening: OpeningMessage) =
 const simulatedSocket = ({ runDir }: Layout): string => socketIn(runDir, 'simulated');
 
 /**
- * Returns the socket through which a node's pods are reached. If the kubelet is down, it returns the router's socket,
- * because the pods may still run.
+ * Returns the socket through which a node's pods are reached. If the node's kubelet is down, returns the socket of the
+ * router that all nodes share, because the pods may still run.
  */
 function socketOfNode(layout: Layout, name: string): string | undefined {
   const node = layout.nodes.find((each) => each.name === name);
@@ -69,7 +69,7 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
       probe: call((from, opening) => (from.replicas.length > 0 ? probe(host, opening) : undefined)),
       'plan-removal': call((_, { key }) => describeRemoval(host, checked(isKey, key))),
       remove: call((_, { key }) => removeMachine(host, checked(isKey, key))),
-      // known machines may call these join steps too: a machine whose join was interrupted may be in the table
+      // known machines may call these join steps too: after an interrupted join, a machine may be known already
       offer: call(({ key }, opening) => offer(host, key, opening)),
       admit: call(({ key }, opening) => admit(host, key, opening)),
     }),
@@ -102,7 +102,7 @@ export async function serveCommands({ link, layout }: Host, serve: Service): Pro
   return { name: 'commands', stop: () => Promise.resolve(void (remove(), server.close())) };
 }
 
-/** Connects API servers of other machines to the kubelets of simulated nodes, and to no other port of this machine. */
+/** Lets API servers on other machines reach the kubelets of this machine's simulated nodes, but no other port. */
 export async function serveSimulatedNodes({ layout }: Host): Promise<Part> {
   const known = new Map<string, { pid: number | undefined; port: number }>();
   const server = await serveConnect({

@@ -73,8 +73,8 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
 }
 
 /**
- * Offers the other machines an archive that this machine has loaded. Resolves with a status line for each of them that
- * runs nodes.
+ * Offers an archive that this machine has loaded to the other machines. Resolves with a status line for each other
+ * machine that runs nodes.
  */
 export async function shareArchive(
   layout: Layout,
@@ -111,7 +111,7 @@ export function sendArchive(layout: Layout, socket: Socket, id: unknown): void {
   else socket.destroy();
 }
 
-/** Unpacks in another process, so that the link's heartbeats stay on time. */
+/** Unpacks an archive in a child process, so that the work does not delay the link process's heartbeats. */
 async function load(stream: Socket, { alias }: Archive): Promise<void> {
   const { file, flags } = ownProgram();
   const child = spawn(process.execPath, [...flags, file, 'image', 'load-shared', alias], {
@@ -134,7 +134,7 @@ async function load(stream: Socket, { alias }: Archive): Promise<void> {
 /** Fetches the archives of other machines, one after another. */
 export class ImageFetcher {
   readonly #host: Host;
-  /** the keys of the machines that were asked since they connected */
+  /** the keys of the machines whose archives we have listed since they last connected */
   readonly #asked = new Set<string>();
   #last: Promise<unknown> = Promise.resolve();
 

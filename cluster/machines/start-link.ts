@@ -74,7 +74,7 @@ export async function startLink(initialLayout: Layout, log: Log): Promise<Part[]
   };
   const duties = startPeriodicTasks(host, log, {
     'open all ports': () => (mirror.isIncomplete ? follow() : undefined),
-    'note that the cluster serves': () => noteServing(host),
+    'record that the cluster is serving': () => noteServing(host),
     'fetch images': () => images.follow(),
     'connect the pods': () => pods.follow(),
   });

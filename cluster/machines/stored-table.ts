@@ -1,4 +1,4 @@
-/** The authoritative machine table is one key in the store, so two machines never assign the same name or number. */
+/** The authoritative machine table. Updates of this key are atomic, so no name or number is ever assigned twice. */
 import { isDeepStrictEqual } from 'node:util';
 import type { RangeResponse, TxnResponse } from '../../wire/proto/etcd-types.ts';
 import type { MachineTable } from '../state/config/machine-table.ts';
@@ -11,7 +11,7 @@ const key = Buffer.from('/kuorum/machines');
 /** etcd's enum values for the comparison "mod revision equals" */
 const unchanged = { key, target: 2, result: 0 };
 
-/** Applies `change` to the newest table, and tells all machines. Needs a majority. `change` may run several times. */
+/** Applies `change` to the newest table, and sends the result to all machines. Needs a quorum. `change` may rerun. */
 export async function changeTable(
   layout: Layout,
   link: Link,

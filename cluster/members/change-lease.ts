@@ -1,7 +1,7 @@
 /**
- * Allows only one membership or version change at a time across all machines. The holder keeps its name in a key of the
- * store, attached to an etcd lease, so the key vanishes after a crash. On a single machine, the cluster's lock does
- * this job.
+ * Allows only one membership or version change at a time across all machines. The holder writes its name to a key in
+ * the store. The key has an etcd lease, so it expires if the holder crashes. On a single machine, the cluster's lock
+ * does this job.
  */
 import { sleep, systemClock } from '../../base/clock.ts';
 import { processStartOf } from '../../base/system/process-table.ts';

@@ -14,9 +14,9 @@ interface StoreError extends Error {
 }
 
 /**
- * Describes the damage if a member's error proves that the member's data is damaged. A full disk, missing permissions,
- * a newer format and the data of another cluster do not count as damage: a new member would not fix their cause.
- * `isInTable` means that the table of machines lists this replica as a member.
+ * Returns a description of the damage if `error` proves that the member's data is damaged. A full disk, missing
+ * permissions, a newer data format and the data of another cluster do not count as damage: a new member would not fix
+ * their cause. `isInTable` means that the table of machines lists this replica as a member.
  */
 export function damageIn(error: unknown, isInTable = false): string | undefined {
   if (!(error instanceof Error)) return undefined;
@@ -31,7 +31,7 @@ export function damageIn(error: unknown, isInTable = false): string | undefined 
   return damageIn(cause, isInTable);
 }
 
-/** A replica's last healing, in which a new store member replaces its damaged one. */
+/** The record of a replica's last healing. Healing replaces the replica's damaged store member with a new one. */
 export interface Healing {
   /** `joining`: the old member is being removed, or the new one is not a voter yet */
   readonly state: 'joining' | 'healed';
@@ -44,9 +44,9 @@ export interface Healing {
 
 const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'healed.json');
 
-/** Returns the healings by replica. */
+/** Returns the last healing of each replica, keyed by the replica's name. */
 export function healingsOf(layout: Layout): Readonly<Record<string, Healing>> {
-  return (maybeReadJson(fileOf(layout)) ?? {}) as Record<string, Healing>; // `kuorum up` finishes the join even without the record
+  return (maybeReadJson(fileOf(layout)) ?? {}) as Record<string, Healing>; // `kuorum up` can join without this file
 }
 
 /** Records a replica's healing. Undefined deletes the record. */
@@ -59,7 +59,7 @@ export function noteHealing(layout: Layout, replica: string, healing: Healing | 
 export const canHeal = (layout: Layout): boolean =>
   layout.config.healReplicas && hasOwnStore(layout.config) && allReplicas(layout).length >= 3;
 
-/** Returns the damage that stopped a voting replica, if the cluster heals its replicas. */
+/** Returns the damage that stopped a voting replica. Undefined if there is none, or if `canHeal` is false. */
 export const damageToHeal = (layout: Layout, replica: string): string | undefined =>
   canHeal(layout) && replicaRoles(layout)[replica] === undefined ? notedDamageOf(layout, replica) : undefined;
 
@@ -67,7 +67,7 @@ export const damageToHeal = (layout: Layout, replica: string): string | undefine
 export const isRejoining = (layout: Layout, replica: string): boolean =>
   replicaRoles(layout)[replica] === 'joins' && healingsOf(layout)[replica]?.state === 'joining';
 
-/** Tells users about a healing, in an event and in `kuorum status`. */
+/** Returns the text that describes a healing in an event and in `kuorum status`. */
 export function healingText(replica: string, { state, cause, oldData }: Healing): string {
   const kept = oldData === null ? '' : `. Its old data is in ${oldData}`;
   return `${replica} ${state === 'healed' ? 'joined' : 'is joining'} as a new member, because ${cause}${kept}`;

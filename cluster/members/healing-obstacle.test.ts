@@ -38,10 +38,10 @@ const cases: Record<string, string | undefined> = {
   Lod: 'only 1 of 3 members are healthy',
   Ldj: 'only 1 of 2 members are healthy',
   Lfddd: 'only 2 of 5 members are healthy',
-  Lffsd: 'the store accepts no new member without r4',
+  Lffsd: 'the store accepts no new member without r4 being healthy',
 };
 
-void t.test('healingObstacle demands a healthy majority of all voters, and no alarm', (t) => {
+void t.test('healingObstacle requires that a majority of all voters is healthy, and that no alarm is active', (t) => {
   for (const [letters, obstacle] of Object.entries(cases)) t.equal(obstacleOf(letters), obstacle, letters);
   t.equal(obstacleOf('Lfd', ['memberID:1 alarm:CORRUPT']), 'the store reports memberID:1 alarm:CORRUPT');
   t.end();

@@ -4,9 +4,9 @@ import type { MemberDescription } from '../../store/etcd/services/describe.ts';
 export type MemberView = Pick<MemberDescription, 'name' | 'role' | 'term' | 'errors' | 'members'>;
 
 /**
- * Returns why the members of `damaged` replicas must not be replaced now; undefined if they may. The healthy voters
- * must be a majority of all voters, the damaged ones included: then they hold every acknowledged write, and stay a
- * majority after each removal.
+ * Returns why the `damaged` members must not be replaced now, or undefined if replacing them is safe. The healthy
+ * voters must be a majority of all voters (counting the damaged ones). This ensures that the healthy voters hold every
+ * acknowledged write, and stay a majority after each removal.
  */
 export function healingObstacle(views: readonly MemberView[], damaged: readonly string[]): string | undefined {
   const leader = views.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];
@@ -18,5 +18,7 @@ export function healingObstacle(views: readonly MemberView[], damaged: readonly 
   const healthy = voters.filter(isHealthy);
   if (healthy.length <= voters.length / 2) return `only ${healthy.length} of ${voters.length} members are healthy`;
   const absent = voters.filter((name) => !isHealthy(name) && !damaged.includes(name));
-  return absent.length === 0 ? undefined : `the store accepts no new member without ${absent.join(' and ')}`;
+  return absent.length === 0
+    ? undefined
+    : `the store accepts no new member without ${absent.join(' and ')} being healthy`;
 }

@@ -9,15 +9,15 @@ import { canHeal, damageToHeal, isRejoining } from './damage.ts';
 import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
 
 /**
- * True if the replica has a Raft log. Unlike `holdsMember`, it ignores the store: a member can rebuild the store from
- * its log, and a restored member has a store before it has a log.
+ * True if the replica has a Raft log. Unlike `holdsMember`, it ignores the `store` folder: a member can rebuild that
+ * folder from its log, and a restored member has the folder before it has a log.
  */
 export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
 
 /** Returns the replicas that have or ever had a log. */
 export function everStarted(layout: Layout): readonly string[] {
   const have = layout.replicas.filter(hasLog).map(({ name }) => name);
-  // clusters of older versions lack the list of started replicas. There, assume that all started if one has a log
+  // older versions did not save the list of started replicas. Without it, assume that all started if any has a log
   const before = startedReplicas(layout.dataDir) ?? (have.length > 0 ? layout.replicas.map(({ name }) => name) : []);
   return [...new Set([...before, ...have])];
 }
@@ -29,7 +29,7 @@ export function noteStarted(layout: Layout): readonly string[] {
   return started;
 }
 
-/** True if a replica of a restored cluster has no store. If it started empty, it would belong to another cluster. */
+/** True if a replica of a restored cluster has no `store` folder. Started empty, it would belong to another cluster. */
 const hasLostStore = ({ dataDir }: Layout, { dir }: ReplicaPlace): boolean =>
   isRestored(dataDir) && !existsSync(join(dir, 'store'));
 

@@ -28,8 +28,8 @@ export function missingMajority(layout: Layout): string | undefined {
 }
 
 /**
- * Returns why the cluster would not serve while `component` restarts; undefined if it would. Restarting the link
- * disconnects all replicas of this machine.
+ * Returns why restarting `component` would cause an outage; undefined if it would not. Restarting the link cuts all
+ * replicas of this machine off from the other machines.
  */
 export function restartObstacle(
   layout: Layout,

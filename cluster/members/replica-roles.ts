@@ -18,7 +18,7 @@ export const replicaRoles = (layout: Layout): ReplicaRoles => readStateFile<Repl
 
 /**
  * True if this machine's replica stays a learner for now. The link (the process that connects the machines) promotes it
- * only if the cluster then has an odd number of voters.
+ * only if that results in an odd number of voters.
  */
 export const staysLearner = ({ config: { machines } }: Layout): boolean =>
   machines !== undefined && ownMachine(machines)?.isLearner === true;

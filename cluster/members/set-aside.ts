@@ -13,7 +13,7 @@ function pathBeside(dir: string, why: string): string {
   return path;
 }
 
-/** Moves a member's data to a new folder, and returns its path. Returns undefined if there is no data. */
+/** Moves a member's data to a new folder, and returns that folder. Returns undefined if there is no data. */
 export function setAside(dir: string, why: string): string | undefined {
   if (!hasContent(dir)) return undefined;
   const aside = pathBeside(dir, why);

@@ -12,7 +12,7 @@ import type { ReachedMember, StoreConnector } from './store-reach.ts';
 
 const callTimeoutMs = 8000;
 const pauseMs = 200;
-/** The time limit for retries. The store accepts a new learner only after its members have been connected for 5 s. */
+/** How long to retry. It must be well above 5 s: the store adds a learner only after 5 s of stable peer connections. */
 const defaultTimeoutMs = 30_000;
 /**
  * How long to wait for a learner that makes no progress. The timeout is long, because a learner shows no progress while
@@ -76,7 +76,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Removes a member. `replica` is where that member runs; it is asked only if all other replicas fail. */
+  /** Removes a member. `replica` runs that member, and gets the request only if all other replicas fail. */
   async remove(ID: bigint, replica?: Placed): Promise<void> {
     try {
       await this.#call('MemberRemove', { ID }, replica);
@@ -153,7 +153,7 @@ export class StoreAdmin {
     return this.call(`Cluster/${method}`, request, last);
   }
 
-  /** Calls a method of etcd's API, such as `KV/Range`. With retries, the store may receive a call twice. */
+  /** Calls a method of etcd's API, such as `KV/Range`. It retries, so the store may receive the call twice. */
   call<Res>(method: string, request: object, last?: Placed): Promise<Res> {
     const isLast = ({ peerUrl }: ReachedMember): number => Number(peerUrl === last?.peerUrl);
     return this.#repeat(async () => {
@@ -188,7 +188,7 @@ export class StoreAdmin {
         }
       }
     };
-    // tell the user about a long wait, unless the limit is below the default, which marks a background call
+    // tell the user about a long wait, except in background calls, which have a shorter limit than the default
     return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${lastError}`, repeat());
   }
 }

@@ -9,7 +9,7 @@ import { missingMajority } from './majority.ts';
 export interface ReachedMember {
   /** identifies the member in the store's member list */
   readonly peerUrl: string;
-  /** rejects with a GrpcError */
+  /** runs `call` with a client for the member; rejects with a GrpcError if the request fails */
   call<T>(call: (client: Pick<GrpcClient, 'unary'>) => Promise<T>): Promise<T>;
 }
 
@@ -17,7 +17,7 @@ export interface ReachedMember {
 export interface StoreConnector {
   /** returns the members that might be reachable now */
   members(): readonly ReachedMember[];
-  /** returns why calls cannot succeed until the user acts; undefined if waiting may help */
+  /** returns a problem that blocks all calls and that only the user can fix; undefined if waiting may help */
   obstacle(): string | undefined;
 }
 

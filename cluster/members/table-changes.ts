@@ -1,4 +1,4 @@
-/** Decides how the table of machines changes. Pure. */
+/** Pure functions that compute changes to the table of machines. */
 import { UserError } from '../../base/user-error.ts';
 import { checkNetworks } from '../state/config/check-networks.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
@@ -58,7 +58,7 @@ export function withMachine(
   return { ...table, machines: [...machines, { name, key, replicas, nodes, isLearner: isReplica, isFirst: false }] };
 }
 
-/** Throws if the store would lose its last voter. */
+/** Removes a machine from the table. Throws if the store would lose its last voter. */
 export function withoutMachine(table: MachineTable, key: string): MachineTable {
   const gone = table.machines.find((machine) => machine.key === key);
   if (gone === undefined) return table;
@@ -83,8 +83,8 @@ export type VoterChange =
   | { readonly do: 'keep-one'; readonly by: Machine };
 
 /**
- * Returns the next step towards an odd number of voting machines with one replica each. In this example each letter is
- * a replica, each word a machine, and capitals are voters:
+ * Returns the next step towards the goal: an odd number of machines vote, and each of them has one replica. In this
+ * example each letter is a replica, each word a machine, and capitals are voters:
  *
  *     AAA b  ──▶  AAA b c  ──promote──▶  AAA B C  ──keep one──▶  A B C  ──▶  A B C d
  */

@@ -65,9 +65,9 @@ export function checkCanLink({ config, fleet }: Layout): void {
 }
 
 /**
- * Refuses settings that do not fit the machine or the existing cluster. It runs before the first write, so that a
- * failed attempt does not permanently record the cluster's ports. For an existing cluster, it checks the runtime only
- * if it changes, and the network only if it changes or nodes are added.
+ * Refuses settings that do not fit the machine or the existing cluster. It runs before any state is saved, so that a
+ * failed start does not pin the cluster's ports. For an existing cluster, it checks only a changed runtime, and checks
+ * the network only if the network changes or nodes are added.
  */
 export async function checkConfig(layout: Layout, existing: Layout | undefined, say: ReportProgress): Promise<void> {
   const { config } = layout;
@@ -79,7 +79,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   const { count, runtime } = config.nodes;
   checkKubelets(config, say);
   if (existing?.config.machines !== undefined && !isDeepStrictEqual(existing.config.tls, config.tls)) {
-    say('A tls change affects only certificates that this machine signs. Workers keep their old ones until renewal');
+    say('New tls settings affect only certificates that this machine signs. Workers keep theirs until renewal');
   }
   checkMachinePaths(config);
   await checkApiAddress(config);

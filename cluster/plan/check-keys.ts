@@ -31,8 +31,8 @@ export async function checkKeys(layout: Layout, existing = layout): Promise<KeyH
 }
 
 /**
- * Runs in a replica before its API server reads the encryption keys, and checks and records them. The CLI has checked
- * them already, but the key file may have changed since.
+ * Checks and records the encryption keys in a replica, before its API server reads them. The CLI has checked them
+ * already, but the key file may have changed since.
  */
 export async function adoptKeys(layout: Layout): Promise<void> {
   const keys = await checkKeys(layout);
@@ -40,7 +40,7 @@ export async function adoptKeys(layout: Layout): Promise<void> {
   if (keys !== undefined && !isDeepStrictEqual(keys, noted)) noteKeysInUse(layout, keys);
 }
 
-/** How long the change lease is held after a reload, so that this machine's other replicas poll the key file twice. */
+/** How long to hold the change lease after a reload: enough for the other local replicas to poll the key file twice. */
 const siblingsMs = 10_000;
 /**
  * How long to wait for the lease. The wait is short, because another replica of this machine may accept the keys
@@ -49,9 +49,9 @@ const siblingsMs = 10_000;
 const turnMs = 2000;
 
 /**
- * Runs in a replica before its API server reloads the keys, and rejects while they are incompatible with those of the
- * other machines. Two machines may change their keys at once, and each change may fit only the other's old keys. So the
- * final check runs under the cluster's change lease.
+ * Runs in a replica before its API server reloads the keys, and throws if they are incompatible with those of the other
+ * machines. The final check holds the cluster's change lease: otherwise two machines could change their keys at once,
+ * each checking only against the other's old keys.
  */
 export async function admitReloadedKeys(layout: Layout, text: string): Promise<void> {
   const wanted = await keysInText(text);
@@ -63,7 +63,7 @@ export async function admitReloadedKeys(layout: Layout, text: string): Promise<v
     const obstacle = keyChangeObstacle(before, wanted, others, await askMachines(layout, others), true);
     if (obstacle !== undefined) throw new UserError(`${obstacle}. ${keyAdvice}`);
   };
-  await check(); // check before taking the lease, so that an edit that must wait does not block others
+  await check(); // check before taking the lease, so that incompatible keys do not block other changes
   const lease = new ChangeLease(layout, { what: 'a change of encryption keys', say: () => {}, timeoutMs: turnMs });
   try {
     await lease.hold();

@@ -66,7 +66,7 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
 }
 
 /**
- * Refuses an external etcd that does not work, and a change of the store that would leave the cluster's data behind.
+ * Throws if the external etcd is unusable, or if the config switches to a store that lacks the cluster's data.
  */
 export async function checkStore(
   config: ClusterConfig,
@@ -92,5 +92,5 @@ export async function checkStore(
     throw new UserError(`the etcd of store.endpoints has no data of this cluster. Move it there first, as in ${guide}`);
   }
   if (existing === undefined && hasData)
-    say('The etcd of store.endpoints has the data of a cluster, which the new cluster takes over');
+    say('The etcd of store.endpoints already holds the data of a cluster. The new cluster will use that data');
 }

@@ -129,7 +129,7 @@ for (const [name, survivors, expected] of refusals) {
   });
 }
 
-void t.test('chooseSurvivor accepts a sole voter if the removal of the other voter is uncommitted', (t) => {
+void t.test('chooseSurvivor recovers from the last voter if the removal of the other voter is uncommitted', (t) => {
   const { base } = plan(['a', { ...usual, members: 'a', committed: 'ab', last: [6, 2] }]);
   t.equal(base?.memberId, idOf('a'));
   t.end();

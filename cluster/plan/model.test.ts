@@ -33,7 +33,7 @@ function firstViolation(
 void t.test('no random sequence of commands and faults breaks one of the five rules', (t) => {
   const completed = new Set<string>();
   t.equal(firstViolation(first, last, [], completed), undefined);
-  t.equal(firstViolation(7860, 7860, []), undefined, 'a machine loses its disk during its interrupted removal');
+  t.equal(firstViolation(7860, 7860, []), undefined, 'a half-removed machine loses its disk');
   const all = 'add choose-voters heal join promote recover remove remove-machine replace tidy up upgrade';
   if (last - first >= 1000)
     t.equal([...completed].sort().join(' '), all, 'each kind of command succeeded at least once');

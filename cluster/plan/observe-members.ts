@@ -28,7 +28,7 @@ async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Remote
     if (typeof answer !== 'string' && (isLast || answer.leader !== '')) return { state: 'answered', answer };
     if (typeof answer === 'string' && isLast) return { state: 'no answer', why: answer };
   }
-  return { state: 'no answer', why: 'it does not run, or its machine is silent' };
+  return { state: 'no answer', why: 'it is not running, or its machine is unreachable' };
 }
 
 /**

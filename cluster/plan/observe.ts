@@ -25,8 +25,8 @@ import {
 import type { RunState } from '../processes/processes.ts';
 
 /**
- * `lost`: a voter whose log is gone. `heals`: a replica whose damaged store member was removed, and whose new member
- * does not vote yet. `left`: a replica whose removal is complete.
+ * `lost`: a voter whose Raft log is gone. `heals`: a replica whose damaged store member was removed, and whose new
+ * member does not vote yet. `left`: a replica whose removal is complete.
  */
 export type Membership = ReplicaRole | 'lost' | 'heals' | 'left';
 
@@ -39,19 +39,19 @@ export interface Observed {
   readonly unfinished: Work | undefined;
   /** the state of each component, including former nodes. Components without an entry are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
-  /** running components so old that they do not record their build. They cannot handle a new number of replicas */
+  /** components that run a Kuorum too old to record its build. They cannot handle a change in the replica count */
   readonly older: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
-  /** for each running component, the settings that it still uses although the stored configuration has changed */
+  /** for each running component, the old values that it still uses for settings that have changed since its start */
   readonly oldSettings?: readonly KeyValues[];
   /** the membership of each replica. Replicas without an entry are ordinary voters */
   readonly members: Readonly<Record<string, Membership>>;
-  /** the replicas whose join was interrupted after they got a log. They may vote already */
+  /** the replicas whose join was interrupted after they created their Raft log. They may be voters already */
   readonly halfJoined?: readonly string[];
-  /** true if a replica has ever had a log */
+  /** true if any replica has ever had a Raft log */
   readonly hasStarted: boolean;
-  /** true if the stores come from a backup */
+  /** true if the store's data was restored from a backup */
   readonly isRestored: boolean;
   /** true if a node has run real containers, whose pods need the router */
   readonly needsRouter: boolean;

@@ -23,13 +23,13 @@ export interface ObservedByInviter {
   readonly nowMs: number;
   readonly table: MachineTable;
   readonly network: ClusterConfig['network'];
-  /** the first machine with a replica that failed to dial the newcomer */
+  /** the first machine that could not connect to the newcomer; only machines that run a replica try */
   readonly unreachedBy?: { readonly name: string; readonly why: string; readonly port: number } | undefined;
 }
 
 const isJoinRequest = object({ name: isMachineName, nodeCount: isCount });
 
-/** Returns the machine table with the newcomer added, and the invitation marked as used. Throws if it may not join. */
+/** Returns the machine table with the newcomer added, and the invitation marked as used. Throws to refuse the join. */
 export function planAdmission(
   key: string,
   wish: OpeningMessage,
@@ -52,14 +52,14 @@ export function planAdmission(
   // a replica that only some machines reach would be cut off if those machines failed
   if (unreachedBy !== undefined) {
     throw new UserError(
-      `${unreachedBy.name} cannot reach this machine (${unreachedBy.why}). Open TCP port ${unreachedBy.port} in its firewall, ` +
-        'pass a reachable address of this machine with --address, or join with a token without --replica',
+      `${unreachedBy.name} cannot reach this machine (${unreachedBy.why}). Open TCP port ${unreachedBy.port} in this machine's firewall, ` +
+        'pass a reachable address of this machine with --address, or use a token that was created without --replica',
     );
   }
   return { table: entered, used: { ...invitation, usedBy: key } };
 }
 
-/** Throws unless the cluster in `folder` comes from an earlier run of the same join. */
+/** Throws unless the data in `folder` is from an earlier attempt to join the same cluster. */
 export function checkResumesJoin(
   token: Pick<Token, 'key' | 'isReplica'>,
   existing: ClusterConfig,
@@ -86,8 +86,8 @@ export const isOwnKey = (key: string): boolean =>
   /^(nodes\.|otlp\.|flags\.kubelet$|network\.(sharedPorts|openOn|vxlan)$)/.test(key);
 
 /**
- * Merges the cluster's settings with this machine's. A worker omits control plane settings, because it lacks the files
- * that they name.
+ * Merges the cluster's settings with this machine's. A machine without a replica omits the control plane settings,
+ * because it lacks the files that they refer to.
  */
 export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isReplica: boolean): ClusterConfig {
   const ownValues = Object.entries(valuesOf(own)).filter(([key]) => isOwnKey(key));
@@ -138,7 +138,7 @@ export interface ObservedByJoiner {
   readonly times: Readonly<Parameters<typeof checkClock>>;
   /** the addresses of this machine's network interfaces */
   readonly hosts: readonly string[];
-  /** the cluster's ports that are in use here, each with the folder of another cluster that uses it, if any */
+  /** the ports that the cluster needs but that are in use here. If another cluster uses one, `cluster` is its folder */
   readonly takenPorts: readonly { readonly port: number; readonly cluster: string | undefined }[];
   readonly ownKeys: KeyHashes | undefined;
   readonly invitersKeys: KeyHashes | undefined;

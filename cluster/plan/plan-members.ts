@@ -35,13 +35,13 @@ export interface ObservedMembers {
   readonly members: readonly StoreMember[];
   /** each member's status, by name. Members that other tools have added are not queried, and have no entry */
   readonly views: Readonly<Record<string, RemoteResult<MemberView>>>;
-  /** the roles of this machine's replicas, and of leaving replicas on other machines */
+  /** which of this machine's replicas are joining, leaving or removed, and which on other machines are leaving */
   readonly roles: ReplicaRoles;
   /** this machine's replicas whose data is damaged, each mapped to the cause of the damage */
   readonly damaged: Readonly<Record<string, string>>;
   /** this machine's replicas whose healing is unfinished */
   readonly healing: readonly string[];
-  /** the table of machines, which was read after `members`; undefined if the cluster runs on a single machine */
+  /** the table of machines, read later than `members`; undefined if the cluster runs on a single machine */
   readonly table: Machines | undefined;
   /** the keys of the machines that are reachable */
   readonly answering: readonly string[];
@@ -80,8 +80,8 @@ function orderOfRemoval(observed: ObservedMembers, leaving: readonly string[]): 
       throw refusal(`without ${name}, the healthy replicas would not form a majority. ${startAdvice(observed, down)}`);
     }
   }
-  // refuse if all remaining voters are leaving, because no API server would be left: a leaving replica runs none until
-  // its member has been replaced
+  // refuse if all remaining voters are leaving, because no API server would be left: a leaving replica keeps its API
+  // server stopped until its member has been replaced
   if (order.length > 0 && voters.every((name) => observed.roles[name] === 'leaves')) {
     throw refusal(
       `the replacement of ${voters.join(', ')} was interrupted. First finish it with \`kuorum up\` on its machine`,
@@ -271,8 +271,8 @@ export function planMembers(request: MemberRequest, observed: ObservedMembers): 
 }
 
 /**
- * Returns the machine that should carry out the removal of `gone`, and prefers the local machine. Throws if the cluster
- * cannot do without `gone`, or if no other voting machine answers.
+ * Returns the machine that should carry out the removal of `gone`, and prefers the local machine. Throws if `gone` is
+ * the only voting machine, or if no other voting machine answers.
  */
 export function removerOf(table: Machines, gone: Machine, answering: readonly string[]): Machine {
   const able = withoutMachine(table, gone.key).machines.filter(isVoting);

@@ -1,4 +1,4 @@
-/** Plans `kuorum recover` for a cluster's folder. Pure. */
+/** Pure functions that plan `kuorum recover` for a local cluster. */
 import { UserError } from '../../base/user-error.ts';
 import { isVoting, otherMachines, ownMachine } from '../state/config/machine-table.ts';
 import type { Machine, Machines } from '../state/config/machine-table.ts';
@@ -66,15 +66,15 @@ export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnDa
 
 export interface ObservedForRecovery {
   /**
-   * the names of this machine's running replica and link processes. If any is running, the caller does not collect
-   * `findings` or `reports`
+   * the names of this machine's running replica and link processes. If any is running, `findings` and `reports` are
+   * empty
    */
   readonly running: readonly string[];
   /** true if a replica has ever had data */
   readonly hasStarted: boolean;
-  /** the data of this machine's replicas */
+  /** what was found in the data folder of each replica on this machine */
   readonly findings: readonly Finding[];
-  /** undefined on a single machine */
+  /** the cluster's machines; undefined if the cluster runs on a single machine */
   readonly table: Machines | undefined;
   readonly reports: Reports;
 }

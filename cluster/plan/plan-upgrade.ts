@@ -9,7 +9,7 @@ import type { Plan } from './plan.ts';
 import type { Step } from './steps/steps.ts';
 
 export interface UpgradePlanInput {
-  /** the replica that leads now */
+  /** the replica that is the store's current leader */
   readonly leader: string | undefined;
   /** the healthy replicas of other machines */
   readonly reached?: readonly string[];
@@ -23,9 +23,9 @@ export interface UpgradePlanInput {
 }
 
 /**
- * Returns the steps that restart each component that runs a different build than this program. Pure. Replicas restart
- * first, because kubelets must not be newer than API servers. The leader is the last replica to restart, so that the
- * leadership moves only once. Stopped components stay down.
+ * Returns the steps that restart all outdated components: those whose build differs from this program's. Pure. Replicas
+ * restart first, because kubelets must not be newer than API servers. The leader is the last replica to restart, so
+ * that the leadership moves only once. Stopped components stay down.
  */
 export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradePlanInput): Plan {
   const { leader, reached = [], voting = [], allowsOutage } = wish;

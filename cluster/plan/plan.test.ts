@@ -128,7 +128,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     { processes: run(except('replica-3')), members: { 'replica-3': 'heals' } },
     [...unchanged, wait(except('replica-3')), 'heal replica-3', ...inApi],
   ],
-  'a replica that joins and a removed one': [
+  'one joining replica and one removed replica': [
     { processes: run(['replica-1', 'front', 'node-1']), members: { 'replica-2': 'joins', 'replica-3': 'removed' } },
     [...unchanged, wait(['replica-1', 'front', 'node-1']), ...join('replica-2'), ...inApi],
   ],

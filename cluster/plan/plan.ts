@@ -47,7 +47,7 @@ const replicasThat = ({ replicas }: Layout, { members }: Observed, ...kinds: (Me
 const when = (condition: boolean, step: Step): Step[] => (condition ? [step] : []);
 
 /**
- * Starts the stopped components. Replicas without data start later, when the others are ready. Removed replicas do not.
+ * Starts the stopped components. Replicas without data start after the others are ready, and removed ones never.
  */
 function processSteps(layout: Layout, observed: Observed): Step[] {
   const hasStoppedRouter = observed.needsRouter && stateIn(observed, routerName) === 'stopped';
@@ -142,7 +142,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   const layout = layoutDuring(config, found.places);
   const resize = resizeOf(layout, found);
   const surplus = surplusOf(layout, found);
-  /** the state as the steps after `save` will see it */
+  /** the expected state of the cluster after the `save` step */
   const observed: Observed = {
     ...found,
     members: { ...found.members, ...Object.fromEntries(resize.added.map((name) => [name, 'joins'])) },

@@ -1,4 +1,4 @@
-/** Performs plans. One loop runs the steps of every command. */
+/** Executes plans, which are lists of steps. All CLI commands that have a plan share this code. */
 import { systemClock } from '../../base/clock.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { messageOf } from '../../base/user-error.ts';
@@ -145,15 +145,15 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
     const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
     refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);
-    if (voters.length > 1) checkDamage(layout); // with only one replica, `error` itself has more details
+    if (voters.length > 1) checkDamage(layout); // with one replica, `error` is more detailed, so throw that
     throw error;
   }
   return [...faults.values()];
 }
 
 /**
- * Performs a plan that starts a cluster. If the cluster does not work, stops the components that the plan has started,
- * and rejects. Otherwise resolves with one message per faulty component. Each message tells the user what to do.
+ * Performs a plan that starts a cluster. If the cluster fails to come up, stops the components that the plan has
+ * started, and rejects. Otherwise resolves with one message per faulty component, which tells the user what to do.
  */
 export async function runPlan(given: Layout, planned: Plan, options: RunOptions): Promise<readonly string[]> {
   const { wanted } = planned;

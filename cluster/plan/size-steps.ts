@@ -9,7 +9,7 @@ import type { Step } from './steps/steps.ts';
 
 /** How the replicas change. Both lists contain replica names. */
 export interface Resize {
-  /** the replicas that get a new, empty member */
+  /** the replicas that join the store as new members, without data */
   readonly added: readonly string[];
   /** the replicas to remove, the highest number first */
   readonly leaving: readonly string[];
@@ -42,7 +42,7 @@ export function memberSteps(layout: Layout, { members }: Observed, { leaving }: 
   // with three or more voting machines, the link process reduces each machine to one replica. It also finishes those
   // removals itself
   const isLinksWork = machines !== undefined && kept.length > 1 && machines.machines.filter(isVoting).length >= 3;
-  // an interrupted removal may already have removed the replica's member, so finish it before the replica rejoins
+  // finish an interrupted removal before the replica rejoins, because its store member may be gone already
   const again = kept.filter((name) => !isLinksWork && (members[name] === 'leaves' || members[name] === 'left'));
   const joining = kept.filter((name) => members[name] === 'joins' || again.includes(name));
   const adding: Step[] = [

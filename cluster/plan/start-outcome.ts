@@ -6,7 +6,7 @@ export type Progress = (component: string, what: string, ms: number) => void;
 interface StartOutcomeOptions {
   /** the voting replicas */
   readonly members: readonly string[];
-  /** how many of them must work */
+  /** how many of `members` must be running */
   readonly quorum: number;
   /** true for the cluster's first start. Any failure aborts it, which is safe because there is no data yet */
   readonly isNew: boolean;
@@ -14,7 +14,7 @@ interface StartOutcomeOptions {
 }
 
 /**
- * Records which components failed to start. The start is aborted only if the cluster cannot work without one of them.
+ * Records which components failed to start. The cluster's start is aborted only if it cannot work without them.
  */
 export class StartOutcome {
   /** for each failed component, its last message and advice for the user */

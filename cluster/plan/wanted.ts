@@ -24,32 +24,32 @@ export interface UpOptions extends ClusterPlace, Choices {
 const anyPort = 0;
 
 /**
- * Returns the folder for `up`. With --name or --port, it uses the current folder, even inside a project that has a
- * cluster.
+ * Returns the data folder of the cluster that `up` starts. With --name or --port, it looks only in the current folder,
+ * and ignores a cluster in a parent folder.
  */
 export const folderToStart = (options: UpOptions): FoundFolder =>
   findFolder(options, (options.name ?? options.port) === undefined ? 'project' : 'here');
 
-/** The cluster that a command or a program asks for. */
+/** The desired cluster, as a CLI command or a caller of the library describes it. */
 export interface Wanted {
   readonly config: ClusterConfig;
   /** the file that the configuration comes from */
   readonly origin?: Origin;
-  /** the snapshot with which a new cluster begins */
+  /** the store snapshot from which a new cluster is restored */
   readonly snapshot?: string | undefined;
 }
 
 interface WantedByUser extends Wanted {
   readonly origin: Origin;
-  /** tells the user which file and settings are in effect, and warns about settings */
+  /** messages for the user: warnings, and which file and flags are in effect */
   readonly notes: readonly string[];
 }
 
 type Described = Pick<FoundFolder, 'file' | 'description'>;
 
 /**
- * Returns the configuration file to use: the one that `-f` names, or else the one of the cluster's last start. If
- * `place` has already parsed that file, the result includes its content.
+ * Returns the configuration file to use: the one that `-f` names, or else the one used at the cluster's last start. If
+ * `place` already holds that file's parsed content, the result includes it.
  */
 function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined, isNew: boolean): Described {
   const lastPath = last === undefined ? undefined : resolve(place.folder, last);
@@ -67,8 +67,8 @@ function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined
 }
 
 /**
- * Returns the configuration that `up` should apply. Flags override cluster.yaml. For an existing cluster, only the keys
- * that were edited in the file since its last start are applied.
+ * Returns the configuration that `up` should apply. Flags override cluster.yaml. An existing cluster keeps its
+ * settings, except for the keys that were edited in the file since the cluster's last start.
  */
 export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: string): WantedByUser {
   const existing = findState(dataDir)?.config;

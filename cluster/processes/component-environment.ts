@@ -3,8 +3,8 @@ export const componentEnvironment = {
   // more threads, so that fsyncs do not queue behind the store's background writes
   UV_THREADPOOL_SIZE: '8',
   GRPC_VERBOSITY: 'NONE',
-  // this is glibc's default value, but setting it explicitly stops glibc from adjusting it. Otherwise each freed large
-  // buffer raises the threshold, and a replica keeps 15 MB more memory
+  // glibc's default value. Setting it explicitly stops glibc from raising the threshold whenever a large buffer is
+  // freed, which would cost each replica 15 MB more memory
   MALLOC_TRIM_THRESHOLD_: '131072',
 };
 

@@ -30,7 +30,7 @@ async function signalAll(layout: Layout, component: string, signal: 'SIGSTOP' | 
   const node = namespacesOf(layout).initOf(component);
   if (node.pid === undefined) return signalComponent(layout, component, signal);
   const pid = stateOf(layout, component).pid ?? node.pid;
-  // signal PID -1 from inside the node's namespaces: that reaches every user's processes there, except init
+  // inside the node's namespaces, a signal to PID -1 reaches all processes except init, whichever user owns them
   await node.run('signal', `kill -${signal.slice('SIG'.length)} -1`);
   return pid;
 }

@@ -26,7 +26,7 @@ export function answeringMachines(layout: Layout): string[] {
   }
 }
 
-/** Returns the machine that hosts this replica or node; undefined if it is on this machine. */
+/** Returns the remote machine that hosts the replica or node `component`; undefined if the component is local. */
 export const machineWith = ({ config }: Layout, component: string): Machine | undefined =>
   otherMachines(config.machines).find(
     ({ replicas, nodes }) =>

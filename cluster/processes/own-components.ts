@@ -7,7 +7,7 @@ import { hasNodeNetwork } from '../state/layout/node-network.ts';
 export const hasRouter = (layout: Layout): boolean =>
   hasNodeNetwork(layout) && layout.nodes.some((node) => runtimeOf(node)?.endpoint === 'oci');
 
-/** Returns all components that commands can start, stop and signal. */
+/** Returns all components that `kuorum` commands can start, stop and signal. */
 export const ownComponents = (layout: Layout): string[] => [
   ...componentsOf(layout),
   ...(hasRouter(layout) ? [routerName] : []),

@@ -22,17 +22,17 @@ interface RunFile {
   readonly pid: number;
   /** the start time, which distinguishes our process from a later one with the same pid */
   readonly started: string;
-  /** the log's length at the start of the process */
+  /** the size of the log file when the process started */
   readonly logBytes?: number;
   /** true after `kuorum kill` */
   readonly killed?: boolean;
   /** true once a command has begun to stop it */
   readonly isStopping?: boolean;
-  /** the data damage that stopped a replica */
+  /** describes the data corruption that made a replica stop */
   readonly damage?: string;
-  /** true if the process is a shell that restarts the component, which is its only child */
+  /** true if `pid` is a shell that restarts the component. The component is that shell's only child */
   readonly restarts?: boolean;
-  /** identifies the Kuorum installation that the process runs (`ownBuild`); absent if it runs another version */
+  /** the Kuorum installation that the process runs (`ownBuild`); absent if `layout.programs` chose another version */
   readonly build?: string | undefined;
   /** true once a replica has stopped its API server and controllers, and runs only its store member */
   readonly hasNoClients?: boolean;
@@ -80,7 +80,7 @@ function endRestarts(layout: Layout, component: string): void {
   }
 }
 
-/** Returns all components of the layout, and others that were started here, such as former nodes. */
+/** Returns all components of the layout, plus any others that still have a run file, such as removed nodes. */
 export function everyComponent(layout: Layout): string[] {
   const files = existsSync(layout.runDir) ? readdirSync(layout.runDir) : [];
   const started = files.flatMap((file) => /^(.+)\.json$/.exec(file)?.[1] ?? []);
@@ -112,7 +112,7 @@ const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
  */
 const steadyHeap = ['--no-memory-reducer'];
 
-/** Limits V8's young generation, which would grow to 48 MB. Only a replica needs that much for its throughput. */
+/** Limits V8's young generation, which would grow to 48 MB. Only replicas need one that large. */
 const smallNursery = '--max-semi-space-size=1';
 
 function heapFlagsOf(component: string): readonly string[] {
@@ -188,7 +188,7 @@ export function noteStart(
   }
 }
 
-/** Records why a component's process ends. */
+/** Records in the run file why a component's process is ending. */
 export function noteEnd(
   layout: Layout,
   component: string,
@@ -206,7 +206,7 @@ export function noteEnd(
 export const oldSettingsOf = (layout: Layout, component: string): KeyValues =>
   readRun(layout, component)?.oldSettings ?? {};
 
-/** Records the old values of changed settings, because running components use them until their next start. */
+/** Records the old values of changed settings, because running components keep the old values until they restart. */
 export function noteOldSettings(layout: Layout, replaced: KeyValues): void {
   for (const component of runningComponents(layout)) {
     const run = readRun(layout, component);
@@ -215,13 +215,13 @@ export function noteOldSettings(layout: Layout, replaced: KeyValues): void {
   }
 }
 
-/** Returns the build that a component runs. Undefined if an older version has started it. */
+/** Returns the build that a component runs. Undefined if an older version of Kuorum started the component. */
 export const buildOf = (layout: Layout, component: string): string | undefined => readRun(layout, component)?.build;
 
 export const hasNoClients = (layout: Layout, replica: string): boolean =>
   readRun(layout, replica)?.hasNoClients === true;
 
-/** Returns the data damage that made a replica stop, if any. */
+/** Returns a description of the data corruption that made a replica stop, if any. */
 export function notedDamageOf(layout: Layout, replica: string): string | undefined {
   const damage = readRun(layout, replica)?.damage;
   return damage !== undefined && stateOf(layout, replica).state === 'stopped' ? damage : undefined;
@@ -250,7 +250,7 @@ export function hasCrashed(layout: Layout, component: string): boolean {
 
 const reasonLines = 50;
 
-/** Returns a message that says why a component does not run. Undefined if it runs. */
+/** Returns a message that says why a component is not running. Undefined if it is running. */
 export function stopReasonOf(layout: Layout, component: string): string | undefined {
   if (stateOf(layout, component).state !== 'stopped') return undefined;
   const run = readRun(layout, component);
@@ -299,7 +299,7 @@ export function logBytesOf(layout: Layout, component: string): number {
   return existsSync(path) ? statSync(path).size : 0;
 }
 
-/** Returns a component's last log lines since its start. */
+/** Returns the last `count` log lines of a component's latest run. */
 export const linesOfLastRun = (layout: Layout, component: string, count: number): string[] =>
   lastLogLines(layout, component, count, readRun(layout, component)?.logBytes ?? 0);
 
@@ -308,7 +308,7 @@ export function lastLogLines(layout: Layout, component: string, count: number, f
   const path = logFileOf(layout, component);
   if (!existsSync(path)) return [];
   const content = readFileSync(path);
-  // a log that is shorter than `from` was rotated at the start, so read all of it
+  // if the log is shorter than `from`, it has been rotated since, so read all of it
   const since = content.length < from ? content : content.subarray(from);
   return since.toString().trimEnd().split('\n').slice(-count);
 }

@@ -20,7 +20,7 @@ import { hiddenPathsOf } from './hidden-paths.ts';
 import { logFileOf, noteStart, openLogToStart, programOf, startProcess, stateOf } from './processes.ts';
 import type { ComponentProgram } from './processes.ts';
 
-/** Returns the Linux namespaces of the nodes with real containers. Kubelets are not the only processes in them. */
+/** Returns the Linux namespaces in which the router and the nodes with real containers run. */
 export function namespacesOf(layout: Layout): ClusterNamespaces {
   return new ClusterNamespaces({
     folder: join(layout.runDir, 'ground'),
@@ -36,7 +36,7 @@ export function namespacesOf(layout: Layout): ClusterNamespaces {
   });
 }
 
-/** Chooses the node's runtime. Returns undefined if that fails; the node's process then reports the error. */
+/** Chooses the node's runtime. Returns undefined on an error, which the node's own process reports later. */
 async function chosenRuntime(layout: Layout, node: NodePlace): Promise<RuntimeChoice | undefined> {
   const { runtimeForNode } = await import('./runtime/choose-runtime.ts');
   return runtimeForNode(layout, node).catch(() => undefined);

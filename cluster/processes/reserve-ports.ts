@@ -5,7 +5,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { onFreePorts } from './free-port.ts';
 
-/** Below the kernel's ephemeral port range. */
+/** The start of the port blocks. All blocks lie below the kernel's ephemeral port range. */
 const firstPort = 20_000;
 const blockPorts = 100;
 const blocks = 120;

@@ -11,8 +11,8 @@ const defaultGraceMs = 10_000;
 
 /**
  * Stops components, and kills those that still run after `graceMs`.
- * Stopping a node ends all its processes. Stopping the last node also removes the outer namespaces, in which the router
- * runs.
+ * Stopping a node ends all its processes. Stopping the last node also removes the outer Linux namespaces, which all
+ * nodes share and in which the router runs.
  */
 export async function stopComponents(
   layout: Layout,

@@ -17,7 +17,7 @@ import type { CloudProvider, ProviderContext, ProviderFactory, Route } from './p
 const context: ProviderContext = { clusterName: 'test', log: silentLog, services: () => [], warn: () => {} };
 const node1: Node = { metadata: { name: 'node-1' } };
 
-void t.test('the docs quote the example provider exactly, and it passes the provider checks', async (t) => {
+void t.test('the example provider matches its copy in the docs, and passes the provider checks', async (t) => {
   const page = readFileSync('docs/guides/cloud-providers.md', 'utf8');
   const shown = /```ts\n(import .*?)```/s.exec(page)?.[1] ?? '';
   const source = readFileSync('controllers/cloud/example/my-provider.ts', 'utf8');

@@ -47,7 +47,7 @@ export interface CloudOptions {
 }
 
 export interface Cloud {
-  /** for `runControllers` */
+  /** the factories of the cloud controllers, to pass to `runControllers` */
   readonly factories: ControllerFactories;
   /** Call it after the controllers have stopped. */
   stop(): Promise<void>;

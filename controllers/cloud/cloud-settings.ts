@@ -1,4 +1,4 @@
-/** The defaults are cloud-controller-manager's. */
+/** The settings of the cloud controllers, with the same defaults as in cloud-controller-manager. */
 export interface CloudSettings {
   /** how often to poll the provider for a node's addresses and labels; undefined: only once */
   readonly nodeStatusPeriodMs: number | undefined;
@@ -6,7 +6,7 @@ export interface CloudSettings {
   readonly nodeMonitorPeriodMs: number;
   /** time between checks of all routes; undefined: only when nodes change */
   readonly routePeriodMs: number | undefined;
-  /** the controller changes routes in these ranges only */
+  /** the route controller changes only routes to these CIDRs */
   readonly clusterCidrs: readonly string[];
   /** whether new nodes get their pod CIDRs from the provider */
   readonly takesNodeRanges: boolean;

@@ -8,8 +8,8 @@ import type { CloudProvider, ProviderFactory } from './provider.ts';
 type ImportFile = (file: string) => Promise<{ default?: unknown }>;
 
 /**
- * Returns the function that imports a provider's file. It comes from a module in `bin`, because the bundler turns
- * import() into require(). The path `../bin` works both from `bin` and from `dist`, where worker threads start.
+ * Returns the function that imports a provider's file. That function is in an unbundled module in `bin`, because the
+ * bundler turns import() into require(). `../bin` works from `bin`, and from `dist`, where worker threads start.
  */
 function importer(program = process.argv[1] ?? ''): ImportFile {
   const path = join(dirname(program), '..', 'bin', 'import-provider.cjs');
@@ -20,7 +20,7 @@ function importer(program = process.argv[1] ?? ''): ImportFile {
 const isProvider = (value: unknown): value is CloudProvider =>
   typeof value === 'object' && value !== null && typeof (value as { name?: unknown }).name === 'string';
 
-/** In a module compiled to CommonJS, the default export is one level deeper. */
+/** In a module compiled to CommonJS, the default export is at `default.default`. */
 const defaultOf = (module: { default?: unknown }): unknown =>
   (module.default as { default?: unknown } | undefined)?.default ?? module.default;
 

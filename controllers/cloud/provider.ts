@@ -6,7 +6,7 @@ import type { Log } from '../../base/log.ts';
  * Failed calls are repeated with the same arguments, so each method must also work if an earlier call stopped halfway.
  */
 export interface CloudProvider {
-  /** the scheme of its `providerID`s: `example` for `example://zone-1/vm-7` */
+  /** the URL scheme of the nodes' `providerID`s: `example` for `example://zone-1/vm-7` */
   readonly name: string;
   readonly instances?: Instances;
   readonly loadBalancers?: LoadBalancers;

@@ -8,7 +8,7 @@ const namePattern = /^bootstrap-token-([a-z0-9]{6})$/;
 const secretText = ({ data }: Secret, key: string): string =>
   Buffer.from((data && Object.hasOwn(data, key) ? data[key] : undefined) ?? '', 'base64').toString('utf8');
 
-/** The token's remaining lifetime: Infinity without an expiration, 0 if it has expired or the time is invalid. */
+/** The token's remaining lifetime: Infinity if it has no `expiration`, 0 if that time is past or invalid. */
 export function remainingMs(secret: Secret, nowMs: number): number {
   const expiration = secretText(secret, 'expiration');
   if (expiration === '') return Number.POSITIVE_INFINITY;

@@ -1,4 +1,4 @@
-import 'reflect-metadata'; // @peculiar/x509 needs this import before its own
+import 'reflect-metadata'; // must be imported before @peculiar/x509
 import { Pkcs10CertificateRequest, SubjectAlternativeNameExtension } from '@peculiar/x509';
 import { certificateRequestIn } from '../../api/meta/pem.ts';
 

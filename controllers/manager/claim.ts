@@ -22,13 +22,13 @@ export interface Claim<T extends KubeObject, O extends KubeObject> {
   readonly matcher: LabelMatcher;
   readonly candidates: readonly T[];
   readonly resource: ResourceClient<T>;
-  /** false for matching orphans that the owner must not adopt, for example finished pods */
+  /** returns false for matching orphans that the owner must not adopt, for example finished pods */
   mayAdopt?(object: T): boolean;
   /** added to adopted objects and removed from released ones */
   readonly finalizer?: string;
 }
 
-/** Decides whether an owner adopts, releases or ignores an object. Pure. */
+/** Decides whether an owner adopts, releases or ignores an object. Has no side effects. */
 function claimDecision(
   owner: KubeObject,
   object: KubeObject,
@@ -90,7 +90,7 @@ const finalizersBut = (object: KubeObject, finalizer: string | undefined): strin
 
 /**
  * Replaces the owners of an object; returns undefined if the object is gone.
- * After a conflict it throws, and the queue tries again.
+ * Throws on a conflict, so that the work queue retries the sync.
  */
 export async function patchOwners<T extends KubeObject>(
   resource: ResourceClient<T>,
@@ -108,7 +108,7 @@ export async function patchOwners<T extends KubeObject>(
       namespace,
     );
   } catch (error) {
-    // 422 means that the object was recreated with another uid, or that the server no longer accepts the owners.
+    // 422 means that the object was recreated with another uid, or that the owner references are now invalid.
     if (isNotFound(error) || isInvalid(error)) return undefined;
     throw error;
   }

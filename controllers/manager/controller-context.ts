@@ -27,7 +27,7 @@ export interface ControllerSettings {
   readonly nodeMonitorPeriodMs: number;
   /** the eviction rate limit of each zone, in nodes per second */
   readonly nodeEvictionRate: number;
-  /** the delay before pods of a missing node are deleted */
+  /** how long a Node must have been deleted before its pods are deleted too */
   readonly podGcQuarantineMs: number;
   readonly podGcPeriodMs: number;
   /** the maximum number of finished pods to keep; the oldest are deleted first */
@@ -46,10 +46,10 @@ export interface ControllerSettings {
    * period of this length
    */
   readonly legacyTokenCleanUpMs: number;
-  /** the pod ranges for new nodes; without them, nodes get none */
+  /** the ranges from which new nodes get pod CIDRs; if absent, no pod CIDRs are allocated */
   readonly nodeRanges?: NodeRanges;
   readonly autoscaling: AutoscalerSettings;
-  /** the PEM of the key that signs service account tokens in Secrets; without it, Secrets get none */
+  /** the PEM of the key that signs service account tokens in Secrets; without it, no such tokens are issued */
   readonly serviceAccountKey?: string;
 }
 
@@ -81,7 +81,7 @@ export interface ControllerContext {
 }
 
 /**
- * A controller acts from `start`, when its caches are synced, until `stop`. Before `start`, it only records changes.
+ * `start` is called once the controller's caches are synced. Until then, it records changes but does not act.
  */
 export interface Controller {
   start(): void;

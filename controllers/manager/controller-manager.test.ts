@@ -98,7 +98,7 @@ void t.test('foreground deletion removes dependents first, orphaning keeps them'
   await eventually('all gone', () => list(replicaSets).length + list(pods).length === 0);
 });
 
-void t.test('an object is collected if its owner never existed, and stays while an owner exists', async (test) => {
+void t.test('an object is collected if its owner never existed, and kept while any owner exists', async (test) => {
   const { store, list, create } = await startCluster(test);
   const owner = create(configMaps, { metadata: { name: 'owner' } });
   const ownedBy = (uid: string, name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, uid });
@@ -179,7 +179,7 @@ void t.test(
     create(pods, { metadata: { name: 'p' }, spec: { nodeName: 'n1' }, status });
     const tolerations = [{ operator: 'Exists' }];
     create(pods, { metadata: { name: 'daemon' }, spec: { nodeName: 'n1', tolerations }, status });
-    // fake kubelets: they report their nodes Ready again if a slow machine has delayed a heartbeat
+    // fake kubelets. They also set their nodes back to Ready, because heartbeats can be late on a slow machine
     const living = new Set(['n2']);
     let beats = 0;
     const beat = (name: string): void => {

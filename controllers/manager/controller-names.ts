@@ -1,4 +1,4 @@
-/** The short names that `--controllers` also takes, as kubeadm writes them: `*,bootstrapsigner,tokencleaner`. */
+/** Aliases that `--controllers` also accepts. kubeadm uses them, as in `*,bootstrapsigner,tokencleaner`. */
 const shortNames: Readonly<Record<string, string>> = {
   attachdetach: 'persistentvolume-attach-detach-controller',
   bootstrapsigner: 'bootstrap-signer-controller',
@@ -45,7 +45,7 @@ const shortNames: Readonly<Record<string, string>> = {
   'ttl-after-finished': 'ttl-after-finished-controller',
 };
 
-/** Controllers that run only if they are named. As in Kubernetes, `*` does not include them. */
+/** Controllers that run only if `--controllers` lists them. As in Kubernetes, `*` does not include them. */
 const onlyByName: ReadonlySet<string> = new Set(['selinux-warning-controller']);
 
 /**

@@ -4,10 +4,10 @@ import type { ResourceClient } from '../../client/types.ts';
 import { isPodFinished } from './pod-state.ts';
 
 export interface Disruption {
-  /** The reason of the DisruptionTarget condition, which Jobs read. Absent for pods that have already finished. */
+  /** The reason of the DisruptionTarget condition (for a Job's podFailurePolicy). Absent if the pod has finished. */
   readonly reason?: string;
   readonly message?: string;
-  /** sets the phase Failed, because no kubelet will report that the pod terminated */
+  /** true to set the pod's phase to Failed; needed if no kubelet will report that the pod terminated */
   readonly fail: boolean;
   readonly gracePeriodSeconds?: number;
 }

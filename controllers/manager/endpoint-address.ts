@@ -1,8 +1,8 @@
 import { formatIp, parseIp, validateEndpointIp, validateIp } from '../../api/meta/ip.ts';
 
 /**
- * Returns the address, or undefined if Endpoints and EndpointSlices forbid it, as they do a loopback address.
- * With one forbidden address, the API server refuses the whole object, including all other endpoints.
+ * Returns the address, or undefined if it is forbidden in Endpoints and EndpointSlices (a loopback address, for
+ * example). One forbidden address makes the API server refuse the whole object, including all other endpoints.
  */
 export function endpointAddressOf(ip: string): string | undefined {
   const parsed = parseIp(ip);

@@ -1,4 +1,4 @@
 import type { Controller } from './controller-context.ts';
 
-/** A no-op that replaces a controller which the current settings leave without work. */
+/** A no-op, used in place of a controller that has nothing to do under the current settings. */
 export const idleController: Controller = { start: () => {}, stop: () => Promise.resolve() };

@@ -11,13 +11,13 @@ import { Expectations } from './expectations.ts';
 import type { Enqueue, Source } from './watch.ts';
 
 /**
- * The EndpointSlices of one controller, by their service (`namespace/name`). A change of a slice enqueues its service.
+ * One controller's EndpointSlices, indexed by Service key (`namespace/name`). Enqueues that key when a slice changes.
  */
 export class ManagedSlices implements Source {
   readonly #managedBy: string;
   readonly #informer: Informer<EndpointSlice>;
   readonly #client: ResourceClient<EndpointSlice>;
-  /** Names are generated, so creating a slice again because of an outdated cache would make a duplicate. */
+  /** Tracks writes that the cache lacks. Slices have generated names, so a repeated create would add a duplicate. */
   readonly #expectations: Expectations;
 
   constructor(context: ControllerContext, managedBy: string) {
@@ -56,7 +56,7 @@ export class ManagedSlices implements Source {
     return this.#informer.lister.byIndex(this.#managedBy, key).filter((slice) => !slice.metadata?.deletionTimestamp);
   }
 
-  /** True if the informer has shown all our writes. If not, the events of the remaining writes will enqueue the key. */
+  /** True if the informer's cache reflects all our writes. If not, the key is enqueued when their events arrive. */
   isCurrent(key: string): boolean {
     return this.#expectations.satisfied(key);
   }

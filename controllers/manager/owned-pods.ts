@@ -17,8 +17,8 @@ import type { Enqueue, Source } from './watch.ts';
 const orphans = 'orphans';
 
 /**
- * Each sync reads all pods of an owner, so an owner with many pods delays its sync to batch changes: by 1 ms for every
- * `podsPerMs` pods.
+ * An owner's sync is delayed by 1 ms for every `podsPerMs` of its pods. The delay batches changes, which saves work
+ * because each sync reads all of the owner's pods.
  */
 const podsPerMs = 50;
 const sizeDelayMsMax = 100;
@@ -34,7 +34,7 @@ export interface OwnedPodsOptions<O extends KubeObject> {
   readonly ref: ResourceRef<O>;
   readonly recorder: EventRecorder;
   readonly matcherOf: (owner: O) => LabelMatcher;
-  /** how long an owner waits for more changes of its pods; default 0 */
+  /** how long to delay an owner's sync after one of its pods changes, to batch changes; default 0 */
   readonly delayMs?: number;
   /** added to adopted pods and removed from released ones */
   readonly finalizer?: string;

@@ -18,7 +18,7 @@ export function periodicController(
 ): PeriodicController {
   const abort = new AbortController();
   let pause = new AbortController();
-  // A round can have many requests in flight.
+  // One run of `action` can have many requests in flight, and each listens to this signal.
   setMaxListeners(0, abort.signal);
   let running: Promise<void> | undefined;
   const run = async (): Promise<void> => {

@@ -22,7 +22,7 @@ export interface Protection<T extends KubeObject> {
 }
 
 /**
- * Removes the protection finalizer from deleted objects that are no longer used.
+ * Removes the protection finalizer from a terminating object once nothing uses it.
  * Admission adds the finalizer to new objects, and this controller adds it to existing ones that lack it.
  */
 export function protectionController<T extends KubeObject>(

@@ -52,7 +52,7 @@ function start(test: Test, options: Partial<ReconcilerOptions<Deployment>> = {})
   return { informers, reconciled, runs };
 }
 
-void t.test('the example controller gives each team a quota, and replaces a deleted one', async (test) => {
+void t.test('the example controller gives each team a quota, and recreates a deleted quota', async (test) => {
   const informers = new FakeInformers();
   const created: string[] = [];
   const client = { resource: () => ({ create: async (_: object, namespace: string) => created.push(namespace) }) };

@@ -13,8 +13,8 @@ import { informerOf, watch } from './watch.ts';
 import type { Selection, Source } from './watch.ts';
 
 /**
- * Most controllers make the cluster match the desired state in the objects of one kind. Such a controller declares the
- * kind, the changes that wake it, and a `reconcile` function. This example gives each team's namespace a quota:
+ * Most controllers reconcile one kind of object: they make the cluster match each object. Such a controller declares
+ * the kind, the changes that wake it, and a `reconcile` function. This example gives each team's namespace a quota:
  *
  *     export const teamQuotaController = (context: ControllerContext): Controller =>
  *       reconciler(context, {
@@ -48,7 +48,7 @@ export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconci
   readonly reconcile: (object: T, key: string, signal: AbortSignal, correct: CorrectTime) => Promise<Requeue>;
   /** Drops the controller's in-memory state for a deleted object. */
   readonly forget?: (key: string) => void;
-  /** Cleans up in the cluster after an object was deleted. */
+  /** Called after an object was deleted, to clean up what it left in the cluster. */
   readonly gone?: (key: string) => Promise<void>;
 }
 

@@ -52,7 +52,7 @@ const revisionName = (owner: KubeObject, hash: string): string => `${nameOf(owne
 const byRevision = (a: ControllerRevision, b: ControllerRevision): number =>
   (a.revision ?? 0) - (b.revision ?? 0) || (nameOf(a) < nameOf(b) ? -1 : 1);
 
-/** Returns unused revisions beyond the limit, oldest first. */
+/** Returns the unused revisions that exceed `revisionHistoryLimit`, oldest first. */
 function surplusRevisions(
   owner: RevisionedOwner,
   revisions: readonly ControllerRevision[],
@@ -109,9 +109,9 @@ export class RevisionHistory<O extends RevisionedOwner> {
   }
 
   /**
-   * True if an earlier Kuorum release used the revision for this generation of the owner. That release treated `{}` and
-   * an absent field as equal in templates. The owner keeps the revision until its spec changes, so that an upgrade
-   * starts no rollout.
+   * True if an earlier Kuorum release, which treated `{}` and an absent field as equal, has matched this revision to
+   * the owner's current template. The owner keeps the revision until its spec changes, so that an upgrade starts no
+   * rollout.
    */
   async #wasAccepted(owner: O, revision: ControllerRevision): Promise<boolean> {
     const { metadata, spec, status } = owner;

@@ -23,7 +23,7 @@ function resolvePort(port: ServicePort, pod: Pod): number | undefined {
   return undefined;
 }
 
-/** Returns the service's ports that the pod has. */
+/** Resolves the service's target ports for one pod. Skips named ports that the pod does not declare. */
 export function resolvePorts(service: Service, pod: Pod): ResolvedPort[] {
   return (service.spec?.ports ?? []).flatMap((port) => {
     const number = resolvePort(port, pod);
@@ -39,6 +39,6 @@ export function podIpOf(pod: Pod, family: string): string | undefined {
   return ips.map((ip) => endpointAddressOf(ip ?? '')).find((ip) => ip && ip.includes(':') === (family === 'IPv6'));
 }
 
-/** False for ExternalName services and those without a selector, whose endpoints are maintained by others. */
+/** False for ExternalName services and those without a selector, whose endpoints Kubernetes does not manage. */
 export const hasManagedEndpoints = (service: Service): boolean =>
   service.spec?.type !== 'ExternalName' && Object.keys(service.spec?.selector ?? {}).length > 0;

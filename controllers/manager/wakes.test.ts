@@ -1,4 +1,4 @@
-/** Nodes and pods change all the time, so each controller that such an event wakes costs CPU time in large clusters. */
+/** Checks which controllers a change wakes. Nodes and pods change constantly, so needless wake-ups waste much CPU. */
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
@@ -50,7 +50,7 @@ const cluster: readonly [ResourceRef, KubeObject][] = [
   [pods, pod('Pending')],
 ];
 
-/** Applies the change to the objects in `cluster`, and returns the names of the work queues that get a key. */
+/** Fills the informers with `cluster`, updates one object to `changed`, and returns the work queues that get a key. */
 async function wokenBy(ref: ResourceRef, changed: KubeObject): Promise<string[]> {
   const informers = new FakeInformers();
   for (const [kind, existing] of cluster) informers.set(kind, existing);

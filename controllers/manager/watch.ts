@@ -2,7 +2,7 @@ import { specEqual } from '../../api/meta/deep-equal.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../client/types.ts';
 
-/** A resource, or an informer that caches only some of its objects. */
+/** What to watch: all objects of a resource, or only those that a given informer caches. */
 export type Selection<T extends KubeObject> = ResourceRef<T> | Informer<T>;
 
 export const informerOf = <T extends KubeObject>(informers: InformerFactory, selection: Selection<T>): Informer<T> =>
@@ -13,8 +13,8 @@ export type Enqueue = (key: string, delayMs?: number) => void;
 
 /**
  * A source of events that wake a reconciler.
- * Most sources come from `watch(…)`. Some classes implement this too, such as OwnedPods, which also tracks pending
- * creations and deletions.
+ * Most sources come from `watch(…)`. Others are classes such as OwnedPods, which also tracks pending creations and
+ * deletions.
  */
 export interface Source {
   subscribe(enqueue: Enqueue, informers: InformerFactory): void;

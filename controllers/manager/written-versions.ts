@@ -1,7 +1,7 @@
 import { keyOf } from '../../client/types.ts';
 import type { KubeObject } from '../../client/types.ts';
 
-/** Remembers a controller's last write of each object, so that it does not act on an older state in its cache. */
+/** Remembers a controller's last write of each object, so that the controller does not act on a stale cached copy. */
 export class WrittenVersions {
   readonly #versions = new Map<string, { readonly uid?: string; readonly version: bigint }>();
 

@@ -9,7 +9,7 @@ export class SchedulerMetrics {
   readonly #algorithm = new DurationHistogram();
   readonly #untilScheduled = new DurationHistogram();
 
-  /** Records a scheduling attempt. `profile` is the pod's `schedulerName`, and `waitedMs` its age when scheduled. */
+  /** Records a scheduling attempt. `profile` is the pod's `schedulerName`, `waitedMs` the pod's age if scheduled. */
   decided(profile: string, result: AttemptResult, tookMs: number, waitedMs?: number): void {
     let attempts = this.#attempts.find((each) => each.profile === profile && each.result === result);
     if (attempts === undefined) this.#attempts.push((attempts = { profile, result, of: new DurationHistogram() }));
@@ -29,10 +29,10 @@ export class SchedulerMetrics {
       ),
       histograms(
         'scheduler_scheduling_attempt_duration_seconds',
-        'How long attempts took.',
+        'How long scheduling attempts took.',
         attempts.map(({ labels, of }) => [labels, of] as const),
       ),
-      histogram('scheduler_scheduling_algorithm_duration_seconds', 'How long decisions took.', this.#algorithm),
+      histogram('scheduler_scheduling_algorithm_duration_seconds', 'How long choosing a node took.', this.#algorithm),
       histogram(
         'scheduler_pod_scheduling_sli_duration_seconds',
         "The time from a pod's creation until it got a node.",

@@ -6,7 +6,7 @@ import type { PodQuery, PodSelection } from './pod-query.ts';
 
 /** A pod's affinity or anti-affinity to other pods in the same topology domain. */
 export interface AffinityTerm {
-  /** equal for equivalent terms */
+  /** equivalent terms have the same id */
   readonly id: string;
   /** the node label that defines the domains */
   readonly key: string;

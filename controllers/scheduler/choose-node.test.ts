@@ -52,7 +52,7 @@ function cacheOf(nodes: Node[], pods: Pod[], services: Service[] = [], storage: 
   for (const p of pods) cache.setPod(p);
   return cache;
 }
-/** Returns the nodes that are chosen over many random runs, or the failure message. */
+/** Schedules the pod with 20 random seeds. Returns the names of all chosen nodes, or the failure message. */
 function outcomesOf(cache: ClusterCache, wanted: Pod): string {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 20; seed++) {

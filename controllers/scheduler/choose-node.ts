@@ -23,7 +23,7 @@ export interface ChooseOptions {
   readonly expected?: readonly Nomination[];
   readonly filters?: readonly FilterPlugin[];
   readonly scores?: readonly ScorePlugin[];
-  /** filtering stops once this percentage of the nodes has passed; 0 for Kubernetes' default */
+  /** filtering stops once this percentage of the nodes is found feasible; 0 for Kubernetes' default */
   readonly percentageOfNodesToScore?: number;
 }
 
@@ -31,7 +31,7 @@ const sampledMin = 100;
 const sampledPercentMin = 5;
 
 /**
- * The scheduler stops after this many feasible nodes: by default 100 in a cluster of 100 nodes, 420 in one of 1,000,
+ * Returns how many feasible nodes end the filtering: by default 100 in a cluster of 100 nodes, 420 in one of 1,000,
  * and 500 in one of 5,000.
  */
 export function feasibleNodesToFind(nodes: number, percentage = 0): number {
@@ -88,7 +88,7 @@ export function feasibleNodes(pod: PodInfo, view: ClusterView, options: ChooseOp
   return { nodes, reasons, plugins };
 }
 
-/** Says why no node passed. */
+/** Builds the result that explains why no node passed the filters. */
 export function unschedulable({ general, reasons, plugins }: Feasible, nodes: number): Unschedulable {
   const message =
     general !== undefined && nodes > 0

@@ -9,7 +9,7 @@ import type { PodQuery, PodTraits } from './pod-query.ts';
 import type { StorageListers } from './pod-volumes.ts';
 import type { TopologyCounts } from './cache/topology-counts.ts';
 
-/** An affinity term, with the number of pods that have it on each node and in each domain. */
+/** An affinity term, with the number of pods that declare it, per node and per topology domain. */
 export interface StatedTerm extends AffinityTerm {
   readonly counts: TopologyCounts;
 }
@@ -37,19 +37,19 @@ export interface NodeInfo {
   readonly requested: Readonly<Record<string, number>>;
   readonly assumedRequested: Readonly<Record<string, number>>;
   readonly pods: ReadonlyMap<string, PodInfo>;
-  /** true if the node has pods with a lower priority */
+  /** true if the node has pods whose priority is below `priority` */
   hasPodsBelow(priority: number): boolean;
 }
 
-/** The state of the cluster, which does not change during a scheduling decision. */
+/** A view of the cluster. It does not change during a scheduling decision. */
 export interface ClusterView {
   readonly nodes: readonly NodeInfo[];
   nodeNamed(name: string): NodeInfo | undefined;
-  /** counts the matching pods by node and domain */
+  /** counts the matching pods by node and by topology domain */
   count(query: PodQuery): TopologyCounts;
-  /** those affinity terms of other pods whose selectors match this pod */
+  /** the affinity terms that other pods declare and that select `pod` */
   termsAbout(pod: PodInfo): readonly StatedTerm[];
-  /** the selector of the pod's services and owner, for default spreading; undefined if there are none */
+  /** the combined selector of the pod's Services and owner, for default topology spreading; undefined if it has none */
   spreadSelector(pod: Pod): LabelMatcher | undefined;
   namespaceLabels(namespace: string): Labels;
   /** the PodGroup that a pod belongs to; undefined if it has none, or if the group does not exist */
@@ -64,14 +64,14 @@ export interface ClusterView {
 
 /**
  * A plugin filters nodes, scores them, or both. `prepare…` runs once per pod and returns the state for the per-node
- * calls. If it returns undefined, the plugin is skipped for this pod, even if other pods are added or removed.
+ * calls. If it returns undefined, the plugin is skipped for this pod, and gets no `update` calls either.
  */
 export interface FilterPlugin<S = unknown> {
   readonly name: string;
   prepareFilter(pod: PodInfo, view: ClusterView): S | undefined;
-  /** the reason why no node at all can run the pod */
+  /** if the plugin refuses the pod on every node, returns the reason */
   refusesAll?(state: S): string | undefined;
-  /** the names of the only nodes that can pass; undefined for all */
+  /** limits the candidate nodes to these names; undefined for no limit */
   onlyNodes?(state: S): ReadonlySet<string> | undefined;
   /** why the pod cannot run on the node, worded as in Kubernetes; undefined if it can */
   filter(state: S, node: NodeInfo): string | readonly string[] | undefined;
@@ -83,7 +83,7 @@ export interface FilterPlugin<S = unknown> {
   /** the changes that may make a pod schedulable after this plugin refused it */
   readonly wakenBy: readonly ClusterChange[];
   /**
-   * False if adding or removing `other` cannot make `refused` schedulable. If a plugin lacks this method, every pod
+   * True if adding or removing `other` might make `refused` schedulable. If a plugin lacks this method, every pod
    * change in `wakenBy` requeues the refused pod.
    */
   isHelpedBy?(refused: PodInfo, other: PodInfo, view: ClusterView): boolean;

@@ -20,7 +20,7 @@ const host = 'kubernetes.io/hostname';
 const keys = ['zone', 'rack', host];
 const namespaceNames = ['one', 'two', 'three'];
 
-/** Generates random objects such that most selectors match something. */
+/** Generates random objects. It uses few label values, so that most selectors match something. */
 class RandomObjects {
   readonly random: Random;
   #uids = 0;

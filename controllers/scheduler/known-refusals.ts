@@ -14,8 +14,8 @@ export interface KnownRefusal {
 export const extenderName = 'Extender';
 
 /**
- * Returns a predicate for the events that may help the pod, based on the plugins that refused it. A new node may always
- * help.
+ * Returns a predicate for the cluster events that may make the pod schedulable, based on the plugins that refused it.
+ * The predicate is always true for a new node.
  */
 export function queueingHintOf(
   refused: PodInfo,
@@ -66,10 +66,10 @@ function equivalenceKeyOf({ pod, traits, requests, hostPorts }: PodInfo): string
  */
 export class KnownRefusals {
   #state = '';
-  /** at most one per waiting pod */
+  /** needs no size limit, because it has at most one entry per waiting pod */
   readonly #byEquivalenceKey = new Map<string, KnownRefusal>();
 
-  /** `state` identifies the state of the cluster. Results from another state are ignored. */
+  /** `state` identifies the state of the cluster. Results that were cached for another state are ignored. */
   find(pod: PodInfo, state: string): KnownRefusal | undefined {
     if (state !== this.#state || this.#byEquivalenceKey.size === 0) return undefined;
     const equivalenceKey = equivalenceKeyOf(pod);

@@ -41,7 +41,7 @@ export class Nominations {
       .map(({ info }) => info.pod);
   }
 
-  /** Returns the nominations of other pods with equal or higher priority. This pod must leave room for them. */
+  /** Returns the nominations of other pods with equal or higher priority. `pod` must leave room for those pods. */
   before(pod: Pod): Nomination[] {
     return [...this.#byUid.values()].filter(
       ({ info }) => info.pod.metadata?.uid !== pod.metadata?.uid && priorityOf(info.pod) >= priorityOf(pod),

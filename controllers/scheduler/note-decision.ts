@@ -3,7 +3,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { AttemptResult, SchedulerMetrics } from '../metrics/scheduler-metrics.ts';
 import { profileNameOf } from './profile.ts';
 
-/** Records a decision and its duration in the metrics. If the pod was scheduled, also records the pod's age. */
+/** Records a scheduling attempt's result and duration in the metrics, and the pod's age if it was scheduled. */
 export function noteDecision(
   { metrics, clock }: { readonly metrics?: SchedulerMetrics | undefined; readonly clock: Clock },
   pod: Pod,

@@ -14,7 +14,7 @@ interface Judge {
 }
 
 /**
- * Runs the filter plugins for one pod on each node, against the cluster's pods or against hypothetical changes to them.
+ * Runs the filter plugins to check if one pod fits on a node. `add` and `remove` simulate changes to a node's pods.
  */
 export class PodFilter {
   readonly #prepared: readonly Judge[];
@@ -63,7 +63,7 @@ export class PodFilter {
     this.#update(node, other, -1);
   }
 
-  /** Returns the names of the only nodes that can pass, and the plugins that impose this restriction. */
+  /** If plugins restrict the pod to certain nodes, returns the names of those nodes and of those plugins. */
   onlyNodes(): { readonly names: ReadonlySet<string>; readonly plugins: readonly string[] } | undefined {
     let names: ReadonlySet<string> | undefined;
     const plugins: string[] = [];

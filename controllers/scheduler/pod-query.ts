@@ -59,8 +59,8 @@ const valued = new Set<Requirement['operator']>(['=', '==', 'in']);
 const keyed = new Set<Requirement['operator']>(['exists', 'gt', 'lt']);
 
 /**
- * Returns the labels to index a selector by: the `key=value` pairs of one requirement, or else a required key. Each
- * matching pod has one of them. Returns [''] if no requirement demands a label.
+ * Returns labels of which every matching pod must have one, for use in index keys: the `key=value` pairs that one
+ * requirement allows, or else a key that must exist. Returns [''] if the selector requires no label.
  */
 function labelsAskedFor({ requirements }: LabelMatcher): readonly string[] {
   const byValue = requirements.find(({ operator }) => valued.has(operator));

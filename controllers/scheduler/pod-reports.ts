@@ -17,7 +17,7 @@ export interface PodReportsOptions {
   readonly log: Log;
 }
 
-/** Tells users why a pod has no node: by an event, and in its status. */
+/** Reports why a pod could not be scheduled, in an event and in the pod's status. */
 export class PodReports {
   readonly #options: PodReportsOptions;
 

@@ -38,7 +38,7 @@ export interface WaitingClaim {
   readonly storageClass: StorageClass;
   /** volumes of this class that are free, or reserved for the claim */
   readonly volumes: readonly PersistentVolume[];
-  /** where its driver could provision a volume; undefined if the driver does not report capacity */
+  /** the CSIStorageCapacities that are large enough for the claim; undefined if the driver reports no capacity */
   readonly rooms: readonly FreeCapacity[] | undefined;
 }
 

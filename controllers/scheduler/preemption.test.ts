@@ -57,7 +57,7 @@ interface Case {
   readonly wanted?: Pod;
   readonly budgets?: readonly PodDisruptionBudget[];
   readonly specs?: Readonly<Record<string, object>>;
-  /** `node: victims`, or why there are none */
+  /** the chosen node and its victims, as in `a: p1 p4`; or the message that says why preemption fails */
   readonly expected: string | RegExp;
 }
 const cases: Readonly<Record<string, Case>> = {
@@ -158,7 +158,7 @@ void t.test('ineligible finds pods that cannot preempt others', (t) => {
     ['a high-priority pod may preempt', important(), pod('other'), undefined, undefined],
     ['a pod with preemptionPolicy Never', never, pod('other'), undefined, /preemptionPolicy=Never/],
     ['a pod whose victims are terminating', important(), preempted, 'a', /terminating pod on the nominated node/],
-    ['a pod is terminating for another reason', important(), leaving('EvictionByEvictionAPI'), 'a', undefined],
+    ['an eviction, not a preemption', important(), leaving('EvictionByEvictionAPI'), 'a', undefined],
     ['a pod whose victims are gone', important(), pod('other'), 'a', undefined],
     ['the terminating pod is on another node', important(), preempted, 'b', undefined],
   ];

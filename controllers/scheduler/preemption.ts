@@ -31,7 +31,7 @@ export const preemptionReason = 'PreemptionByScheduler';
 const looksAtPods = ({ wakenBy }: FilterPlugin): boolean => wakenBy.includes('pod-removed');
 const looksAtNodeOnly = (plugin: FilterPlugin): boolean => !looksAtPods(plugin);
 
-/** Simulates evicting all lower-priority pods, then adds back as many as fit, first those under a disruption budget. */
+/** Simulates evicting all lower-priority pods, then adds back as many as fit, starting with budget-protected ones. */
 function victimsOn(
   node: NodeInfo,
   pod: Pod,

@@ -38,7 +38,7 @@ export interface GroupPlan {
   readonly victims?: readonly Pod[];
 }
 
-/** Evicts less important pods to make room for pods that fit nowhere. */
+/** Evicts lower-priority pods to make room for pods that fit on no node. */
 export class Preemptor {
   readonly #options: PreemptorOptions;
 
@@ -46,7 +46,7 @@ export class Preemptor {
     this.#options = options;
   }
 
-  /** Returns the victims, and nominates the pod for their node. Returns a message if preemption is impossible. */
+  /** Returns the victims, whose node becomes the pod's nominated node. Returns a message if it cannot preempt. */
   plan(pod: PodInfo, view: ClusterView, profile: Profile, startAt: number): Preemption | string {
     const found = this.#candidates(pod, view, profile, startAt);
     return typeof found === 'string' ? found : this.#nominate(pod.pod, leastHarmful(found));

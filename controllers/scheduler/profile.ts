@@ -8,7 +8,7 @@ export interface PreemptionBounds {
   readonly candidatesShare: number;
 }
 
-/** How the pods with one `spec.schedulerName` get their nodes. */
+/** The scheduling settings for all pods with a given `spec.schedulerName`. */
 export interface Profile {
   readonly schedulerName: string;
   readonly filters: readonly FilterPlugin[];
@@ -18,7 +18,7 @@ export interface Profile {
   /** filtering stops once this percentage of all nodes is found feasible; 0 for Kubernetes' default */
   readonly percentageOfNodesToScore: number;
   /**
-   * how long the pod's volumes may take to be bound, and its devices to be prepared; undefined for Kubernetes' default
+   * the timeouts for binding the pod's volumes and for preparing its devices; undefined for Kubernetes' defaults
    */
   readonly volumesBoundMs?: number | undefined;
   readonly devicesBoundMs?: number | undefined;

@@ -8,7 +8,7 @@ import type { NodeInfo, PodInfo } from './framework.ts';
  * Its methods are called in the order below.
  */
 export interface Reservation {
-  /** Resolves once the pod may be bound, and rejects to refuse it. `signal` aborts if the pod is deleted. */
+  /** Resolves once the pod may be bound, and rejects if it may not. `signal` aborts if the pod is deleted. */
   permit?(signal: AbortSignal): Promise<void>;
   /** makes the API writes that must precede the binding, such as binding the pod's claims */
   preBind?(): Promise<void>;
@@ -20,8 +20,8 @@ export interface Reservation {
 export interface ReservePlugin {
   readonly name: string;
   /**
-   * Reserves resources for the pod on the node, before the scheduler takes the next pod. Returns undefined if the
-   * pod needs nothing, and throws if the node can no longer serve it.
+   * Reserves resources for the pod on the node, before the next pod is scheduled. Returns undefined if the pod needs
+   * nothing, and throws if the node no longer has the resources.
    */
   reserve(pod: PodInfo, node: NodeInfo): Reservation | undefined;
   /** cancels the plugin's pending waits when the scheduler stops */
@@ -90,7 +90,7 @@ export class Reservations {
     for (const each of this.#held) each.bound?.();
   }
 
-  /** Plugins release their in-memory state synchronously, and everything else asynchronously. */
+  /** Releases all reservations. In-memory state is freed at once; the promise waits for the remaining cleanup. */
   async unreserve(): Promise<void> {
     const giveBack = async (each: Reservation): Promise<void> => {
       try {

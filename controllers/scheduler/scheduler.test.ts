@@ -74,7 +74,7 @@ void t.test('a failed binding is retried', async (t) => {
   t.ok(refusals < 0);
 });
 
-void t.test('a binding that fails permanently wakes the pods that needed its resources', async (t) => {
+void t.test('when a binding fails permanently, pods that need the freed resources are tried again', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   server.intercept = (_, path) =>
     path.endsWith('/pods/gone/binding') ? new FakeStatus(404, 'NotFound', 'pods "gone" not found') : undefined;
@@ -133,7 +133,7 @@ void t.test('a pod of higher priority preempts others, and the freed resources a
   create('next', '3');
   await eventually('the next pod is refused', () => get('next').status?.conditions !== undefined);
   setFinalizers([]);
-  await eventually('the important pod is bound', () => isBound('high'));
+  await eventually('the high-priority pod is bound', () => isBound('high'));
   t.notOk(isBound('next'));
   await eventually('an event', () =>
     (server.store.list(events, 'default') as { reason?: string }[]).some(({ reason }) => reason === 'Preempted'),
@@ -256,7 +256,7 @@ void t.test('a pod is rescheduled if its volume is provisioned on a different no
   t.equal(get('db').spec?.nodeName, 'n2');
 });
 
-void t.test('a nominated pod counts only once while it is being bound', async (t) => {
+void t.test('the requests of a nominated pod are counted only once while it is being bound', async (t) => {
   const { create, get, isBound } = await provisioningCluster(t, { nominatedNodeName: 'n1' });
   create('next', '2');
   await eventually('a decision', () => isBound('next') || get('next').status?.conditions !== undefined);

@@ -174,9 +174,9 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
       waiting.remove(pod);
       for (const { change, pod: other } of changes) loop.changed(change, other);
     } else if (isOurs(pod) && !pod.metadata?.deletionTimestamp && !isFinished(pod)) {
-      // If the pod is assumed and no longer waiting, we have just bound it. Ignore this stale version without a node.
+      // If the pod is assumed and no longer waiting, we have just bound it. This version lacks the node: it is stale.
       if (cache.isAssumed(uid) && !waiting.has(pod)) return;
-      // keep the nominations of an earlier scheduler
+      // keep the node that a previous scheduler nominated for this pod
       if (!waiting.has(pod) && pod.status?.nominatedNodeName) nominations.set(pod, pod.status.nominatedNodeName);
       waiting.set(pod);
       loop.wake();
@@ -204,7 +204,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
   };
 }
 
-/** Watches the storage objects. A change may finish binding a pod's claims, or make an unschedulable pod fit. */
+/** Watches the storage objects. A change may mean that a pod's claims are now bound, or that a pod now fits. */
 function followStorage(factory: InformerFactory, volumeBinder: VolumeBinder, loop: SchedulingLoop): void {
   const changed = (): void => {
     volumeBinder.changed();
@@ -252,7 +252,7 @@ const listersOf = (factory: InformerFactory): ClusterListers =>
     return factory.informer(ref, { mayBeUnknown }).lister;
   });
 
-/** Creates an event recorder for each profile, because events name the scheduler. */
+/** Creates an event recorder for each profile, because an event's source is the profile's scheduler name. */
 function recordersFor(profiles: readonly Profile[], { client, clock, log }: SchedulingOptions) {
   const recorders = new Map(
     profiles.map(({ schedulerName }) => [

@@ -59,8 +59,8 @@ const flushPeriodMs = 30_000;
 const decisionsPerTurn = 16;
 
 /**
- * Chooses nodes for one pod or group at a time, and binds pods in the background. A scheduling decision never waits for
- * the API server, only for extenders.
+ * Chooses nodes for one pod or pod group at a time, and binds pods in the background. A scheduling decision never waits
+ * for the API server, only for extenders.
  */
 export class SchedulingLoop {
   readonly #options: SchedulingLoopOptions;
@@ -93,7 +93,7 @@ export class SchedulingLoop {
     this.#wake();
   }
 
-  /** `pod` is the added or removed pod */
+  /** Call this when the cluster changes, to retry waiting pods. `pod` is the added or removed pod, if any. */
   changed(change: ClusterChange, pod?: PodInfo): void {
     this.#changes++;
     this.#options.queue.changed({ change, pod }, this.#options.clock.monotonicMs());
@@ -265,7 +265,7 @@ export class SchedulingLoop {
 
   /**
    * Reports the pod as unschedulable, and evicts the victims, if any.
-   * The pod stays in flight meanwhile, so that it is not tried again and causes no further evictions.
+   * Meanwhile the pod is not requeued, because another scheduling attempt could cause further evictions.
    */
   async #refuse(
     pod: Pod,

@@ -71,7 +71,7 @@ for (const ignorable of [true, false]) {
   });
 }
 
-void t.test('an extender chooses among the nodes whose pods may be evicted', async (t) => {
+void t.test('an extender chooses among the candidate nodes for preemption', async (t) => {
   const asked: Body[] = [];
   const file = await extender(t, 'preemptVerb: preempt', (_, body) => {
     asked.push(body);
@@ -119,7 +119,7 @@ void t.test('a plugin can delay binding until all pods of a group have a node', 
   await eventually('both are bound', () => isBound('a') && isBound('b'));
 });
 
-void t.test('a waiting pod that is deleted releases its resources', async (t) => {
+void t.test('deleting a pod that waits for a permit releases its reservation', async (t) => {
   const gang = new Gang(2);
   const { create, get, isBound, server } = await scheduledCluster(t, ['n1'], { reservePlugins: [gang] });
   create('a', '3');

@@ -108,7 +108,7 @@ void t.test('an unschedulable pod that no event wakes is tried again after five 
   t.end();
 });
 
-void t.test('an event is checked once for all pods that share a queueing hint', (t) => {
+void t.test('a queueing hint that many pods share is called only once per event', (t) => {
   const queue = new SchedulingQueue();
   let asked = 0;
   const wakenBy: QueueingHint = () => ++asked < 0;

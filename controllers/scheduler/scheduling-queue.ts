@@ -17,7 +17,7 @@ export interface QueueOptions {
  */
 export type QueueingHint = (event: ClusterEvent) => boolean;
 
-/** the most events to record while a pod is in flight. If more arrive, we assume that one of them helps it */
+/** the most events to record while a pod is in flight. If more arrive, we assume that one may make it fit */
 const missedEventsMax = 64;
 
 /** An entry of the queue: a pod that needs a node, or a PodGroup, whose pods are scheduled together. */
@@ -37,7 +37,7 @@ interface Entry {
   readonly addedMs: number;
   attempts: number;
   place: 'active' | 'backoff' | 'unschedulable' | 'in-flight' | 'gone';
-  /** in `unschedulable`: when it was refused; in `backoff`: when its backoff ends */
+  /** in `unschedulable`: when its last attempt failed; in `backoff`: when its backoff ends */
   atMs: number;
   /** true if the object has changed while it was in flight */
   hasNews: boolean;
@@ -54,7 +54,7 @@ interface Ticket {
 const priorityOf = ({ entry }: Ticket): number => entry.object.spec?.priority ?? 0;
 
 /**
- * Pods and groups that wait for nodes, each in one of these sub-queues:
+ * Pods and PodGroups that wait for nodes, each in one of these sub-queues:
  *
  *     active         tried next: highest priority first, then oldest
  *     backoff        failed; tried again after 1 s, 2 s, 4 s … 10 s
@@ -74,7 +74,7 @@ export class SchedulingQueue {
   readonly #backoff = new Heap<Ticket>((a, b) => a.entry.atMs < b.entry.atMs);
   readonly #options: Required<QueueOptions>;
   #tickets = 0;
-  /** events that pods in flight have missed, by uid */
+  /** for each pod in flight, by uid: the events that arrived during its attempt */
   readonly #missed = new Map<string, ClusterEvent[]>();
 
   constructor(options: QueueOptions = {}) {

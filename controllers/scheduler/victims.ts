@@ -53,9 +53,7 @@ export function byImportance(a: Victim, b: Victim): number {
   return sinceA === sinceB ? 0 : sinceA - sinceB;
 }
 
-/**
- * Returns how many pods of each victim violate a budget if all are evicted. `victims` are sorted, most important first.
- */
+/** Counts each victim's budget violations, assuming that all victims are evicted. Pass the most important first. */
 export function budgetViolations(
   victims: readonly Victim[],
   budgets: readonly PodDisruptionBudget[],

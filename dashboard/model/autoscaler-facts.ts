@@ -55,8 +55,8 @@ function arithmetic(metric: Metric, current: Metric, replicas: number): string {
 }
 
 /**
- * Shows how an autoscaler calculates the number of pods. It uses the highest result of all its metrics, clamped to its
- * minimum and maximum.
+ * Shows how an autoscaler calculates the number of pods. The autoscaler takes the highest result of all its metrics,
+ * clamped to `minReplicas` and `maxReplicas`.
  */
 export function autoscalerFacts(object: AnyObject): readonly Fact[] {
   const { spec, status, metadata } = object as HorizontalPodAutoscaler;

@@ -4,7 +4,7 @@ export interface LogRequest {
   readonly name: string;
   /** '' for all containers */
   readonly container: string;
-  /** the log of the containers before their last restart */
+  /** true to read the logs from before each container's last restart, like `kubectl logs --previous` */
   readonly previous: boolean;
 }
 

@@ -42,7 +42,7 @@ export interface Welcome {
   readonly namespace: string;
 }
 
-/** The page's requests: the input that opens an exchange, and the values that come back, one or many. */
+/** The page's request types. `input` opens an exchange, and the proxy responds with one or more `value`s. */
 export interface Topics {
   readonly kinds: { readonly input: null; readonly value: readonly KindInfo[] };
   readonly namespaces: { readonly input: null; readonly value: readonly string[] };

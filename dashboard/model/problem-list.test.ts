@@ -15,7 +15,7 @@ const cases = [
   ['the first list', undefined, listOf('ab', false), 'ab'],
   ['while objects still load, new problems come last', listOf('b', false), listOf('abc', false), 'bac'],
   ['the end of loading does not reorder the list', listOf('ba', false), listOf('abc', true), 'bac'],
-  ['the same problems keep their places', listOf('ba', true), listOf('ab', true), 'ba'],
+  ['the order stays if no problem is new', listOf('ba', true), listOf('ab', true), 'ba'],
   ['after loading, a new problem re-sorts the list', listOf('ba', true), listOf('nab', true), 'nab'],
 ] as const;
 

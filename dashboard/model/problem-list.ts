@@ -1,9 +1,9 @@
 import type { Problem } from '../../diagnosis/model/problems.ts';
 
 export interface ProblemsRequest {
-  /** '' for all */
+  /** '' for all namespaces */
   readonly namespace: string;
-  /** RFC 3339; '' for now */
+  /** the moment to show, in RFC 3339; '' means the present */
   readonly at: string;
 }
 
@@ -23,8 +23,8 @@ export interface ProblemList {
 
 /**
  * Returns the problems of a new list in the order in which the page shows them. During the initial load, new problems
- * come last, so that entries do not move while the user reads. Later the order changes only when a problem appears or
- * is resolved.
+ * come last, so that entries do not move while the user reads. After that, the list is reordered only when a problem
+ * appears or is resolved.
  */
 export function orderShown(shown: ProblemList | undefined, { problems }: ProblemList): readonly Problem[] {
   if (shown === undefined) return problems;

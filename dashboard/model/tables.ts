@@ -19,7 +19,7 @@ export interface TableColumn {
   readonly description: string;
   /** 'time': the cell is an RFC 3339 time, shown as an age */
   readonly type: 'text' | 'number' | 'time';
-  /** shown only where there is room, as with `kubectl get -o wide` */
+  /** true for the extra columns of `kubectl get -o wide`, which are shown only if there is room */
   readonly isWide: boolean;
 }
 

@@ -38,7 +38,7 @@ export const groups: readonly { readonly title: string; readonly kinds: Readonly
 ];
 const clusterWide = new Set(['persistentvolumes', 'storageclasses.storage.k8s.io', 'nodes', 'namespaces']);
 
-/** Every cluster has these, so the page can show them before discovery has finished. */
+/** The kinds in `groups`. Every cluster has them, so the page can show them before discovery has finished. */
 const usualKinds = groups.flatMap((each) =>
   Object.entries(each.kinds).map(([id, kind]): KindInfo => {
     const [resource = '', ...group] = id.split('.');
@@ -54,7 +54,7 @@ const byId = computed(() => new Map(kinds.value.map((kind) => [kind.id, kind])))
 export const kindNamed = (id: string): KindInfo | undefined => byId.value.get(id);
 
 /**
- * Selects the kubeconfig's namespace if the user is not allowed to list namespaces. It is usually their only one.
+ * The fallback for users who may not list namespaces: selects the kubeconfig's namespace, usually their only one.
  */
 function onlyOwnNamespace(): void {
   const own = welcome.value?.namespace ?? 'default';

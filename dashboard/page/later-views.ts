@@ -1,5 +1,5 @@
 /**
- * The page loads these views together, when it shows one of them for the first time.
+ * The page lazy-loads these views as one bundle, when it first shows any of them.
  * A separate file for each view would cost the browser more requests.
  */
 export { EvidenceOf } from './parts/evidence.tsx';

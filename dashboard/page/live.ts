@@ -1,4 +1,4 @@
-/** The tab's WebSocket to the proxy. It carries all exchanges: requests with their responses. */
+/** The tab's WebSocket to the proxy. It multiplexes all exchanges. An exchange is one request and its responses. */
 import { signal } from '@preact/signals';
 import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName } from '../model/messages.ts';
 import type { Failure, FromPage, FromProxy, InputOf, TopicName, ValueOf, Welcome } from '../model/messages.ts';

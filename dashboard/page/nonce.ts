@@ -1,2 +1,2 @@
-/** Returns the page's nonce. The content security policy blocks any style that a library adds without it. */
+/** Returns the page's nonce. A style that a library adds must carry it, or the content security policy blocks it. */
 export const styleNonce = (): string => document.querySelector<HTMLLinkElement>('link[rel=stylesheet]')?.nonce ?? '';

@@ -5,7 +5,7 @@ import { subscribe, welcome } from './live.ts';
 import type { Subscription } from './live.ts';
 import { moment, namespace } from './route.ts';
 
-/** The current problems. Every view shows the number of problems. */
+/** The current problems. All views share this list, because each view shows how many there are. */
 export const problems = signal<ProblemList | undefined>(undefined);
 
 let subscription: Subscription<'problems'> | undefined;

@@ -18,7 +18,7 @@ export const route = signal<Route>(parseRoute(location.hash));
 addEventListener('hashchange', () => (route.value = parseRoute(location.hash)));
 
 export const namespace = computed(() => route.value.query['in'] ?? '');
-/** An RFC 3339 time; '' means now. */
+/** The point in time that the page shows, in RFC 3339; '' means now. */
 export const moment = computed(() => route.value.query['at'] ?? '');
 
 /**

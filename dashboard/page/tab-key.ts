@@ -1,7 +1,6 @@
 /**
- * A tab keeps its session key in memory, because browsers would send a cookie to every port of this machine, and so to
- * other programs. The key is in sessionStorage only during a reload. A new tab asks
- * the other tabs for the key.
+ * A tab keeps its session key in memory. A cookie would leak it to other programs, because browsers send cookies to
+ * every port of a host. The key is in sessionStorage only during a reload. A new tab asks the other tabs for the key.
  */
 const storageName = 'kuorum-key';
 const channelName = 'kuorum';
@@ -12,7 +11,7 @@ export function keepForReload(key: () => string): void {
   addEventListener('pagehide', () => {
     if (key() !== '') sessionStorage.setItem(storageName, key());
   });
-  // the browser restored the page without a reload, so the key is still in memory
+  // if the browser restores the page from its back/forward cache, the key is still in memory: drop the stored copy
   addEventListener('pageshow', () => sessionStorage.removeItem(storageName));
 }
 

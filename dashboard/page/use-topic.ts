@@ -13,7 +13,7 @@ export interface Live<T extends TopicName> {
 
 /**
  * Subscribes to a topic while the component is shown.
- * A change of `input` updates the open subscription. A change of `id` replaces it, and clears `value` and `failure`.
+ * A change of `input` updates the open subscription. A change of `id` resubscribes, and clears `value` and `failure`.
  */
 export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = ''): Live<T> {
   const value = useSignal<ValueOf<T> | undefined>(undefined);

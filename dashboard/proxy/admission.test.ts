@@ -24,7 +24,7 @@ const cases = [
   { name: 'no Host', headers: {}, isAllowed: false },
 ];
 
-void t.test('fileRefusal refuses a foreign Host, and requests from other sites except followed links', (t) => {
+void t.test('fileRefusal refuses a foreign Host, and cross-site requests other than clicks on links', (t) => {
   for (const { name, headers, isAllowed } of cases) t.equal(fileRefusal(headers, 9100) === undefined, isAllowed, name);
   t.equal(fileRefusal({ host: '127.0.0.1' }, 80), undefined, 'browsers omit port 80');
   t.end();
@@ -46,7 +46,7 @@ void t.test('a single-use link is exchanged for a key, which is valid until the 
   const admission = new Admission();
   const first = admission.newLink();
   const second = admission.newLink();
-  t.equal(admission.useLink(first), undefined, 'a new link replaces the last one');
+  t.equal(admission.useLink(first), undefined, 'a new link invalidates the previous one');
   t.equal(admission.useLink(''), undefined);
   const key = admission.useLink(second) ?? '';
   t.ok(admission.hasKey(key));

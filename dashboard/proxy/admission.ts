@@ -9,7 +9,7 @@ export const hostOf = (port: number): string => new URL(`http://127.0.0.1:${port
 export const originOf = (port: number): string => `http://${hostOf(port)}`;
 
 /**
- * Returns why a request for a file is refused. Pages of other sites can link here, but cannot embed or read anything.
+ * Returns why a request for a static file is refused. Other sites can link here, but cannot embed or read anything.
  */
 export function fileRefusal(headers: IncomingHttpHeaders, port: number): string | undefined {
   if (headers.host !== hostOf(port)) return `open the dashboard at ${originOf(port)}`;
@@ -19,7 +19,7 @@ export function fileRefusal(headers: IncomingHttpHeaders, port: number): string 
   return isOwn || isLink ? undefined : 'other sites cannot use the dashboard';
 }
 
-/** Returns why a WebSocket is refused. Browsers let any page open one, but always send its Origin header. */
+/** Returns why a WebSocket is refused. Browsers let any page open one, but always send that page's origin. */
 export function socketRefusal(headers: IncomingHttpHeaders, port: number): string | undefined {
   if (headers.host !== hostOf(port)) return `open the dashboard at ${originOf(port)}`;
   return headers.origin === originOf(port) ? undefined : 'other sites cannot use the dashboard';

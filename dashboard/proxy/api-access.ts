@@ -8,7 +8,7 @@ import type { ClientConfig, KubeClient, ResourceRef } from '../../client/types.t
 import { kindId } from '../../diagnosis/model/kinds.ts';
 import type { KindInfo } from '../../diagnosis/model/kinds.ts';
 
-/** Groups that end in `.k8s.io` or have no dot belong to Kubernetes. */
+/** API groups that end in `.k8s.io` or have no dot belong to Kubernetes. */
 const isBuiltIn = (group: string): boolean => !group.includes('.') || group.endsWith('.k8s.io');
 /** How long the list of kinds is cached. A new CustomResourceDefinition appears after this time at the latest. */
 const kindsMaxAgeMs = 10_000;
@@ -27,7 +27,7 @@ export class ApiAccess {
   readonly transport: Transport;
   #kinds: Promise<readonly KindInfo[]> | undefined;
   #kindsAtMs = 0;
-  /** the last complete list */
+  /** the kinds from the last successful discovery */
   #known: readonly KindInfo[] = [];
 
   constructor(config: ClientConfig) {

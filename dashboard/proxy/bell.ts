@@ -10,7 +10,7 @@ export class WakeSignal {
     this.#wake();
   }
 
-  /** Resolves when `ring` has been called since the last wait, or after `limitMs`. */
+  /** Resolves at the next `ring` or after `limitMs`; at once if `ring` was called since the last wait. */
   async wait(limitMs?: number): Promise<void> {
     if (!this.#isRung) {
       await new Promise<void>((resolve) => {

@@ -95,7 +95,7 @@ export class DashboardServer {
     return this.#port;
   }
 
-  /** Returns a URL that works once. Its secret is in the fragment, which browsers do not send. */
+  /** Returns a single-use login URL. Its secret is in the fragment, which browsers leave out of HTTP requests. */
   newLink(): string {
     return `${originOf(this.#port)}/#${linkPrefix}${this.#admission.newLink()}`;
   }

@@ -79,7 +79,7 @@ async function wanted(
   return rolledBack(live, items);
 }
 
-/** Dry-runs or applies a change. In both cases it responds with the resulting differences. */
+/** Dry-runs or applies a change. In both cases it responds with the diff between the old and the new object. */
 export const draftChange =
   (api: ApiAccess): Handler<'draft'> =>
   async (request, { send }) => {

@@ -1,6 +1,6 @@
 import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
 
-/** One request of the browser page and the stream of values that answers it, from the handler's side. */
+/** A handler's view of one request from the browser page, and of the stream of values sent in response. */
 export interface Exchange<T extends TopicName> {
   /** aborts when the page ends the exchange or goes away */
   readonly signal: AbortSignal;

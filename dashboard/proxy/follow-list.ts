@@ -7,7 +7,7 @@ import type { KubeObject, ResourceClient } from '../../client/types.ts';
 const pageItems = 200;
 
 /**
- * Lists and watches until `signal` aborts. Rejects if the first list fails, or the server refuses the resource later.
+ * Lists and watches until `signal` aborts. Rejects if the first list fails, or a later request gets 403 or 404.
  */
 export function followList<T extends KubeObject>(
   resource: ResourceClient<T>,

@@ -33,7 +33,7 @@ async function clusterOf(record: ClusterRecord, atMs: number): Promise<ClusterCa
 
 export interface Verdicts {
   readonly nodes: readonly NodeVerdict[];
-  /** how many nodes would take the pod */
+  /** the number of nodes that pass all filters for the pod */
   readonly suitable: number;
 }
 

@@ -38,7 +38,7 @@ void t.test('a terminal uses the credentials and the proxy of its kubeconfig', a
   t.strictSame(tunnels, [`${place} Basic bWU6cw==`]);
 });
 
-void t.test('a terminal keeps a resize that arrives before its socket opens', async (t) => {
+void t.test('a resize that arrives before the socket of a terminal opens is not lost', async (t) => {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   let size = '';
   server.on('connection', (socket) =>

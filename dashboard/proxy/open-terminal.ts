@@ -21,7 +21,7 @@ const shell = ['/bin/sh', '-c', 'TERM=xterm-256color; export TERM; command -v ba
 const frame = (channel: number, text: string): Buffer => Buffer.concat([Buffer.from([channel]), Buffer.from(text)]);
 
 async function dial(config: ClientConfig, path: string, signal: AbortSignal): Promise<WebSocket> {
-  // a credential plugin may also supply the client certificate
+  // get the token first, because a credential plugin may supply the client certificate along with it
   const token = await config.credentials?.token();
   signal.throwIfAborted();
   const { ca, cert, key } = clientPemNow(config);

@@ -20,7 +20,7 @@ export interface PageFile {
   gzipped(): Promise<Buffer>;
 }
 
-/** The files of the built page by URL path. Other files of the folder are not served. */
+/** The files of the built page by URL path. Files with an extension that is not in `types` are not served. */
 export function readPageFiles(folder: string): ReadonlyMap<string, PageFile> {
   const files = new Map<string, PageFile>();
   for (const name of readdirSync(folder)) {

@@ -1,6 +1,6 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 
-/** The longest time that background work pauses for a page load. A browser needs this long on a busy machine. */
+/** The longest time that background work pauses for a page load. Loading can take this long on a busy machine. */
 const loadMsMax = 2000;
 /** How long background work pauses at startup, while the dashboard launches a browser. */
 const startMsMax = 1000;

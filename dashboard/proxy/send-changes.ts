@@ -7,19 +7,19 @@ import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 const quietMsMin = 300;
 /** The pause after a read is this many times as long as the read, which limits CPU use. */
 const quietFactor = 10;
-/** Caps the pause, because on a busy machine even a cheap read is slow. */
+/** Caps the pause. On a busy machine even a cheap read is slow, and would otherwise cause a long pause. */
 const quietMsMax = 3000;
 
 export interface View<T extends TopicName> {
   readonly read: (request: InputOf<T>) => ValueOf<T> | Promise<ValueOf<T>>;
   /** selects the part of the value that is compared to decide whether to send it again; by default the whole value */
   readonly essence?: (value: ValueOf<T>) => unknown;
-  /** the polling interval, for values that can change while the cluster record stays the same */
+  /** the polling interval, for values that can change even if the cached cluster state (`ClusterRecord`) does not */
   readonly againMs: number;
 }
 
 /**
- * Calls `read` whenever the cluster record or the browser's request changes, and sends the result if it is new.
+ * Calls `read` whenever the cached cluster state or the browser's request changes. Sends the result if it has changed.
  */
 export const sendChanges =
   <T extends TopicName>(record: ClusterRecord, { read, essence = (all) => all, againMs }: View<T>): Handler<T> =>

@@ -27,7 +27,7 @@ void t.test('showLogs repeats no line when it reopens a broken log stream', asyn
   t.strictSame(texts, ['line 1', 'line 2']);
 });
 
-/** Returns the first batch with lines. */
+/** Returns the first batch that contains log lines. */
 async function firstBatch(stream: (request: { signals: [AbortSignal] }) => AsyncGenerator<Buffer>) {
   const api = { pathOf: async () => '/log', transport: { stream } } as unknown as ApiAccess;
   const record = recordOf([objectOf('v1/Pod', 'web', { spec: { containers: [{ name: 'app' }] } })]);

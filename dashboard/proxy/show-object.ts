@@ -20,7 +20,7 @@ import { yamlOf } from './yaml-lines.ts';
 const relativesMax = 100;
 const depthMax = 3;
 const quietMsMin = 200;
-/** After building and sending a view, we pause this many times as long as that took, to limit CPU use. */
+/** To limit CPU use, we pause after each view for the time that building and sending it took, times this factor. */
 const quietFactor = 10;
 
 const relativeOf = ({ link, brief, createdMs }: Recorded, depth: number): Relative => ({
@@ -30,7 +30,7 @@ const relativeOf = ({ link, brief, createdMs }: Recorded, depth: number): Relati
   depth,
 });
 
-/** Old ReplicaSets without pods are kept only for rollbacks. */
+/** Hides old ReplicaSets without pods, which exist only for rollbacks. */
 const isWorthShowing = ({ link, brief }: Recorded): boolean => link.kind !== 'replicasets.apps' || brief.text !== '0/0';
 
 interface Below {
@@ -175,7 +175,7 @@ export const showObject =
       own = now === undefined ? missing : ownView(now, request);
       bell.ring();
     };
-    // show the recorded version until the list arrives, except for Secrets, whose values the record hides
+    // show the ClusterRecord's copy until the API server answers, except for Secrets: that copy hides their values
     const recorded = kind === 'secrets' ? undefined : record.named(request);
     const known = recorded && record.versionAt(recorded);
     if (known !== undefined) note(known);

@@ -4,7 +4,7 @@ import type { Handler } from './exchange.ts';
 
 const periodMs = 1000;
 
-/** Reads and controls replicas. Only Kuorum clusters that run on this machine have such a source. */
+/** Reads and controls replicas. Available only for Kuorum clusters that run on this machine. */
 export interface ReplicaSource {
   read(): Promise<ReplicasView>;
   act(action: ReplicaAction, replica: string): Promise<void>;

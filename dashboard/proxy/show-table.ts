@@ -10,8 +10,8 @@ import { TableList } from './table-list.ts';
 import type { TableSource } from './table-list.ts';
 
 /**
- * The shortest pause between updates; changes within it reach the page together. The pause grows to `quietFactor` times
- * the time for sorting and sending, so a long table is sent less often.
+ * The shortest pause between two updates of the page; changes during a pause are batched. A pause also lasts at least
+ * `quietFactor` times as long as the last sorting and sending took, so a long table is sent less often.
  */
 const quietMsMin = 100;
 const quietFactor = 8;
@@ -26,7 +26,7 @@ const listIdOf = ({ kind, namespace, at, filter }: TableRequest): string =>
 const orderIdOf = ({ filter, sortBy, isDescending }: TableRequest): string =>
   JSON.stringify([filter, sortBy, isDescending]);
 
-/** The list behind one table of a page. Scrolling reuses the sorted rows. */
+/** Holds the rows of one table on a page. It caches the sorted rows, so scrolling needs no new sort. */
 class TableView {
   /** signalled when there may be something to send */
   readonly bell = new WakeSignal();
@@ -61,7 +61,7 @@ class TableView {
     this.bell.ring();
   }
 
-  /** Returns undefined before the first rows. Throws if the server refuses the list. */
+  /** Returns the visible rows; undefined until the first rows arrive. Throws if the server refuses the list. */
   window(): TableWindow | undefined {
     if (this.#failure !== undefined) throw this.#failure;
     const list = this.#list;
@@ -117,7 +117,7 @@ class TableView {
   }
 }
 
-/** Sends the rows of a list that the page shows, and sends them again whenever they change. */
+/** Sends the page the currently visible rows of a table, and sends them again whenever they change. */
 export const showTable =
   (api: ApiAccess, record: ClusterRecord): Handler<'table'> =>
   async (first, { signal, send, onMore }) => {

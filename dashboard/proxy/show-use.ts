@@ -14,7 +14,7 @@ import { unpack } from '../../diagnosis/record/packed.ts';
 import { podsOwnedBy } from '../../diagnosis/record/pods-below.ts';
 
 const root = '/apis/metrics.k8s.io/v1beta1';
-/** Kubelets measure every 15 s. */
+/** The polling period. It matches how often kubelets measure usage. */
 const periodMs = 15_000;
 const samplesMax = 240;
 

@@ -55,7 +55,7 @@ export class TableList implements Follower<ApiTable>, TableSource {
   #isComplete = false;
   #isCut = false;
 
-  /** `changed` runs after each change. It should only record that something changed. */
+  /** `changed` is called after every change, so it must be cheap, like setting a flag. */
   constructor(changed: () => void) {
     this.#changed = changed;
   }

@@ -7,7 +7,7 @@ const units = [
 
 /**
  * Formats an age as `5s`, `3m`, `2h10m` or `12d`. Ages of 1 to 9 hours or days also show the next smaller unit.
- * After the first minute there are no seconds, so an idle page is redrawn only once a minute.
+ * Ages of a minute or more omit the seconds, so that an idle dashboard page is redrawn only once a minute.
  */
 export function ageText(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));

@@ -75,7 +75,7 @@ const healthyConditions = [
   'ScalingActive',
   'AbleToScale',
 ];
-/** Conditions that indicate an unhealthy object. */
+/** Conditions that indicate an unhealthy object when they are True. */
 const unhealthyConditions = ['Failed', 'Degraded', 'Stalled', 'Denied'];
 
 const firstOf = (object: AnyObject, types: readonly string[]): Condition | undefined =>

@@ -3,7 +3,7 @@ import type { ObjectLink } from './object.ts';
 
 export interface ChangesRequest {
   readonly namespace: string;
-  /** selects the history of one object; '' for all */
+  /** the uid of the object whose changes to return; '' for all objects */
   readonly uid: string;
   /** true to include what the cluster did by itself: status updates, and changes to objects that have an owner */
   readonly isWhole: boolean;
@@ -33,7 +33,7 @@ export interface ChangeList {
   readonly hasMore: boolean;
   /** the start of the recorded history */
   readonly since: string;
-  /** false while the proxy is still reading the changes from before the dashboard's start */
+  /** false while the dashboard's proxy is still loading the changes that happened before it started */
   readonly isComplete: boolean;
 }
 

@@ -22,7 +22,7 @@ export interface Difference {
 
 const differencesMax = 100;
 const textMax = 600;
-/** These change with every write, or only record a heartbeat or a check. */
+/** Fields that are left out of a diff, because they change with every write or only record a heartbeat or a probe. */
 const silentFields =
   /^(metadata\.(resourceVersion|managedFields|generation|uid|selfLink)|status\.observedGeneration)\b|\.(lastHeartbeatTime|lastProbeTime|lastUpdateTime|observedGeneration)$|last-applied-configuration/;
 
@@ -37,7 +37,7 @@ function keyOf(items: readonly Value[]): string | undefined {
   );
 }
 
-/** Maps and lists become YAML, which ends with a line break. */
+/** Formats a value for display. Maps and lists become YAML with a trailing line break. */
 function yamlValue(value: Value): string {
   const isBlock = typeof value === 'object' && value !== null && Object.keys(value).length > 0;
   const text = isBlock

@@ -11,7 +11,7 @@ export interface EvidenceRequest {
   readonly field?: string;
   readonly log?: { readonly container: string; readonly previous: boolean };
   readonly wantsNode?: boolean;
-  /** RFC 3339; '' for now */
+  /** the time to show the evidence for, in RFC 3339; '' means the present */
   readonly at: string;
 }
 
@@ -54,7 +54,7 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
   return 'jobTemplate' in owner.spec ? `spec.jobTemplate.spec.template.${field}` : undefined;
 }
 
-/** Merges a mistake, found by inspecting the container's log and settings, into the cause. */
+/** Adds a mistake's explanation and advice to the cause. Mistakes are found in the container's log and settings. */
 export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
   if (mistake === undefined) return cause;
   if (cause.isAdviceFinal === true) return { ...cause, why: `${mistake.why} ${cause.why}`, isVague: false };

@@ -1,4 +1,4 @@
-/** A part of a log line with one style. */
+/** A part of a log line in which colour and boldness do not change. */
 export interface LogSpan {
   readonly text: string;
   /** 0 to 7: black, red, green, yellow, blue, magenta, cyan, white. The dashboard shows each in a readable shade */

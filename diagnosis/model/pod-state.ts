@@ -47,7 +47,7 @@ export function podStateText(pod: Pod): string {
   return initState(pod) ?? containersState(status?.containerStatuses ?? [], phase, isReady);
 }
 
-/** `1/2`: how many of its containers are ready. */
+/** Returns how many of the pod's containers are ready, such as `1/2`. */
 export function podReadyText({ spec, status }: Pod): string {
   const sidecars = (spec?.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
   const names = new Set(sidecars.map(({ name }) => name));

@@ -114,7 +114,7 @@ function clusterOf(choose: Choose, isHealthy: boolean): { objects: AnyObject[]; 
   return { objects, unwell };
 }
 
-void t.test('each object that is not in its wanted state belongs to exactly one problem', async (t) => {
+void t.test('each unhealthy object belongs to exactly one problem', async (t) => {
   const wrong: string[] = [];
   for (let seed = 1; seed <= 60; seed++) {
     const { objects, unwell } = clusterOf(chooser(seed), false);
@@ -136,7 +136,7 @@ void t.test('a healthy cluster has no problem', async (t) => {
   t.strictSame(found, []);
 });
 
-void t.test('problemsOf loses no object when causes point at each other', (t) => {
+void t.test('problemsOf loses no object when causes form a cycle', (t) => {
   const uids = ['a', 'b', 'c', 'd', 'e'];
   const link = (uid: string) => ({ kind: 'pods', namespace: '', name: uid, uid });
   const wrong = Array.from({ length: 500 }, (_, seed) => seed).filter((seed) => {

@@ -61,7 +61,7 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
   };
   const origins = new Map<Broken, Broken>();
   return (start) => {
-    // all objects on a path get the same origin, even if the path is a cycle
+    // follow the chain of causes from `start`. All objects in the chain get the same origin, even if it is a cycle
     const path = new Set<Broken>();
     let last = start;
     for (

@@ -3,7 +3,7 @@ import type { Problem } from './problems.ts';
 import { failuresLeft } from './replicas.ts';
 import type { ReplicaView } from './replicas.ts';
 
-/** The `kind` in links to replicas, which are not API objects. */
+/** The `kind` of an ObjectLink that points to a replica. Replicas are not API objects, so they have no real kind. */
 export const replicaKind = 'replicas';
 
 function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause | undefined {
@@ -28,7 +28,7 @@ function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause
   if (health === 'unreachable') {
     const advice = machine
       ? `Check that the machine ${machine} is up and reachable. If it is gone, run \`kuorum machine remove ${machine}\`.`
-      : `${command('logs')} It may say why.`;
+      : `${command('logs')} The log may show the cause.`;
     return { id: health, level: 'bad', what: 'does not answer', why, advice };
   }
   return health === 'healthy'
@@ -38,7 +38,7 @@ function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause
 
 function outlook(replicas: readonly ReplicaView[]): string {
   const left = failuresLeft(replicas);
-  if (left < 0) return 'The cluster cannot write until it is back.';
+  if (left < 0) return 'The cluster cannot write until this replica is back.';
   return left === 0 ? 'If one more replica fails, the cluster cannot write.' : 'The cluster keeps running without it.';
 }
 

@@ -13,7 +13,7 @@ export interface ReplicaView {
   readonly isCutOff: boolean;
   /** set if it is on another machine */
   readonly machine?: string | undefined;
-  /** why it does not run, or which problems it reports */
+  /** why the replica is not running, or the problems that it reports */
   readonly notes: readonly string[];
 }
 

@@ -11,7 +11,7 @@ export interface ObjectHistory {
 
 export interface Version {
   readonly atMs: number;
-  /** undefined: it was deleted */
+  /** undefined if the object was deleted */
   readonly object: AnyObject | undefined;
 }
 
@@ -67,7 +67,7 @@ function lastSpecChange(
 const groupOf = ({ metadata }: AnyObject): string =>
   metadata?.ownerReferences?.find(({ controller }) => controller)?.name ?? '';
 
-/** The part of each object that a frame shows. */
+/** What a frame shows of one pod or one owner of pods. */
 interface Shown {
   readonly group: string;
   readonly wanted?: number;

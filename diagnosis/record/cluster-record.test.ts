@@ -8,7 +8,7 @@ import { podsOwnedBy } from './pods-below.ts';
 
 const startMs = Date.parse('2026-01-01T12:00:00Z');
 
-/** A record whose clock the test sets. */
+/** Returns a ClusterRecord, and a function that sets its clock. */
 function recordAt(): { record: ClusterRecord; at: (seconds: number) => number } {
   let nowMs = startMs;
   const clock: Clock = { ...systemClock, nowMs: () => nowMs };

@@ -245,7 +245,7 @@ export class ClusterRecord {
     this.tell();
   }
 
-  /** Notifies the listeners. Callers also use this to announce changes outside of this record. */
+  /** Notifies the listeners. Callers also use it when data that is not part of this record has changed. */
   tell(): void {
     for (const listener of this.#listeners) listener();
   }
@@ -329,9 +329,8 @@ export class ClusterRecord {
       this.#note(known, 'changed', packWithDictionary(old, text), isIntended(differences), atMs);
       return;
     }
-    // a heartbeat is not recorded as a change.
-    // But it replaces the newest text, which is the compression dictionary of the last change, so compress that change
-    // again
+    // A heartbeat is not recorded as a change, but it replaces the newest version. That version is the compression
+    // dictionary for the last change's `before`, so compress `before` again.
     const last = known.lastChange;
     if (last?.before !== undefined) last.before = packWithDictionary(unpackWithDictionary(last.before, old), text);
   }
@@ -371,7 +370,7 @@ export class ClusterRecord {
     this.#dropped = 0;
   }
 
-  /** Forgets a change, which is the oldest one of its object. */
+  /** Forgets a change. It must be the oldest change of its object. */
   #unlink({ object, newer }: Change): void {
     if (newer !== undefined) newer.older = undefined;
     else object.lastChange = undefined;

@@ -18,13 +18,13 @@ interface ApiEvent extends AnyObject {
   readonly reportingComponent?: string;
 }
 
-/** The last events of each object, the oldest first. They stay here after the API server has deleted them. */
+/** Keeps each object's most recent Events, oldest first, even after the API server has deleted them. */
 export class EventNotes {
   readonly #byObject = new Map<string, Map<string, EventNote>>();
   readonly #versions = new WeakMap<Map<string, EventNote>, number>();
   #lastVersion = 0;
 
-  /** Returns the uid of the object that the event is about. */
+  /** Stores an event, and returns the uid of the object that it is about. */
   put(event: AnyObject): string {
     const { involvedObject, reason = '', message = '', type, series, source, metadata } = event as ApiEvent;
     const { count = 1, lastTimestamp, eventTime, reportingComponent = '' } = event as ApiEvent;

@@ -11,8 +11,8 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 export type Packed = string;
 
 /**
- * One of several strings that are compressed together. Pods of a Deployment are alike, so each takes about 200 bytes.
- * Compressing them together is also ten times faster than one by one.
+ * One of several strings that are compressed together. Similar strings, such as the pods of a Deployment, then take
+ * only about 200 bytes each. This is also ten times faster than compressing them one by one.
  */
 export interface PackedTogether {
   readonly texts: Packed;
@@ -36,7 +36,7 @@ export function packTogether(all: readonly string[]): PackedTogether[] {
   return all.map((_, index) => ({ texts, index }));
 }
 
-/** Caches the last unpacked batch, because its strings are often read one after the other. */
+/** Caches the last unpacked block, because its strings are often read one after the other. */
 let last: { readonly packed: Packed; readonly texts: readonly string[] } = { packed: '', texts: [] };
 
 export function unpack(packed: Packed | PackedTogether): string {

@@ -3,7 +3,7 @@ import type { ClusterRecord, Recorded } from './cluster-record.ts';
 
 /**
  * Returns the pods that belong to an object, such as those of a Deployment.
- * A pod belongs to itself. `withDeleted` adds the pods that were deleted within the last hour.
+ * For a pod, it returns that pod. `withDeleted` adds the pods that were deleted within the last hour.
  */
 export function podsOwnedBy(record: ClusterRecord, of: Omit<ObjectLink, 'uid'>, withDeleted = false): Recorded[] {
   // owner references can form a cycle

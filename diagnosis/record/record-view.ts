@@ -6,12 +6,12 @@ import type { ClusterView, WithMetadata } from '../model/causes/cluster-view.ts'
 import type { ObjectLink } from '../model/object.ts';
 import type { ClusterRecord, Recorded } from './cluster-record.ts';
 
-/** Says whether a record has all objects of a kind in a namespace; '' means all namespaces. */
+/** Says whether the ClusterRecord has all objects of a kind in a namespace; '' means all namespaces. */
 export type HasAllObjects = (kind: string, namespace: string) => boolean;
 
 /**
- * Caches objects that were unpacked from the record. Views of the same moment share it, because the diagnosis of each
- * pending pod reads all nodes.
+ * A cache of objects decoded from the ClusterRecord. Views of the same moment share this cache; otherwise the diagnosis
+ * of each pending pod would decode all nodes again.
  */
 export type Unpacked = Map<string, unknown>;
 

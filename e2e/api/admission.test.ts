@@ -57,7 +57,7 @@ const pod = (name: string, namespace: string, container: object = {}, metadata: 
   spec: { containers: [{ name: 'c', image: 'app', ...container }] },
 });
 
-/** Creates a namespace and waits for its service account, which pods need. That can be slow on a busy machine. */
+/** Creates a namespace and waits for its service account, which pods need and a busy machine creates late. */
 async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
   await kubectl(`create namespace ${name}`);
   await eventually(`${name} has an account`, async () => (await kubectl(`get sa default -n ${name}`)).code === 0);
@@ -65,8 +65,8 @@ async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
 
 void t.test('admission plugins check and modify the requests of kubectl', { skip }, async (t) => {
   const kubectl = await start(t);
-  // A new quota is recounted after two seconds, and the recount misses objects that were admitted but are not stored
-  // yet. So create the second subtest's quota now, so that its recount is over before that subtest creates pods.
+  // A new quota's usage is recomputed after two seconds, which misses objects that are admitted but not stored yet.
+  // Create the second subtest's quota now, so that this happens before that subtest creates pods.
   await createNamespace(kubectl, 'many');
   await kubectl('create quota five -n many --hard=pods=5');
 

@@ -83,7 +83,7 @@ const definition = {
   },
 };
 
-void t.test('the library interprets manifests as kubectl does', { skip: skipUnlessInstalled('kubectl') }, async (t) => {
+void t.test('cluster.apply parses manifests like kubectl', { skip: skipUnlessInstalled('kubectl') }, async (t) => {
   const cluster = await startCluster({ controllers: false });
   t.teardown(() => cluster.stop());
   await cluster.apply(definition);

@@ -1,6 +1,6 @@
 /**
  * Compares our authorization with that of the real kube-apiserver.
- * KUORUM_REWRITE=1 records the verdicts of the first seeds for tests that run without kube-apiserver.
+ * KUORUM_REWRITE=1 records its verdicts for the first few seeds. Tests that run without kube-apiserver use them.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

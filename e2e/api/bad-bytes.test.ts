@@ -70,7 +70,7 @@ async function answers(t: Test, client: WireClient, what: string): Promise<void>
   t.match(await client.call('KV/Range', { key }), { message: { count: 1 } }, `a read ${what}`);
 }
 
-/** the code of the GOAWAY among the frames that a server sent */
+/** Returns the error code of the first GOAWAY frame in the bytes that a server sent. */
 function goAwayCode(bytes: Buffer): number | undefined {
   for (let at = 0; at + 17 <= bytes.length; at += 9 + bytes.readUIntBE(at, 3)) {
     if (bytes[at + 3] === 7) return bytes.readUInt32BE(at + 13);
@@ -110,7 +110,7 @@ void t.test('a member without TLS survives invalid input', async (t) => {
   const ports = [portOf(member?.url), portOf(member?.peerUrl)];
   const [clientPort = 0, peerPort = 0] = ports;
 
-  // these clients send nothing, or an incomplete request; they are checked last
+  // these clients send nothing, or an incomplete request; the last subtest checks that they get disconnected
   const silent = ports.map((port) => new Caller(port));
   const incomplete = ports.map((port) => new Caller(port));
   for (const { socket } of incomplete) socket.write(preface.subarray(0, 10));

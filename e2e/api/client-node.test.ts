@@ -89,7 +89,7 @@ void t.test('create, read, replace, patch and delete objects', async (t) => {
   t.hasStrict(invalid, { httpCode: 422, reason: 'Invalid', details: { kind: 'Deployment', name: 'x' } });
   t.ok(
     invalid.details?.causes?.some(({ field }) => field === 'spec.template.spec.containers'),
-    'the field is named',
+    'the error names the invalid field',
   );
 });
 
@@ -113,7 +113,7 @@ void t.test('lists by label, by field, and in pages that share one resourceVersi
     if (!_continue) break;
     page = await core.listNamespacedConfigMap({ namespace, limit: 2, labelSelector: 'set=list', _continue });
   }
-  t.strictSame(seen, names, 'all pages come from the snapshot of the first');
+  t.strictSame(seen, names, 'all pages are read at the resourceVersion of the first page');
   await core.deleteCollectionNamespacedConfigMap({ namespace, labelSelector: 'set=list' });
   t.strictSame((await core.listNamespacedConfigMap({ namespace, labelSelector: 'set=list' })).items, []);
 });

@@ -165,7 +165,7 @@ void t.test('the real kube-apiserver works on a store of three members', { skip 
     const query =
       'watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan&allowWatchBookmarks=true&timeoutSeconds=8';
     const watching = rest.request('GET', `${configMaps}?${query}&labelSelector=piece`, { timeoutMs: waitMsMax });
-    // ensures that a change happens after the watch has started
+    // keep patching until the watch ends, so that at least one change happens after it has started
     const ended = new AbortController();
     const changing = (async () => {
       for (let i = 0; !ended.signal.aborted; i++) {
@@ -188,7 +188,7 @@ void t.test('the real kube-apiserver works on a store of three members', { skip 
   });
 
   await t.test(
-    'a list from the watch cache sees earlier writes, because the cache requests the store’s progress',
+    'a list from the watch cache sees earlier writes, by requesting watch progress from the store',
     async (t) => {
       for (let i = 0; i < 10; i++) {
         const body = { metadata: { labels: { seen: `v${i}` } } };

@@ -68,7 +68,7 @@ async function backend(test: Test): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-void t.test('proxies pass requests on', { skip: address === undefined && 'no address but loopback' }, async (t) => {
+void t.test('proxies forward requests', { skip: address === undefined && 'no address but loopback' }, async (t) => {
   const ip = address ?? '';
   const port = await backend(t);
   const node = await startOneNode(t);

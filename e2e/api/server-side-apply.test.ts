@@ -120,7 +120,7 @@ void t.test('kubectl apply --server-side', { skip: kubectl === undefined && 'kub
     t.strictSame(
       json['data'],
       { a: '2' },
-      'fields set by client-side apply are removed like those set by server-side apply',
+      'a field that the manifest omits is removed, even though client-side apply set it',
     );
     t.strictSame(
       json.metadata?.managedFields?.map(({ manager, operation }) => `${manager} ${operation}`).sort(),

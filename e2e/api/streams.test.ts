@@ -37,7 +37,7 @@ void t.test('exec on the embedded runtime fails, and the error says why', { skip
     t.match(missing, { code: 1, err: /container x is not valid for pod web/ }, name);
   }
   for (const [name, env] of transports) {
-    // kubectl falls back to the logs if it cannot attach, and the log stream ends
+    // if kubectl cannot attach, it prints the logs instead; it then exits with 0 because the log stream ends
     t.match(
       await node.kubectl(['debug', '-it', 'web', '--image=busybox'], '', env),
       { code: 0, out: /this container is simulated, no process runs/, err: /attach is not supported/ },

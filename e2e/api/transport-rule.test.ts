@@ -94,7 +94,7 @@ async function openRequests(): Promise<number> {
 }
 
 /**
- * Counts the requests that the heap still holds after a garbage collection. Each open connection may keep its last one.
+ * Counts the requests still on the heap after a garbage collection. An open connection may keep its last request.
  */
 const heldRequests = (): number =>
   (v8 as unknown as { queryObjects(of: unknown, options: object): number }).queryObjects(HttpReply, {

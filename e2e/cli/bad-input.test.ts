@@ -25,7 +25,7 @@ import type { RestRequest } from '../../client/rest-client.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const path = '/api/v1/namespaces/default/configmaps';
-/** A shared cluster of one replica. The test for a port in use starts it, and later tests leave it unchanged. */
+/** A shared cluster of one replica. The test "a port in use" starts it, and later tests leave it unchanged. */
 const cluster = await placeCluster(1);
 t.teardown(() => cluster.destroy());
 const configMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'kept' }, data: { kept: 'yes' } };
@@ -181,7 +181,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       await stranger.close();
     }
     const deceived = RestClient.of(cluster.kubeconfig, { ca: foreign.cert });
-    await t.rejects(deceived.request('GET', path), /self-signed|unable to (get|verify)/, 'a client with another CA');
+    await t.rejects(deceived.request('GET', path), /self-signed|unable to (get|verify)/, 'a client trusts another CA');
     await deceived.close();
   });
 
@@ -195,13 +195,13 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       ],
       ['an unknown replica number', ['pause', '7'], /unknown component "7"/],
       ['an unknown log', ['logs', 'nobody'], /no matching container has run .*"nobody" is not a component/],
-      ['a component with an option for pods', ['logs', 'replica-1', '-p'], /of the component replica-1, leave out/],
+      ['pod-only flag, but a component', ['logs', 'replica-1', '-p'], /of the component replica-1, leave out/],
       ['starting a running replica', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
       ['an unknown output format', ['status', '-o', 'xml'], /-o xml is not supported/],
       ['an even number of replicas', ['scale', '--replicas', '2'], /--replicas must be one of 1, 3, 5, 7/],
       ['a port that is too high', ['dashboard', '--port', '70000'], /--port must be at most 65535, not 70000/],
       ['no size', ['scale'], /name the new size/],
-      ['another port', ['up', '--port', '7000'], /with port \d+, which cannot change to 7000/],
+      ['a changed port', ['up', '--port', '7000'], /with port \d+, which cannot change to 7000/],
     ];
     for (const [name, args, message] of commandLines) refused(t, await cluster.tryRun(...args), message, name);
     t.equal((await cluster.status()).replicas[0]?.pid, pid, 'the replica was left alone');
@@ -245,7 +245,7 @@ void t.test('a damaged log is repaired or refused', async (t) => {
         bytes[at] = (bytes[at] ?? 0) ^ 0x10;
         writeFileSync(segment, bytes);
       },
-      // the flipped bit may be in a record's header
+      // the message depends on whether the flipped bit is in a record's header or its body
       /\.wal is corrupt at byte \d+: a record (does not match its checksum|header is damaged|is cut off)/,
     ],
     [
@@ -285,7 +285,7 @@ void t.test('a data directory of another cluster is refused', async (t) => {
   rmSync(folder, { recursive: true });
   cpSync(join(cluster.dataDir, 'replica-1'), folder, { recursive: true });
   const store = await other.tryRun('up', '--detach');
-  refused(t, store, /replica-1 holds data of cluster [0-9a-f]{16}, and the flags describe cluster/, 'the whole folder');
+  refused(t, store, /replica-1 holds data of cluster [0-9a-f]{16}, and the flags describe cluster/, 'foreign store');
 
   rmSync(join(folder, 'store'), { recursive: true });
   const raft = await other.tryRun('up', '--detach');
@@ -293,7 +293,7 @@ void t.test('a data directory of another cluster is refused', async (t) => {
     t,
     raft,
     /replica-1\/raft\/.*\.wal belongs to cluster [0-9a-f]{16}, but this member belongs to cluster/,
-    'the log alone',
+    'foreign Raft log without a store',
   );
   t.comment(raft.stderr);
 

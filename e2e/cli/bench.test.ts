@@ -44,7 +44,7 @@ const warmStore = [
   'watch events of 1,000 keys',
 ];
 
-void t.test('a temporary store loses no writes when its leader is killed, and leaves only the report', async (t) => {
+void t.test('a temporary store loses no writes when its leader is killed, and only the report remains', async (t) => {
   const { result, folder } = await bench(t, '--only=store', '--kill-leader', '--report=out');
   t.strictSame(measured(result), ['first 3,000 puts', ...warmStore]);
   t.strictSame(

@@ -54,7 +54,7 @@ class Home {
     return stdout;
   }
 
-  /** Creates a Deployment with `kuorum run` in an empty folder. If the test runs as root, it does so offline. */
+  /** Creates a Deployment with `kuorum run` in an empty folder. If the test runs as root, the network is cut off. */
   async useCluster(program: string): Promise<void> {
     const ownNetwork = isRoot ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : [];
     const use =

@@ -46,8 +46,8 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
     (await kubectl(['logs', 'mute'])).out,
     /this container is simulated, no process runs: the entry point of \S*nginx/,
   );
-  t.equal((await kubectl(['logs', 'stuck'])).out, '', 'a pod that does not run has an empty log');
-  await t.test('kuorum logs merges pods, and still shows a deleted one', async (t) => {
+  t.equal((await kubectl(['logs', 'stuck'])).out, '', 'an unscheduled pod has an empty log');
+  await t.test('kuorum logs merges the logs of pods, and still shows the log of a deleted pod', async (t) => {
     const logs = async (...args: string[]): Promise<string[]> => {
       const { command, args: words, env } = kuorumProgram(['logs', ...args, '--kubeconfig', node.kubeconfig]);
       const { stdout } = await execute(command, words, { env });
@@ -82,7 +82,7 @@ void t.test('kubectl logs shows what containers of the embedded runtime print', 
   await t.test('the kubelet refuses clients without permission', (t) => unauthorizedClients(t, node));
 });
 
-/** Returns the WebSocket messages of a log. The first one is empty. */
+/** Reads a pod's log over WebSocket. Returns the first message, which should be empty, and the rest joined. */
 async function overWebSocket({ apiPort, ca }: OneNode, pod: string, protocol: string): Promise<string[]> {
   const url = `wss://127.0.0.1:${apiPort}/api/v1/namespaces/default/pods/${pod}/log`;
   const client = new WebSocket(url, protocol, { ca: ca.cert, ...(await ca.issue('O=system:masters,CN=root')) });

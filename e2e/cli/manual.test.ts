@@ -26,7 +26,7 @@ const linksOf = (page: string) =>
     anchor,
   }));
 
-void t.test('each link names a file and a heading that exist', (t) => {
+void t.test('each link points to an existing file and heading', (t) => {
   const broken = pages.flatMap((page) =>
     linksOf(page)
       .filter(({ file, anchor }) => !existsSync(file) || (anchor !== undefined && !anchorsOf(file).includes(anchor)))

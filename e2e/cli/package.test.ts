@@ -15,7 +15,7 @@ await several.killLeader();
 await cluster.killLeader();
 `;
 
-/** Compiles a user's test against the package's types, and runs README's example with only the package. */
+/** Compiles a user's test against the package's types, and runs README's example, both in a new project. */
 async function tryLibrary(dir: string): Promise<void> {
   const app = join(dir, 'app');
   mkdirSync(join(app, 'node_modules'), { recursive: true });

@@ -40,7 +40,7 @@ t.teardown(async () => {
   rmSync(home, { recursive: true, force: true });
 });
 
-/** Returns name, label `disk`, user-defined taints and pod capacity of each node. */
+/** Returns each node's name, `disk` label, user-defined taints and pod capacity. */
 async function nodesOf(project: string): Promise<unknown[]> {
   const client = createKubeClient(loadKubeconfig(at(project, '.kuorum', 'kubeconfig')));
   const { items } = await client.resource(nodes).list();

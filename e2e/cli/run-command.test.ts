@@ -49,7 +49,7 @@ pages: 7
 
 void t.test('kuorum run gives a command a cluster of its own', async (t) => {
   // Keep the path short. If a socket's path in the cluster's folder is too long, Kuorum uses a `kuorum-*.sock` file
-  // outside that folder instead, and `folders()` could count that file.
+  // outside that folder instead, which `folders()` could mistake for a leftover folder.
   const temporary = mkdtempSync(join(tmpdir(), 'run-'));
   t.teardown(() => rmSync(temporary, { recursive: true, force: true }));
   const folders = (): string[] => readdirSync(temporary).filter((name) => name.startsWith('kuorum-'));

@@ -28,7 +28,7 @@ function service(dataDir: string, ...words: string[]) {
 
 const awkward = clusterIn('my 100%h "real" $HOME\\ cluster');
 
-void t.test('a unit is written, enabled and removed, but not on behalf of another cluster', { skip }, async (t) => {
+void t.test('a unit is installed and removed, and another cluster cannot replace or remove it', { skip }, async (t) => {
   t.match(await service(awkward, 'install'), { code: 0, stdout: /systemctl --user start kuorum.service/ });
   t.match(readFileSync(unit, 'utf8'), `up --data-dir "${folder}/my 100%%h \\"real\\" $$HOME\\\\ cluster"\n`);
   const other = clusterIn('other');

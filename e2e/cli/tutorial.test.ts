@@ -15,10 +15,10 @@ const skip = kubectlBinaries().length > 0 ? (ociMissing() ?? false) : 'needs kub
 
 // a separate network namespace ensures that no registry is contacted
 if (!hasOwnNetwork) void t.test('the tutorial without a network', { skip, timeout: 600_000 }, inOwnNetwork);
-else void t.test('the tutorial shows the real output', { skip, timeout: 600_000 }, playTutorial);
+else void t.test('the tutorial matches the real output', { skip, timeout: 600_000 }, playTutorial);
 
 async function playTutorial(t: Test): Promise<void> {
-  // on a busy machine there may be an extra election, with a different reason
+  // accept any reason for the last leader change, because a busy machine may cause an extra election
   const page = readFileSync(tutorial, 'utf8').replace(/(leads term \.\.\.: )peer connection closed/, '$1...');
   const steps = sessionOf(page);
   t.ok(steps.length > 20, 'the tutorial shows commands');

@@ -132,7 +132,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
     t.match(up.output, /The cluster was stopped by another command/);
   });
 
-  await t.test('the next `up` keeps the data and the flags of the first one', async (t) => {
+  await t.test('a later `up` keeps the data, and reuses the flags of the first `up`', async (t) => {
     const edited = await dryRun(t, ['up', '--data-dir', dataDir, '--nodes', '2'], dataDir);
     t.match(edited, /save the changed settings: nodes\.count\n.* make 2 certificates: node-2, node-2-server\n/);
     await cluster.run('up', '--detach');

@@ -70,7 +70,7 @@ void t.test('writes continue while the leader is killed or paused, and none is l
   t.strictSame(await writer.faults(), []);
 });
 
-void t.test('`up` with fewer nodes stops the surplus nodes and starts stopped components', async (t) => {
+void t.test('`up` with a lower node count stops the surplus nodes, and restarts a killed replica', async (t) => {
   await cluster.run('kill', 'replica-3');
   await cluster.run('up', '--detach', '--nodes', '1');
   t.equal(runningOf(await cluster.status()), 'replica-1 replica-2 replica-3 front node-1');
@@ -149,7 +149,7 @@ void t.test('`up` and `status` suggest `kuorum recover` when a majority is damag
   const { stderr } = await cluster.tryRun('up', '--detach');
   t.match(stderr, /replica-1 is damaged: .* is corrupt at byte 0\nreplica-2 is damaged: .*\n.*`kuorum recover`/);
   t.notMatch(stderr, /remove|replace /);
-  t.match(await cluster.run('status'), /none can heal. Run `kuorum recover`/);
+  t.match(await cluster.run('status'), /majority of intact replicas. Run `kuorum recover`/);
 });
 
 void t.test('reset deletes the cluster and keeps other files in its folder', async (t) => {

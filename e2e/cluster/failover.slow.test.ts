@@ -7,8 +7,8 @@ import { failLeader } from '../../bench/workloads/kill-leader.ts';
 import { buildOnce } from '../../testing/local-cluster.ts';
 
 /**
- * The median outage may last the case's `medianMs` plus the time that this many normal writes take, so that a busy
- * machine gets a higher limit.
+ * The limit for the median outage is the case's `medianMs` plus the duration of this many normal writes. That raises
+ * the limit on a busy machine.
  */
 const extraWrites = 100;
 t.setTimeout(700_000); // only catches a hang; busy machines are slow

@@ -9,8 +9,8 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const kills = 3;
 const electionTimeoutMs = 1000;
 /**
- * The time that this many writes usually take is added to the allowed outage, because reconnects and elections are
- * slower on a busy machine.
+ * Scales the allowed outage with the machine's load, which slows reconnects and elections: the limit grows by the time
+ * that this many writes usually take.
  */
 const extraWrites = 30;
 const rounded = (values: readonly number[]): string => values.map((ms) => `${Math.round(ms)} ms`).join(', ');

@@ -24,8 +24,8 @@ const nodeAddress = '192.168.1.11';
 const page = readFileSync('docs/guides/kubeadm-nodes.md', 'utf8');
 
 /**
- * The kubelet sets these sysctls for the whole kernel. To prevent that, the test gives it stand-in files that already
- * have these values.
+ * The kubelet would set these sysctls for the whole machine. To prevent that, the test bind-mounts files with these
+ * values over those in /proc/sys.
  */
 const sysctls = {
   'vm/overcommit_memory': 1,
@@ -92,7 +92,7 @@ else {
 
       const [cluster = '', kubeadm = ''] = [...page.matchAll(/```yaml\n([^]*?)```/g)].map(([, text]) => text);
       const documents = kubeadm.split('---\n');
-      // use `none`, because kubeadm drops an empty list
+      // enforceNodeAllocatable is `['none']`, because kubeadm would drop an empty list
       const modest = { ...isolatedKubeletConfig, enforceNodeAllocatable: ['none'] };
       const forKubelet = stringify({ ...parse(documents.pop() ?? ''), ...modest });
       writeFileSync(join(folder, 'cluster.yaml'), `${cluster}replicas: 1\ntimeouts: { nodeGracePeriod: 5m }\n`);

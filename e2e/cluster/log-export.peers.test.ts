@@ -90,7 +90,7 @@ void t.test(
     await cluster.run('stop', 'front');
     await cluster.run('start', 'front');
     await eventually('all lines are there', () => new Set(counted()).size === linesMax);
-    t.equal(counted().length, linesMax, 'none came twice');
+    t.equal(counted().length, linesMax, 'no line is duplicated');
     const all = textsIn(file);
     t.ok(all.get('kuorum.dev/events')?.some((text) => text.includes('Container started')));
     t.ok(all.get('kuorum.dev/components')?.includes('forwarding connections to the API servers'));

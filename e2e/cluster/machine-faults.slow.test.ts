@@ -1,6 +1,6 @@
 /**
- * Failures that users of k3s, kubeadm and k0s have with several machines. Test titles cite those projects' issues.
- * The tests build on each other.
+ * Tests failures that users of k3s, kubeadm and k0s have reported for clusters of several machines. Test titles cite
+ * those projects' issues. The tests build on each other.
  */
 import t, { type Test } from 'tap';
 import { joinBy, longTimeoutsYaml } from '../testing/machine-session.ts';
@@ -116,12 +116,12 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
       await a.ok(`kuorum machine find ${b.address}`),
       /^Found b at 198.51.100.33\nFound c at 198.51.100.31\nNo answer yet from d\./,
     );
-    t.match(await d.ok('kuorum machine find'), /All machines are connected$/, 'the port of d is closed');
+    t.match(await d.ok('kuorum machine find'), /All machines are connected$/, 'works although the port of d is closed');
     for (const machine of [a, b, c]) machine.firewall('udp dport 6446 drop');
     await move(41);
     t.match(await a.ok(`kuorum machine find ${b.address}`), /^Found b at \S+\nNo answer yet from c, d\./);
     await c.ok(`kuorum machine find ${b.address}`);
-    t.match(await d.ok(`kuorum machine find ${a.address}`), /All machines are connected$/, 'd learns the rest from a');
+    t.match(await d.ok(`kuorum machine find ${a.address}`), /All machines are connected$/, 'a tells d all addresses');
     for (const machine of [a, b, c]) machine.firewall();
     t.match(await c.until('kuorum status', survives), survives);
   });

@@ -10,7 +10,7 @@ t.setTimeout(timeout);
 /** The path is the same on all machines, but each machine has its own file there. */
 const path = '/home/keys.json';
 
-/** Writes the machine's encryption configuration, with one key for each letter. The first key encrypts. */
+/** Writes the machine's encryption configuration, with one key for each letter. New data uses the first key. */
 function edit(machine: TestMachine, letters: string): void {
   const keys = letters.split('').map((name) => ({ name, secret: Buffer.alloc(32, name).toString('base64') }));
   const resources = [{ resources: ['secrets'], providers: [{ aescbc: { keys } }] }];
@@ -19,7 +19,7 @@ function edit(machine: TestMachine, letters: string): void {
 }
 
 void t.test(
-  'a reload waits until all machines can read the new key',
+  'a reload of the encryption configuration waits until all machines have the new key',
   { skip: machinesSkipReason(), timeout },
   async (t) => {
     const { machines, stop } = await startMachines('a', 'b');

@@ -171,7 +171,7 @@ void t.test('pods work across several machines', { skip: machinesSkipReason(), t
     );
   });
 
-  await step('pods keep their network when a link restarts, and when an address changes', async (t) => {
+  await step('pods keep their network when a link process restarts or a machine changes its address', async (t) => {
     await b.ok('kuorum kill link && kuorum start link');
     a.changeAddress('198.51.100.21');
     t.match(await a.until(get('a', 'b:8080/cgi-bin/me'), /\d/), /^10\./);

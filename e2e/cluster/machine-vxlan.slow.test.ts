@@ -49,5 +49,5 @@ void t.test('with VXLAN, the kernel forwards pod traffic', { skip: machinesSkipR
   await a.until("kubectl get pod b -o 'jsonpath={..restartCount} {..ready}'", /[1-9] true/);
   addresses['b'] = await a.ok("kubectl get pod b -o 'jsonpath={.status.podIP}'");
   t.equal(await call('a', 'b'), addresses['a'], 'without VXLAN, packets use the link again');
-  for (const machine of [b, a]) await machine.ok('kuorum reset --yes'); // removes cgroups, which outlive test machines
+  for (const machine of [b, a]) await machine.ok('kuorum reset --yes'); // otherwise their cgroups outlive the test
 });

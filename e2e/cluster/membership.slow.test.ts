@@ -30,7 +30,7 @@ void t.test('replicas are replaced, removed and added while a client keeps writi
   });
 
   await t.test('the leader is replaced while it runs', async (t) => {
-    const status = await cluster.until('one leads', converged);
+    const status = await cluster.until('a leader is elected', converged);
     const leader = status.replicas.find(({ role }) => role === 'leader')!.name;
     await cluster.run('replace', leader);
     await cluster.until('the replicas have converged', converged);

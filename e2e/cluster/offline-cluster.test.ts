@@ -50,7 +50,7 @@ else {
     const busybox = await busyboxImage();
     await writeLayout(join(folder, 'layout'), [pointerTo(busybox, named(image))], [busybox]);
     t.match(await kuorum(['image', 'load', join(folder, 'layout')]), { code: 0 });
-    await eventually('the pod is real', async () => (await containerId('web')).startsWith('kuorum://'));
+    await eventually('a real container runs', async () => (await containerId('web')).startsWith('kuorum://'));
     t.ok(await isSimulated('pretended'), 'a pod that asks to be simulated stays so');
     await eventually(
       'status reports no simulated pods',

@@ -22,7 +22,7 @@ const guides = [
   'store-maintenance',
 ];
 
-/** The pages use the default ports: 64xx for the cluster, and x23xx for the store's members. */
+/** Replaces the guides' default ports (64xx for the cluster, x23xx for the store's members) with free ones. */
 const withPorts = (text: string, cluster: number, store: number): string =>
   text
     .replaceAll(/(?<=127\.0\.0\.1:)64(\d\d)\b/g, (_, port) => String(cluster + Number(port) - 43))

@@ -7,7 +7,7 @@ import { startCluster } from '../../testing/local-cluster.ts';
 t.setTimeout(600_000); // only catches a hang; busy machines are slow
 
 void t.test(
-  'with restartComponents, crashed components restart, and those that a command stopped do not',
+  'with restartComponents, crashed components restart, and those that the user stopped or killed do not',
   async (t) => {
     const cluster = await startCluster({ replicas: 1, nodes: 2, settings: { restartComponents: true } });
     t.teardown(() => cluster.destroy());

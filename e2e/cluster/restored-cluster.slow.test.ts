@@ -5,7 +5,7 @@ import { converged } from '../testing/outage.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-void t.test('members that joined a restored cluster restart with it', async (t) => {
+void t.test('a restored cluster can restart after some of its members were replaced', async (t) => {
   const cluster = await startCluster({ replicas: 3, nodes: 0 });
   t.teardown(() => cluster.destroy());
   const backup = join(cluster.dataDir, 'backup.db');

@@ -18,7 +18,7 @@ const voters = async (): Promise<number> => (await cluster.run('member', 'list')
 const filesOf = (name: string): string[] =>
   ['', 'pki'].flatMap((folder) => readdirSync(join(cluster.dataDir, folder))).filter((file) => file.startsWith(name));
 
-/** Kills `kuorum scale` when it has printed a line that matches. */
+/** Starts `kuorum scale`, and kills it as soon as its output matches `after`. */
 async function interrupt(args: string[], after: RegExp): Promise<void> {
   const child = startKuorum(['scale', ...args, '--data-dir', cluster.dataDir]);
   child.stdout?.on('data', (text: Buffer) => after.test(text.toString()) && child.kill('SIGKILL'));
@@ -67,7 +67,7 @@ void t.test('a drain respects disruption budgets', async (t) => {
 
   await interrupt(['--nodes', '1'], /waiting to evict/);
   await cluster.run('up', '--detach');
-  t.notMatch(await cluster.kubectl(['get', 'nodes']), /SchedulingDisabled/, '`up` ends an interrupted drain');
+  t.notMatch(await cluster.kubectl(['get', 'nodes']), /SchedulingDisabled/, '`up` leaves no node cordoned');
 
   await cluster.kubectl(['patch', 'pdb', 'web', '--type=merge', '-p', '{"spec":{"minAvailable":1}}']);
   t.match(await cluster.run('scale', '--nodes', '1'), /evicted default\/web-[^]*node-2 +drained/);

@@ -17,7 +17,7 @@ export interface NodeSettings {
   readonly dataDir: string;
   /** an existing folder for the node's files */
   readonly folder: string;
-  /** the containerd's socket, `unix://…` */
+  /** containerd's socket, `unix://…` */
   readonly endpoint: string;
   readonly dnsIp: string;
   readonly clusterDomain: string;

@@ -11,7 +11,7 @@ import { buildImages } from '../testing/image-layout.ts';
 import { findPeer } from '../../testing/peers.ts';
 import type { TestOutcome } from './report.ts';
 
-/** The programs in the suite's image: the name for `findPeer` → the file name in the image. */
+/** Maps each program of the suite from the name that `findPeer` knows to its file name in the suite's image. */
 const programs = {
   'conformance-runner': 'kubeconformance',
   ginkgo: 'ginkgo',

@@ -13,7 +13,7 @@ const programs = ['agnhost', 'nonewprivs', 'resource-consumer', 'consume-cpu', '
  * options that the tests use.
  */
 const tools = ['bash', 'curl', 'dig', 'getent', 'nc', 'printenv', 'wget'] as const;
-/** Further tools in agnhost, which tests use to inspect nodes and the network. */
+/** Additional tools in the agnhost image, which tests use to inspect nodes and the network. */
 const hostTools = ['ip', 'iperf', 'nsenter', 'socat', 'ss'] as const;
 
 /** Returns the names of missing programs. */
@@ -24,7 +24,7 @@ const testImage = (name: string): string => `registry.k8s.io/e2e-test-images/${n
 /** A stand-in for nginx, with the same folder and port. Any web server is enough for the tests. */
 const web = ['sh', '-c', "trap 'exit 0' TERM QUIT; httpd -f -p 80 -h /usr/share/nginx/html & wait"];
 
-/** The names are those in test/utils/image/manifest.go of the suite's release. */
+/** The image names come from test/utils/image/manifest.go, in the Kubernetes release of the conformance suite. */
 const images: readonly Image<typeof layers>[] = [
   {
     names: [testImage('agnhost:2.66.1'), testImage('agnhost:2.55')],
@@ -114,5 +114,5 @@ const layers = {
   },
 };
 
-/** Makes the images for conformance tests in `folder`. Resolves with their OCI layout. */
+/** Makes the images for conformance tests in `folder`. Resolves with the path of their OCI image layout. */
 export const buildConformanceImages = (folder: string): Promise<string> => buildImages(folder, layers, images);

@@ -1,5 +1,5 @@
 /**
- * Divides tests among e2e.test processes. Each runs only a few tests, so that an interrupted run loses few results.
+ * Runs tests in parallel "lanes". Each e2e.test process gets a small batch, so an interruption loses few results.
  */
 
 const batchTestsMax = 10;

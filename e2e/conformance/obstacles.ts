@@ -7,7 +7,7 @@ export interface Obstacle {
 
 const output = 'reads what a container prints or writes';
 const exec = 'runs a command in a container';
-const network = 'talks to containers over the network of pods';
+const network = 'talks to containers over the pod network';
 const program = 'depends on the behaviour of the program in the image';
 const probes = 'needs probes against a real container';
 const webhook = 'the API server calls a container';

@@ -14,7 +14,7 @@ async function mustRun(...args: string[]): Promise<void> {
 
 /**
  * Starts one replica and two nodes with real containers, using `kuorum up` and a separate image store. `addons` replace
- * the built-in Service proxy and DNS server. `buildMore` builds extra images in the given folder.
+ * the built-in Service proxy and DNS server. `buildMore` builds extra images in the folder passed to it.
  */
 export async function startOwnCluster(
   addons: readonly Addon[] = [],

@@ -66,7 +66,7 @@ void t.test('parseReport leaves out suite-level Ginkgo nodes and tests outside t
   t.throws(() => parseReport('{}', isListed), /not a report of Ginkgo/);
 });
 
-void t.test('mergeOutcomes keeps earlier results of tests that did not run now', async (t) => {
+void t.test('mergeOutcomes keeps the earlier results of tests that did not run this time', async (t) => {
   const earlier = [
     { name: 'a', outcome: 'failed' as const },
     { name: 'b', outcome: 'passed' as const },
@@ -83,7 +83,7 @@ void t.test('mergeOutcomes keeps earlier results of tests that did not run now',
 void t.test('obstacleOf returns why a test needs real containers', async (t) => {
   t.equal(
     obstacleOf('[sig-network] DNS should provide DNS for the cluster [Conformance]')?.why,
-    'talks to containers over the network of pods',
+    'talks to containers over the pod network',
   );
   t.equal(
     obstacleOf('[sig-storage] ConfigMap should be immutable if `immutable` field is set [Conformance]'),

@@ -21,7 +21,7 @@ interface SuiteReport {
 /**
  * - `passed`
  * - `failed`: includes timeouts and panics
- * - `skipped`: by the test itself, because it does not apply here
+ * - `skipped`: the test skipped itself, because it does not apply here
  * - `container`: not run, because the test needs real containers (obstacles.ts)
  * - `unsupported`: not run, because it cannot pass here (sets.ts)
  * - `left`: not selected, or interrupted
@@ -66,7 +66,7 @@ function reasonOf({ Failure }: SpecReport): string | undefined {
   return `${message.slice(0, reasonCharactersMax)}${at}`;
 }
 
-/** Parses a report, and returns the tests that `isListed` accepts, sorted by name. Throws on any other text. */
+/** Returns the report's tests that `isListed` accepts, sorted by name. Throws if `text` is not a report. */
 export function parseReport(text: string, isListed: (name: string) => boolean): TestOutcome[] {
   const suites = JSON.parse(text) as unknown;
   if (!Array.isArray(suites)) throw new Error('not a report of Ginkgo: an array of suites is expected');

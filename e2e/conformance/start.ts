@@ -3,7 +3,7 @@
  *
  *     npm run conformance                                        the tests that can pass on simulated nodes
  *     npm run conformance -- --containers --focus sig-node       the sig-node tests that need real containers
- *     npm run conformance -- --set all --left --lanes 8          resumes the test sets beyond conformance
+ *     npm run conformance -- --set all --left --lanes 8          the unfinished tests of the sets beyond conformance
  *     npm run conformance -- --list                              prints the test names, and runs nothing
  *
  * docs/reference/conformance.md describes all options. obstacles.ts lists the tests that need real containers, and
@@ -74,7 +74,7 @@ const endMs = systemClock.monotonicMs() + (timeoutMs ?? 0);
 const secondsLeft = (): number => Math.ceil((endMs - systemClock.monotonicMs()) / 1000);
 const logs = mkdtempSync(join(tmpdir(), 'kuorum-conformance-'));
 
-/** True if the result file lists this test: it lists the conformance tests, those of --feature, or those of any set. */
+/** True if the test belongs in the result file. That is a conformance test, unless --feature or --set is given. */
 const isListed = (name: string): boolean =>
   sets ? setOf(name) !== undefined : name.includes(flags.feature ? `[Feature:${flags.feature}]` : '[Conformance]');
 
@@ -229,7 +229,7 @@ async function runSelected(program: string): Promise<number> {
   const keeps = flags.merge || flags.left || sets !== undefined;
   let tests = mergeOutcomes(keeps ? knownOutcomes() : [], (await runTests(program)).map(notRun));
   const wanted = tests.filter(isWanted);
-  // tests without a result come first
+  // tests that have not run yet come first
   const names = wanted.sort((a, b) => Number(hasRun(a.outcome)) - Number(hasRun(b.outcome))).map(({ name }) => name);
   if (flags.list) {
     for (const name of names) print(name);

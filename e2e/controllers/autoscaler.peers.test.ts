@@ -105,8 +105,7 @@ async function outcomes(cluster: Cluster): Promise<Record<string, Outcome>> {
       {
         replicas: scales.get(name),
         metrics: status?.currentMetrics,
-        // do not compare the message of FailedGetObjectMetric, because kube-controller-manager swaps words in it
-        // before 1.37
+        // skip the message of FailedGetObjectMetric: kube-controller-manager before 1.37 has its words in another order
         conditions: status?.conditions?.map(({ type, status: state, reason, message }) => [
           type,
           state,

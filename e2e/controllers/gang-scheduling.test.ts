@@ -29,6 +29,6 @@ void t.test('the example of docs/guides/gang-scheduling.md', { skip: skipUnlessI
   const steps = sessionOf(page);
   t.ok(steps.length > 8, 'the page shows commands');
   await playSession(t, steps.slice(0, 1), run);
-  if (!t.passing()) return; // without a cluster, kubectl would look for another one
+  if (!t.passing()) return; // if `kuorum up` failed, kubectl might reach some other cluster
   await playSession(t, steps.slice(1), run);
 });

@@ -14,7 +14,7 @@ const skip = ociMissing() ?? skipUnlessInstalled('crictl', 'critest', 'effective
 
 /** These tests cannot pass with locally built images. */
 const expectedFailures = [
-  // pulls by the digest of the original image, and our local build has another digest
+  // this test pulls by the digest of the upstream image, but our local build has a different digest
   'public image with digest should be pulled and removed [Conformance]',
   // the shell of Debian's busybox runs its built-in `ls` instead of the masked executable
   'runtime should support MaskedPaths',

@@ -33,7 +33,7 @@ async function shellLayer(): Promise<(string | ArchiveEntry)[]> {
     ...folders,
     { path: 'tmp/', mode: 0o1777 },
     { path: `bin/${basename(busybox)}`, content: await readFile(busybox), mode: 0o755 },
-    // hard links, as in the official busybox image, because symbolic links would bypass a masked path
+    // use hard links, as the official busybox image does, because the test of masked paths does not work with symlinks
     ...applets.map((applet) => ({ path: `bin/${applet}`, type: '1', linkPath: 'bin/busybox' })),
     // Debian's busybox lacks pgrep
     text('sbin/pgrep', '#!/bin/sh\nexec pidof "$@"\n', 0o755),

@@ -18,7 +18,7 @@ const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
  */
 export async function serveRuntime(t: Test): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-critest-'));
-  await chmod(folder, 0o711); // pods' users must be able to traverse it, as with /var/lib
+  await chmod(folder, 0o711); // like /var/lib, the folder must be traversable for pods' users
   const registry = await registryOf(await critestImages());
   const certificates = join(folder, '.config', 'containerd', 'certs.d', '_default');
   await mkdir(certificates, { recursive: true });

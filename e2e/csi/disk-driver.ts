@@ -105,7 +105,7 @@ const sockets = [endpoint, `/var/lib/kubelet/plugins_registry/${name}-reg.sock`]
 for (const socket of sockets) await rm(socket, { force: true });
 const server = await serveGrpc({ urls: sockets.map((socket) => `unix://${socket}`), methods });
 async function stop(): Promise<void> {
-  // a loop device that is in use is detached when its last user closes it
+  // detach all loop devices; for one that is still in use, the kernel waits until it is closed
   for (const file of await readdir(folder)) {
     const device = file.endsWith('.disk') ? await deviceOf(file.slice(0, -'.disk'.length)) : '';
     if (device !== '') await run('losetup', '-d', device);

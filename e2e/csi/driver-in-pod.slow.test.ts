@@ -118,7 +118,7 @@ else {
         Number(await run("busybox df -k /data | busybox awk 'END {print $2}'"));
       const before = await sizeOf();
 
-      // act as the driver's controller
+      // enlarge the volumes by hand, as the driver's controller would
       const larger = JSON.stringify({ spec: { capacity: { storage: '64Mi' } } });
       for (const name of growing) await cluster.kubectl(['patch', 'pv', name, '-p', larger]);
       for (const name of growing) {

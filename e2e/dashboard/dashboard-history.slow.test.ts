@@ -46,7 +46,7 @@ void t.test("the dashboard's history matches the store's despite kills, pauses a
     for (let v = 0; !stop.signal.aborted; v++) {
       const name = `map-${v % 3}`;
       const write = v % 7 === 6 ? maps.delete(name, namespace) : maps.patch(name, 'apply', mapOf(name, v), namespace);
-      // the store's history tells whether an interrupted write took place
+      // ignore errors: the store's history later shows whether a failed write took effect
       await write.then(() => count++).catch(() => {});
       await pause(50);
     }

@@ -86,6 +86,6 @@ void t.test(
     });
     await page.getByRole('tab', { name: 'Changes' }).click();
     await page.locator('.change', { hasText: 'sails' }).waitFor();
-    t.strictSame(faults, [], 'the page has no faults');
+    t.strictSame(faults, [], 'the browser reports no errors');
   },
 );

@@ -32,5 +32,5 @@ void t.test('the dashboard opens a terminal in a container', { skip, timeout: 30
   await page.getByText('The shell has ended').waitFor();
   await page.evaluate("location.hash = '#/object/pods/default/box?tab=logs'");
   await page.locator('.lines', { hasText: 'started' }).waitFor();
-  t.strictSame(faults, [], 'the page has no faults');
+  t.strictSame(faults, [], 'the browser reports no errors');
 });

@@ -141,5 +141,5 @@ void t.test('the dashboard shows a live cluster', { skip: skipUnlessInstalled('c
     await page.getByRole('button', { name: 'Connect again' }).click();
     await isWhole.waitFor();
   });
-  t.strictSame(faults, [], 'the page has no faults');
+  t.strictSame(faults, [], 'the browser reports no errors');
 });

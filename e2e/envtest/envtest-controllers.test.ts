@@ -1,4 +1,4 @@
-/** Tests the etcd, kube-apiserver and kubectl stand-ins of `kuorum envtest --controllers`, with envtest's flags. */
+/** Runs the etcd, kube-apiserver and kubectl stand-ins from `kuorum envtest --controllers` as envtest would. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -47,7 +47,7 @@ void t.test('envtest with controllers collects garbage and deletes namespaces', 
     'the dependent is gone',
     async () => !(await ifFound(client.resource(secrets).get('owned', 'shop'))),
   );
-  t.strictSame((await client.resource(serviceAccounts).list()).items, [], 'no other controller runs');
+  t.strictSame((await client.resource(serviceAccounts).list()).items, [], 'no ServiceAccount controller runs');
 
   const containers = [{ name: 'main', image: 'web' }];
   await client.resource(pods).create({ metadata: named('bound'), spec: { nodeName: 'absent', containers } });

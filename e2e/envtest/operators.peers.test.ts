@@ -1,4 +1,4 @@
-/** The unmodified envtest suites of public operators, on Kuorum and on kube-apiserver: `npm run peers -- operators`. */
+/** Runs public operators' unmodified envtest suites on Kuorum and on kube-apiserver: `npm run peers -- operators`. */
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -40,7 +40,7 @@ async function runSuite(name: keyof typeof suites, assets: string) {
     env,
     timeoutMs: 900_000,
   });
-  // a Ginkgo suite counts as one Go test, and prints its own count
+  // Go counts a whole Ginkgo suite as one test, so prefer the number of passed specs that Ginkgo prints
   const passed = Number(/(\d+) Passed/.exec(stdout)?.[1] ?? stdout.match(/^--- PASS/gm)?.length ?? 0);
   const failed: string[] = stdout.match(/(?<=^--- FAIL: )\S+|(?<=^ {2}\[FAIL\] ).*/gm) ?? [];
   return { passed, failed, hasEnded: code === 0 || code === 1, output: `${stdout}\n${stderr}` };

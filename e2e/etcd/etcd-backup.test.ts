@@ -55,7 +55,7 @@ for (const release of etcdReleases) {
     type Status = BackupStatus;
     const theirStatus = JSON.parse(await run(release.offline, 'snapshot', 'status', ours, '-w', 'json')) as Status;
     const ourStatus = JSON.parse(await succeed(kuorum(['snapshot', 'status', ours, '-w', 'json']))) as Status;
-    // leave out totalKey, because etcd 3.4 counts the keys of all buckets in it
+    // do not compare totalKey, because in etcd 3.4 it includes the keys of all buckets
     const { hash, revision, totalSize } = theirStatus;
     t.match(ourStatus, { hash, revision, totalSize });
     if (release.offline.includes('etcdutl')) t.match(ourStatus, theirStatus);
@@ -144,7 +144,7 @@ for (const release of etcdReleases) {
   });
 
   void t.test(
-    `a compacted store of ${release.name} is restored at its revision, even if it is empty`,
+    `restoring a backup of a compacted ${release.name} keeps the revision, even if no keys are left`,
     { skip: release.skip },
     async (t) => {
       const directory = mkdtempSync(join(tmpdir(), 'kuorum-e2e-backup-'));

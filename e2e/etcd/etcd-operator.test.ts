@@ -52,7 +52,7 @@ void t.test('the cluster-wide commands of etcdctl work with http:// URLs', { ski
   for (const program of programs) {
     if (program === findPeer('etcdctl') && grpcServerFrom(process.env) === 'grpc-js') {
       t.pass(
-        `skipped: ${program} makes the URL its :authority, which Node.js' HTTP/2 refuses (docs/reference/divergence.md)`,
+        `skipped: ${program} sends the whole URL as :authority, which Node.js refuses (docs/reference/divergence.md)`,
       );
       continue;
     }
@@ -168,7 +168,7 @@ void t.test('a running cluster reloads certificates, including those of a new CA
   );
 });
 
-void t.test("every flag of a real etcd's --help is known: it works, is accepted, or is refused by name", async (t) => {
+void t.test("no flag in a real etcd's --help is reported as an unknown option", async (t) => {
   for (const name of ['etcd', 'etcd-3.6', 'etcd-3.7']) {
     await t.test(name, { skip: skipUnlessInstalled(name) }, async (t) => {
       const { stdout, stderr } = await execute(findPeer(name)!, ['--help']);

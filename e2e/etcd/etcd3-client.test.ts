@@ -1,4 +1,4 @@
-/** Tests all features of a third-party client, etcd3 from npm, on three members, one of which is killed. */
+/** Runs all features of the npm client etcd3 against a store of three members. One test kills a member. */
 import { Etcd3 } from 'etcd3';
 import type { IKeyValue, Watcher } from 'etcd3';
 import t from 'tap';
@@ -122,7 +122,7 @@ void t.test('etcd3 works with a store of three members', async (t) => {
     await eventually('all events arrive', () => allEvents.length === 3 && oneTold.length === 1, timeoutMs);
     t.strictSame(allEvents, ['put w/a=1', 'put w/b=2', 'delete w/a']);
     t.strictSame(oneTold, ['delete w/a']);
-    // avoid `create`: past events may arrive with the first response, before a listener could be attached
+    // use `watcher()`: with `create()`, past events could arrive before a listener is attached
     const again = etcd.watch().prefix('w/').startRevision(header.revision).watcher();
     const replayedEvents = eventsOf(again);
     await eventually('past events are replayed', () => replayedEvents.length === 3, timeoutMs);
@@ -146,7 +146,7 @@ void t.test('etcd3 works with a store of three members', async (t) => {
     const seen: (string | undefined)[] = [];
     observer.on('change', (leader) => seen.push(leader));
     const first = election.campaign('first');
-    await within(first.wait(), 'the first is told that it leads');
+    await within(first.wait(), 'the first candidate is elected');
     const second = election.campaign('second');
     t.equal(await election.leader(), 'first');
     await first.proclaim('first, still');
@@ -154,8 +154,8 @@ void t.test('etcd3 works with a store of three members', async (t) => {
     // start waiting now, because etcd3 emits `elected` only once, possibly before `resign` resolves
     const elected = second.wait();
     await first.resign();
-    await within(elected, 'the second is told that it leads');
-    await eventually('the second leads', () => seen.includes('second'), timeoutMs);
+    await within(elected, 'the second candidate is elected');
+    await eventually('the observer sees the new leader', () => seen.includes('second'), timeoutMs);
     await second.resign();
     await observer.cancel();
   });

@@ -64,7 +64,7 @@ async function commands(t: Test, program: string): Promise<void> {
       .trim();
   };
   const runInBackground = (text: string, input?: string): Running => new Running(program, text.split(' '), env, input);
-  // a member that has just started and knows no leader yet refuses watches that require a leader
+  // wait for a leader: until a member knows one, it refuses watches that require a leader
   const isHealthy = async (): Promise<boolean> => (await execute(program, ['endpoint', 'health'], { env })).code === 0;
   await eventually('all members know a leader', isHealthy, timeoutMs);
 
@@ -147,7 +147,7 @@ async function commands(t: Test, program: string): Promise<void> {
       const exact = (await etcdctl('endpoint status -w json')).replaceAll(/":(\d{15,})/g, '":"$1"');
       return JSON.parse(exact) as Status[];
     };
-    // on a busy machine the leader may change before the command arrives
+    // retry, because on a busy machine the leader may change before move-leader arrives
     const hasMoved = async (): Promise<boolean> => {
       const before = await statuses();
       const leader = before.find(({ Status }) => Status.leader === Status.header.member_id);

@@ -8,7 +8,7 @@ import { etcdctlReleases, findPeer, skipUnlessInstalled } from '../../testing/pe
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const timeoutMs = 60_000;
 
-/** Runs etcdctl until it is stopped. `lines` has the complete lines that it has printed. */
+/** Starts etcdctl in the background. `lines()` returns the complete lines that it has printed so far. */
 function start(program: string, port: number, ...args: string[]) {
   const env = { ...process.env, ...etcdctlTimeouts, ETCDCTL_API: '3', ETCDCTL_ENDPOINTS: `127.0.0.1:${port}` };
   const child = spawn(program, args, { env, stdio: ['ignore', 'pipe', 'inherit'] });

@@ -113,14 +113,14 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     t.match(await etcdctl('lease', 'list'), id);
     t.equal(await etcdctl('lease', 'keep-alive', id, '--once'), `lease ${id} keepalived with TTL(100)`);
     t.equal(await etcdctl('lease', 'revoke', id), `lease ${id} revoked`);
-    t.equal(await etcdctl('get', 'l/a'), '', 'its key is deleted with it');
+    t.equal(await etcdctl('get', 'l/a'), '', 'revoking the lease deletes its key');
     t.match(await run(['lease', 'revoke', id]), { code: 1, stderr: /etcdserver: requested lease not found/ });
 
     const short = await grant('6');
     await etcdctl('put', 'l/b', '1', `--lease=${short}`);
     const keeping = background(['lease', 'keep-alive', short], env);
     // etcdctl renews and prints a line every third of the TTL, so five lines take longer than the TTL
-    await eventually('it is kept alive beyond its TTL', () => keeping.lines().length >= 5);
+    await eventually('the lease outlives its TTL', () => keeping.lines().length >= 5);
     t.equal(await etcdctl('get', 'l/b', '--print-value-only'), '1');
     await keeping.stop();
     await eventually('the lease expires', async () => (await etcdctl('get', 'l/b')) === '');

@@ -18,7 +18,7 @@ function curl(url: string, body: object, ...more: string[]): Promise<Record<stri
 }
 
 /**
- * Runs curl so that it sends the request while it reads the response: with `-T .`, curl does not block on its input.
+ * Runs curl in full duplex: with `-T .`, it reads the response without blocking on its standard input.
  */
 function conversation(url: string) {
   const child = spawn('curl', ['-skSN', '-X', 'POST', '-T', '.', url], { stdio: ['pipe', 'pipe', 'ignore'] });

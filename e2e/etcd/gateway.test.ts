@@ -26,7 +26,7 @@ function ask(port: number, { path, body, method = 'POST', headers = {}, lines }:
         resolve({
           status: response.statusCode ?? 0,
           headers: Object.fromEntries(found) as Record<string, string | undefined>,
-          // further lines may have arrived in the same chunk
+          // drop any extra lines that arrived in the same chunk
           text: lines === undefined ? text : text.split('\n').slice(0, lines).join('\n'),
         });
         request.destroy();
@@ -61,8 +61,8 @@ function comparable(text: string): unknown {
       : value;
   const member = (name: string, value: unknown): unknown =>
     name === 'members' ? (value as object[]).map((found) => ({ ...found, ID: '#' })) : scrub(name, value);
-  // Go's protojson uses either a normal or a non-breaking space in its errors, so that clients do not rely on their
-  // text. When a request times out, the message depends on whether etcd's gateway or its gRPC server notices first.
+  // Go's protojson randomly puts non-breaking spaces in its errors, to keep clients from relying on the exact text.
+  // When a request times out, the message depends on whether etcd's gateway or its gRPC server notices first.
   return text
     .replaceAll('\u00a0', ' ')
     .replaceAll('stream terminated by RST_STREAM with error code: CANCEL', 'context deadline exceeded')
@@ -115,7 +115,7 @@ void t.test(
     const [mine, etcds] = await Promise.all([askAll(ours, cases), askAll(theirs, cases)]);
     for (const [i, one] of cases.entries()) {
       // For errors, compare only the code: etcd 3.4 adds a field, and returns 405 for some requests.
-      // A timeout has the code 4 if its gateway notices first, and 2 if its gRPC server does.
+      // A timeout has the code 4 if etcd's gateway notices it first, and 2 if etcd's gRPC server does.
       const code = (text: string): unknown =>
         text.includes('context deadline exceeded') ? '4' : /"code":(\d+)/.exec(text)?.[1];
       const show = ({ status, text }: Answer) =>

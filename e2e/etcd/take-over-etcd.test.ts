@@ -16,7 +16,7 @@ import { etcdReleases } from '../testing/peers/real-etcd.ts';
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
 for (const release of etcdReleases) {
-  void t.test(`${release.name} is killed: all acknowledged writes are imported`, { skip: release.skip }, async (t) => {
+  void t.test(`all acknowledged writes of a killed ${release.name} are imported`, { skip: release.skip }, async (t) => {
     const directory = mkdtempSync(join(tmpdir(), 'kuorum e2e ')); // spaces test the command's quoting
     t.teardown(() => rmSync(directory, { recursive: true, force: true }));
     const dataDir = join(directory, 'm1');

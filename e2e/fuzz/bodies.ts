@@ -68,7 +68,7 @@ function toProtobuf(object: Json): Buffer | undefined {
   }
 }
 
-/** Returns a body with the object, mostly well-formed, in any format. */
+/** Encodes the object in a random format. Now and then it returns a corrupt or malicious body. */
 export function bodyOf(random: Random, object: Json): Body {
   const json: Body = { contentType: 'application/json', bytes: Buffer.from(toJson(object)) };
   let body = json;
@@ -96,7 +96,7 @@ const pointer = (random: Random, object: unknown): string => {
 
 const operations = ['add', 'remove', 'replace', 'move', 'copy', 'test', 'bogus'] as const;
 
-/** Returns a patch of any type, which turns `object` into something similar to `changed`. */
+/** Returns a patch of a random type that turns `object` into something similar to `changed`. */
 export function patchOf(random: Random, object: Json, changed: Json): Body {
   const type = pick(random, ['json-patch+json', 'merge-patch+json', 'strategic-merge-patch+json', 'apply-patch+yaml']);
   let value: unknown = changed;

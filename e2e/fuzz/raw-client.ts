@@ -53,7 +53,7 @@ export class RawClient {
       );
       sent.once('timeout', () => sent.destroy(new Error(`no answer in ${timeoutMs} ms`)));
       sent.on('error', (error) => {
-        // send it again if the server closed the reused connection after the previous answer
+        // retry the request if the server closed the keep-alive connection after the previous response
         if (sent.reusedSocket && (error as NodeJS.ErrnoException).code === 'ECONNRESET') resolve(this.send(raw));
         else reject(error);
       });

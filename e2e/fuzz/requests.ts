@@ -12,7 +12,7 @@ export interface FuzzRequest {
   readonly target: Target;
 }
 
-/** Reads the stored object, on which realistic updates are based. */
+/** Reads a stored object. The fuzzer mutates it to make realistic updates. */
 export type Read = (path: string) => Promise<object | undefined>;
 type Json = Record<string, unknown>;
 
@@ -93,8 +93,8 @@ function named(target: Target, base: object, name: string): Json {
 const namedByContent = new Set(['apiservices', 'customresourcedefinitions', 'ipaddresses', 'csidrivers']);
 
 /**
- * Makes the requests of a run. The same seed and index give the same request, except for data that it takes from
- * existing objects.
+ * Makes the requests of a run. The same seed and index give the same request, except for data copied from stored
+ * objects.
  */
 export class RequestSource {
   readonly #seed: number;

@@ -43,7 +43,7 @@ const jsonOf = ({ body }: RawAnswer): Record<string, unknown> => JSON.parse(body
 
 const namespace = 'fuzz';
 
-/** Returns objects that a real kube-apiserver has accepted, by the path of their collection. */
+/** Returns objects that a real kube-apiserver has accepted, keyed by the path of their collection. */
 function validObjects(): Map<string, object[]> {
   const found = new Map<string, object[]>();
   for (const { name, cases } of allGroups) {
@@ -173,7 +173,7 @@ export class FuzzSession {
         headers: { 'content-type': 'application/json' },
         body,
       });
-      if (back.status !== 200) return `${path} refuses its own object, written back unchanged: ${back.body.toString()}`;
+      if (back.status !== 200) return `${path} refuses a PUT of the unchanged stored object: ${back.body.toString()}`;
     }
     return undefined;
   }

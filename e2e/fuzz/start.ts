@@ -13,7 +13,7 @@ const { values } = scriptFlags(import.meta.url, {
   options: {
     seed: { type: 'string', default: '1' },
     minutes: { type: 'string', default: '1' },
-    /** the number of requests or connections per seed; each round starts a new server */
+    /** the number of requests or connections in a round; each round starts a new server */
     round: { type: 'string', default: '5000' },
     only: { type: 'string' },
     /** runs only the first seed, and stops after the request or connection with this index */

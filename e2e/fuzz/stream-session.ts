@@ -171,7 +171,7 @@ export class StreamSession {
     }
   }
 
-  /** Returns problems that remain after the connections have closed, such as leaks. */
+  /** Checks for leaked connections, leaked memory and an unready server after the clients have closed. */
   async problems(): Promise<string[]> {
     const found: string[] = [];
     const untilMs = systemClock.monotonicMs() + closedWithinMs;

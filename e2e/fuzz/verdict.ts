@@ -19,7 +19,7 @@ const reasonOfCode: Readonly<Record<number, readonly string[]>> = {
   429: ['TooManyRequests'],
 };
 
-/** Returns the problem with an answer, or undefined. */
+/** Describes what is wrong with the server's response; undefined if it is acceptable. */
 export function problemOf({ method }: FuzzRequest, { status, headers, body }: RawAnswer): string | undefined {
   if (status < 400) return undefined;
   if (method === 'HEAD') return undefined;

@@ -32,7 +32,7 @@ import { trustGroup } from './cases/trust-cases.ts';
 import { workloadGroup } from './cases/workload-cases.ts';
 import type { KindGroup, ServerSettings } from './kind-case.ts';
 
-/** To add a kind, write a file of cases and add a line here. */
+/** All groups of test cases. To test another kind, write a file of cases and add its group here. */
 export const allGroups: readonly KindGroup[] = [
   admissionGroup,
   applyGroup,

@@ -13,7 +13,7 @@ t.setTimeout(1_200_000);
 
 const groups = allGroups.filter(({ server }) => server === undefined);
 const settings = { minor: 36 } as const;
-/** This case is skipped: our error message lists the values that 1.37 supports, so it differs from the real one. */
+/** The title of a case to skip: our error message lists the values that 1.37 supports, so the answers differ. */
 const unlike = 'unknown change policy';
 
 async function playAll(send: Send): Promise<Map<string, KindAnswer[]>> {

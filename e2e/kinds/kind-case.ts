@@ -27,14 +27,14 @@ export interface ServerSettings {
   readonly minor?: ServedMinor;
 }
 
-/** Cases that run in order, in their own namespace with a service account `default`. */
+/** Cases that run in order, in a namespace of their own that has the service account `default`. */
 export interface KindGroup {
   readonly name: string;
   /** groups that refer to the same settings object share a server */
   readonly server?: ServerSettings;
   /** true if the group tests managedFields. Otherwise they are not compared */
   readonly managedFields?: boolean;
-  /** true if a write that gets "404 page not found" is retried, because a new CRD may not be served yet */
+  /** true to retry writes that get "404 page not found", because a new CRD may not be served yet */
   readonly waitsForDefinitions?: boolean;
   readonly cases: readonly KindCase[];
 }
@@ -48,12 +48,12 @@ export interface KindAnswer {
 }
 
 type Json = Record<string, unknown>;
-/** New values by their paths. */
+/** Maps field paths to their new values. */
 export type Changes = Readonly<Record<string, unknown>>;
 
 /**
  * Returns a copy of `base` with new values at some paths, such as `{ 'spec.containers.0.name': '' }`. `undefined`
- * removes the field. `\.` is a dot in a name. Missing parents are created.
+ * removes the field. Write `\.` for a dot within a field name. Missing parents are created.
  */
 export function changed<T extends object>(base: T, changes: Changes): T {
   const copy = structuredClone(base);
@@ -80,7 +80,7 @@ const slug = (title: string): string =>
 
 const nameOf = (body: object): string | undefined => (body as { metadata?: { name?: string } }).metadata?.name;
 
-/** Cases of one resource: `/apis/batch/v1/namespaces/{ns}/jobs`. */
+/** Builds cases for one resource, given by a path such as `/apis/batch/v1/namespaces/{ns}/jobs`. */
 export class ResourceCases {
   readonly #path: string;
 

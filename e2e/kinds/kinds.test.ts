@@ -10,7 +10,7 @@ import { play, type Send } from './play.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
-void t.test('titles are unique in their group', async (t) => {
+void t.test('case titles are unique within each group of cases', async (t) => {
   for (const { name, cases } of allGroups) t.equal(new Set(cases.map(({ title }) => title)).size, cases.length, name);
 });
 

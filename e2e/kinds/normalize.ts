@@ -39,8 +39,8 @@ function valueEnd(text: string, from: number): number {
 }
 
 /**
- * Matches the diff between two versions of an object in an error message. kube-apiserver prints this diff line by line,
- * but Kuorum only names the change.
+ * Matches, in an error message, the diff between the old and the updated object. kube-apiserver prints this diff line
+ * by line, but Kuorum only names the change.
  */
 const difference = /(immutable after creation[^\n"]*|pod updates may not change[^\n"]*)(\n|\\n)[^]*$/;
 

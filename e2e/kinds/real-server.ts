@@ -13,7 +13,7 @@ import type { ServerSettings } from './kind-case.ts';
 import { warningsOf } from './play.ts';
 import type { Send } from './play.ts';
 
-/** Resources that admission reads from caches, which lag a little behind. */
+/** Paths of resources that admission reads from caches. The caches lag, so we pause after a write to these paths. */
 const forAdmission = /\/(limitranges|resourcequotas|\w+classes)\b|\/namespaces\/[^/]+$/;
 const admissionLagMs = 400;
 
@@ -38,7 +38,7 @@ export async function withRealServer<T>(
       folder,
       etcdServers: store.urls,
       etcdCertificates: certificates,
-      // allow privileged containers here, so that only the PodSecurity plugin refuses them
+      // allow privileged containers here, so that nothing but the PodSecurity plugin can refuse them
       flags: [
         `--emulated-version=1.${minor}`,
         '--allow-privileged=true',

@@ -13,8 +13,8 @@ const sources = [
   { module: 'k8s.io/kube-aggregator', folder: 'pkg/apis' },
 ];
 /**
- * The beta and alpha packages with types that the group's stable version lacks or defines differently. Each pattern
- * selects the types that Kuorum serves.
+ * Beta and alpha packages that define types which are missing or different in their API group's stable version. Each
+ * pattern selects the types that Kuorum serves.
  */
 const unstablePackages: Readonly<Record<string, RegExp>> = {
   'apiserverinternal/v1alpha1': /./,

@@ -41,8 +41,8 @@ async function columnsOf(send: Send, path: string, verbs: readonly string[]): Pr
 }
 
 /**
- * Returns the served resources. It leaves out a resource's alpha or beta version if discovery lists another version
- * first, because both would have the same entry.
+ * Returns the served resources. Leaves out a resource's alpha or beta version if discovery lists another version first,
+ * because one entry covers both versions.
  */
 export async function readResources(send: Send): Promise<ResourceFacts[]> {
   const facts: ResourceFacts[] = [];

@@ -34,7 +34,7 @@ function fullType(type: string, home: string, { imports }: GoFile): string {
   return name === undefined ? `${home}.${prefix}` : `${modelPackage(imports.get(prefix) ?? prefix)}.${name}`;
 }
 
-/** Markers with a value that become facts under the same name. */
+/** Go comment markers (`+listType=map`) whose value is copied into the fact of the same name. */
 const valueMarkers = ['listType', 'mapType', 'structType', 'default', 'featureGate'];
 
 function markerFacts(markers: readonly string[]): Partial<FieldFact> {

@@ -3,7 +3,7 @@ import t from 'tap';
 import { skipUnlessInstalled } from '../../testing/peers.ts';
 import { copyOf, runsWithCluster } from './run-suite.ts';
 
-t.setTimeout(1_800_000); // the first run fetches the clients; busy machines are slow
+t.setTimeout(1_800_000); // the first run downloads the client libraries; busy machines are slow
 
 void t.test('Java clients pass their tests under JUnit', { skip: skipUnlessInstalled('mvn', 'java') }, async (t) => {
   const output = await runsWithCluster(t, copyOf(t, 'java'), ['mvn', '-B', 'test']);

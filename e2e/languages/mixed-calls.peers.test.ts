@@ -1,6 +1,6 @@
 /**
  * The official clients of four languages make 10,000 calls each, without one error.
- * The cluster runs on the Node.js of this test.
+ * The cluster runs on the same Node.js version as this test.
  */
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ const usualSizes = [1, 500, 5_000, 17_000, 20_000, 33_000, 70_000];
 const sizes = [...Array.from({ length: 14 }, () => usualSizes).flat(), 300_000, 1_000_000];
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-/** `prepare` installs the client in a folder, and returns the command. */
+/** `prepare` installs the client in a folder, and returns the command that makes the calls. */
 const clients: Record<string, { needs: string[]; prepare(t: Test, folder: string): Promise<string[]> }> = {
   'Node.js': {
     needs: [],

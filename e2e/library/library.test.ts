@@ -60,7 +60,7 @@ function clientOf(test: Test, { kubeconfig }: library.RunningCluster): KubeClien
 void t.test('startCluster starts a cluster with manifests from a folder, and leaves nothing behind', async (t) => {
   const folder = join(t.testdir(), 'manifests');
   mkdirSync(folder);
-  // the file names sort the Book before the Namespace and the CRD that it needs
+  // in the order of the file names, the Book comes before the Namespace and the CRD that it depends on
   writeFileSync(join(folder, 'a.json'), JSON.stringify(book));
   writeFileSync(join(folder, 'b.yaml'), `apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\n`);
   writeFileSync(join(folder, 'c.yml'), JSON.stringify(definition));

@@ -44,7 +44,7 @@ const workload = (name: string, replicas: number): object[] => {
   ];
 };
 
-/** Changes something that a test might change, and does not wait for the effects. */
+/** Makes a random change, as a user's test might, and does not wait for its effects. */
 async function change(cluster: library.RunningCluster, client: KubeClient, random: Random): Promise<void> {
   const name = apps[random.below(apps.length)] ?? '';
   const inDefault = '/api/v1/namespaces/default';
@@ -60,7 +60,7 @@ async function change(cluster: library.RunningCluster, client: KubeClient, rando
     () => client.request('DELETE', `${inDefault}/configmaps/${name}`),
     () => sleep(random.below(400)),
   ];
-  // deleted objects may be gone already
+  // ignore errors, because the object to delete may be gone already
   await actions[random.below(actions.length)]?.().catch(() => {});
 }
 
@@ -80,7 +80,7 @@ const withoutTimes = (key: string, value: unknown): unknown =>
         .toSorted((a, b) => a.localeCompare(b))
     : value;
 
-/** Returns all objects as strings, without the fields that a new write changes. */
+/** Returns all objects as strings, without the fields that change when an object is written again. */
 async function contentOf(client: KubeClient): Promise<string[]> {
   const { groups } = await client.request<{ groups: { preferredVersion: { groupVersion: string } }[] }>('GET', '/apis');
   const versions = ['/api/v1', ...groups.map(({ preferredVersion }) => `/apis/${preferredVersion.groupVersion}`)];

@@ -88,7 +88,7 @@ void t.test('restore rolls the cluster back to a snapshot, and open watches see 
       if (type === 'ADDED' || type === 'DELETED') seen.push(`${type} ${object.metadata?.name}`);
   })();
 
-  // simulate the leftovers of a failed test: no pods, a Book that is stuck on its finalizer, and a namespace
+  // simulate the leftovers of a failed test: no pods, a Book that is stuck on its finalizer, and an extra namespace
   await cluster.apply(web(0), { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'left' } });
   await client.request('DELETE', books);
   await eventually('no pods are left', async () => (await podsNow()).length === 0);

@@ -69,7 +69,7 @@ void t.test('tests read, change and wait for objects', async (t) => {
     t.match(error, /\nobject:\n {2}apiVersion: apps\/v1\n/);
     const file = join(t.testdir(), 'failed.tgz');
     await cluster.record(file);
-    t.equal(readFileSync(file).readUInt16BE(), 0x1f8b, 'it is compressed');
+    t.equal(readFileSync(file).readUInt16BE(), 0x1f8b, 'the recording is gzipped');
     await t.rejects(cluster.record('/none/failed.tgz'), { message: /\/none/ });
     t.match(error, /\nevents:\n(.*\n)* {2}\d+[sm] ago {2}Warning {2}FailedScheduling {2}Pod stuck-\w+-\w+: /);
   });

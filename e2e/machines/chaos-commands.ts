@@ -22,7 +22,7 @@ function check(holds: boolean, rule: number, text: string): void {
 const membersOn = (machine: TestMachine): Promise<string> =>
   machine.ok("kuorum member list | awk '{print $1, $2, $3}'");
 
-/** Runs a dry run or a command that must be refused, and checks that the member list stays the same. */
+/** Runs a command that is either a dry run or expected to be refused, and checks that the member list is unchanged. */
 async function changesNothing({ machine, voters }: CommandContext, line: string, isRefused: boolean): Promise<void> {
   const witness = voters.find((each) => each !== machine)!;
   const before = await membersOn(witness);

@@ -1,5 +1,5 @@
 /**
- * Applies a series of faults and commands to three machines with voters, while the clients of `kuorum chaos` run on a
+ * Injects faults and runs commands on three machines with voting replicas, while the clients of `kuorum chaos` run on a
  * fourth. Then it checks the clients' histories. Linux namespaces on this host simulate the machines. Needs root.
  *
  *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient] [--only commands|faults]
@@ -69,8 +69,8 @@ const faults: Record<string, (machine: TestMachine, restarts: () => void) => Pro
 };
 
 /**
- * Runs a random command. The command may restart any replica at any moment. So while it runs, `restarts` keeps telling
- * the load clients that all replicas are restarting.
+ * Runs a random command, which may restart any replica at any moment. So until it ends, we repeatedly call `restarts`,
+ * to tell the load clients that all replicas are restarting.
  */
 async function typeCommand(at: number, restarts: (at: number) => void): Promise<void> {
   const [name, command] = Object.entries(commands)[random.below(Object.keys(commands).length)]!;

@@ -117,7 +117,7 @@ void t.test('a node on containerd runs real containers', { skip: containerdMissi
     const pod = await client.resource<Pod>(pods).get('fails', 'default');
     return pod.status?.phase === 'Failed' ? pod : undefined;
   });
-  t.equal(ended.status?.containerStatuses?.[0]?.state?.terminated?.exitCode, 7, 'a real exit code');
+  t.equal(ended.status?.containerStatuses?.[0]?.state?.terminated?.exitCode, 7, 'the status has the exit code');
 
   await client.resource<Deployment>(deployments).delete('web', 'default', { propagationPolicy: 'Background' });
   await client.resource<Pod>(pods).delete('fails', 'default', { gracePeriodSeconds: 0 });

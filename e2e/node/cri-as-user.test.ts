@@ -19,7 +19,7 @@ const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 const nobody = 65_534;
 
 void t.test(
-  'an ordinary user runs containers with kuorum cri, and they keep running while it is stopped',
+  'kuorum cri runs containers for an ordinary user, and the containers survive its restart',
   { skip, timeout: 300_000 },
   async (t) => {
     const home = await mkdtemp(join(tmpdir(), 'kuorum-user-'));

@@ -18,7 +18,7 @@ const skip = ociMissing() ?? false;
 const program = fileURLToPath(new URL('../../bin/kuorum.cjs', import.meta.url));
 
 void t.test(
-  'kuorum cri runs loaded images, and takes its containers over after it was killed',
+  'kuorum cri runs loaded images, and adopts its running containers when restarted after SIGKILL',
   { skip, timeout: 200_000 },
   async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'kuorum-cri-'));
@@ -35,7 +35,7 @@ void t.test(
       return ended;
     };
     const isUp = (): Promise<unknown> =>
-      eventually('it serves', () =>
+      eventually('the runtime serves', () =>
         client.call('Version', {}).then(
           () => true,
           () => false,
@@ -58,7 +58,7 @@ void t.test(
       stdin: true,
     });
     const { podSandboxId, containerId } = await startContainer(client, podNamed('app', logs), config);
-    await eventually('it has printed', async () =>
+    await eventually('the container has printed its user', async () =>
       (await readFile(join(logs, 'c', '0.log'), 'utf8').catch(() => '')).endsWith('user 7\n'),
     );
     await stop('SIGKILL');
@@ -69,7 +69,7 @@ void t.test(
     t.match(await statusOf(), { state: containerState.running });
     const folderOf = join(root, 'containers', containerId);
     await writeFile(join(folderOf, 'in'), 'typed\n');
-    await eventually('it has ended', async () => (await statusOf()).state === containerState.exited);
+    await eventually('the container exits', async () => (await statusOf()).state === containerState.exited);
     t.match(await statusOf(), { exitCode: 4, image: { image: /app:1$/ } });
     t.match(await readFile(join(logs, 'c', '0.log'), 'utf8'), /stdout F user 7\n.*stdout F typed\n$/);
     await client.call('RemovePodSandbox', { podSandboxId });

@@ -20,7 +20,7 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const ipv6Missing = existsSync('/proc/sys/net/ipv6') ? false : 'the kernel has no IPv6';
 const options = { skip: ociMissing() ?? (ipv6Missing || skipUnlessInstalled('kubectl')), timeout: 300_000 };
 
-/** Answers with the client's address. */
+/** A script for a pod: an HTTP server that responds with the client's address. */
 const server = `require('node:http')
   .createServer(({ socket }, response) => response.end(socket.remoteAddress)).listen(8080, '::');`;
 
@@ -28,8 +28,8 @@ const server = `require('node:http')
 const outside = ['203.0.113.2', '2001:db8:99::2'];
 
 /**
- * Sends a datagram to each host in its arguments and prints the answers.
- * It retries, because outbound traffic works only some seconds after the nodes start.
+ * A script that sends a datagram to each host in its arguments and prints the answers. It retries, because outbound
+ * traffic does not work for the first seconds after the nodes start.
  */
 const datagrams = `
 const ask = (host) => new Promise((resolve) => {
@@ -56,7 +56,7 @@ async function answerOutside(t: Test): Promise<void> {
   }
 }
 
-/** Prints the pod's addresses, and then the HTTP status of each URL in its arguments. */
+/** A script that prints its pod's addresses, and then the HTTP status of each URL in its arguments. */
 const client = `
 const { get } = require(process.env.SCHEME === 'https' ? 'node:https' : 'node:http');
 const ask = (url, family) =>

@@ -84,7 +84,7 @@ else {
     await cluster.kubectl(['patch', ...dns.split(' '), '-p', '{"spec":{"type":"NodePort"}}']);
     const resolver = new Resolver({ timeout: 5000 });
     resolver.setServers([`127.0.0.1:${await kubectl(`get ${dns} -o jsonpath={.spec.ports[0].nodePort}`)}`]);
-    await eventually('a NodePort of UDP answers', async () => {
+    await eventually('a UDP NodePort answers', async () => {
       const addresses = await resolver.resolve4('kubernetes.default.svc.cluster.local').catch(() => []);
       return addresses.join() === '10.96.0.1';
     });
@@ -109,7 +109,7 @@ else {
     t.equal(await fromPod(second, port), 'Hello', 'a backend pod reaches its own load balancer');
     t.equal(await fromPod(nodeAddresses[1] ?? '', nodePort), 'Hello', 'a pod reaches a NodePort');
     t.equal(await fromPod(second, 9), 'ECONNREFUSED');
-    t.equal(await fromPod('127.0.0.1', 8080), 'Hello', 'localhost is still the pod');
+    t.equal(await fromPod('127.0.0.1', 8080), 'Hello', 'inside a pod, localhost still means the pod itself');
     t.equal(await fromPod('127.0.0.1', port), 'ECONNREFUSED');
 
     await cluster.run('kill', 'front');
@@ -120,7 +120,7 @@ else {
     await eventually('the restarted balancer reopens the load balancer’s port', () => answers(port, second));
 
     await kubectl('delete service first');
-    t.notOk(await answers(port, first), 'a port closes before its Service is gone');
+    t.notOk(await answers(port, first), 'the port is already closed when the deletion of its Service completes');
     await cluster.kubectl(['patch', 'service', 'second', '-p', '{"spec":{"type":"ClusterIP"}}']);
     await eventually('the port closes with its load balancer', async () => !(await answers(port, second)));
     await eventually(

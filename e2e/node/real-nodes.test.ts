@@ -39,7 +39,7 @@ function ordinaryUser(): User | undefined {
 }
 
 const image = 'kuorum.test/busybox:1';
-/** A script that creates a file that only its own user can delete, and runs a process with a unique command line. */
+/** A container script. It creates a file that other users cannot delete, and runs a process with unique arguments. */
 const program = (seconds: number): string =>
   `mkdir /v/own; chmod 700 /v/own; touch /v/own/file; trap 'exit 0' TERM; sleep ${seconds} & wait`;
 
@@ -135,7 +135,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
     return now?.state === 'running' && now.pid !== before;
   });
   await kuorum('kill', 'router', ...at);
-  t.match(await boundary(), { state: /^stopped$/, stopReason: /kuorum kill/ }, 'after `kuorum kill` it stays stopped');
+  t.match(await boundary(), { state: /^stopped$/, stopReason: /kuorum kill/ }, 'a killed router stays stopped');
   await kuorum('start', 'boundary', ...at);
   t.hasStrict(await boundary(), { state: 'running' });
   t.equal(one()?.pid, pid, 'containers keep running meanwhile');

@@ -187,7 +187,7 @@ export function withoutIds(output: string): string {
   );
 }
 
-/** True for protobuf answers, whose headers contain ids. */
+/** True for commands that print protobuf. That output cannot be compared, because its headers contain ids. */
 const isBinary = ({ args }: Line): boolean => args.includes('protobuf');
 
 /** Runs the lines, and returns the output and exit code of each. */

@@ -1,5 +1,5 @@
 /**
- * etcdctl must print the same on Kuorum as on the current etcd, whose output is recorded in answers/etcdctl-*.txt
+ * etcdctl must print the same with Kuorum as with etcd 3.7. Its output with etcd is recorded in answers/etcdctl-*.txt
  * (`KUORUM_REWRITE=1` regenerates these files).
  */
 import t from 'tap';
@@ -12,7 +12,7 @@ import { etcdctlLines, typeLines } from './etcdctl-lines.ts';
 
 t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const server = findPeer('etcd-3.7');
-/** the oldest and the newest supported version */
+/** the oldest and the newest supported version of etcdctl */
 const clients = { '3.4': 'etcdctl', '3.7': 'etcdctl-3.7' } as const;
 
 async function runLinesOn(program: string, etcdctl: string, version: string): Promise<Transcripts> {

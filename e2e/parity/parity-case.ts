@@ -1,7 +1,7 @@
 import type { Session } from './session.ts';
 
 export interface CaseOptions {
-  /** the start of the line in docs/reference/divergence.md that describes Kuorum's difference */
+  /** if Kuorum answers differently: the first words of the line in docs/reference/divergence.md that documents it */
   readonly differs?: string;
   /** the oldest minor version of etcd that answers like the latest etcd. The case is skipped for older versions */
   readonly since?: '3.6' | '3.7';

@@ -1,6 +1,6 @@
 /**
  * Runs the parity cases against Kuorum.
- * The answers of a real etcd are in answers/; real-etcd.peers.test.ts checks them.
+ * The expected answers in answers/ come from a real etcd; real-etcd.peers.test.ts verifies them against etcd.
  */
 import { readFileSync } from 'node:fs';
 import t from 'tap';

@@ -10,7 +10,7 @@ export async function playCases(
   flags: readonly string[],
   played: readonly ParityCase[],
 ): Promise<Transcripts> {
-  // cheap password hashes, because there are many logins
+  // use a low bcrypt cost, because the cases log in many times
   const { urls, stop } = await startEtcd({ program, flags: [...flags, '--bcrypt-cost=4'] });
   try {
     return await runCases(urls[0] ?? '', played);

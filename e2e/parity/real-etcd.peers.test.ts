@@ -11,7 +11,7 @@ const cases = Object.values(allCases).flat();
 const answers = new Map(Object.keys(allCases).flatMap((name) => [...readAnswers(name)]));
 
 /**
- * True if a case applies to this minor version of etcd. Versions before the case's `since` answer differently.
+ * True if a case applies to this minor version of etcd. It does not apply to versions before its `since`.
  */
 const isOn = ({ since }: ParityCase, line: string): boolean => since === undefined || since <= line;
 

@@ -9,8 +9,8 @@ import type { Session } from './session.ts';
 type Fields = Readonly<Record<string, string>>;
 
 /**
- * A server with authentication enabled for one case. Its users are `root`, `u` and `n`. User `u` may read the keys that
- * start with r or k, and write those that start with w or k. User `n` has no permissions.
+ * A server that has authentication enabled during one test case. Its users are `root`, `u` and `n`. User `u` may read
+ * the keys that start with r or k, and write those that start with w or k. User `n` has no permissions.
  */
 export class Secured {
   readonly session: Session;

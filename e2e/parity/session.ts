@@ -68,7 +68,7 @@ export class Session {
     this.#naming = new Naming(base, identity);
   }
 
-  /** Returns the revision that is `offset` after the store's revision at the start of the case. */
+  /** Returns the store's revision at the start of the case, plus `offset`. */
   at(offset: number): number {
     return this.base + offset;
   }

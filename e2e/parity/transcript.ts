@@ -39,7 +39,7 @@ const serverSpecificFields = new Set([
 ]);
 const leaseFields = new Set(['lease', 'leaseId']);
 
-/** Names the leases and members of a case in the order in which they appear. */
+/** Formats a test case's messages. Lease and member ids become placeholders, numbered in order of appearance. */
 export class Naming {
   readonly #base: number;
   readonly #identity: Identity;

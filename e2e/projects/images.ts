@@ -1,6 +1,6 @@
 /**
  * Builds stand-in images for the manifests of public projects.
- * They have the names that the manifests use, and contain programs from this machine.
+ * The images have the names that the manifests use, and contain programs from this machine.
  */
 import { chmod, mkdir, symlink } from 'node:fs/promises';
 import { basename, join } from 'node:path';

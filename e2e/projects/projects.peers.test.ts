@@ -33,7 +33,7 @@ interface Answer {
   readonly text: string;
 }
 
-/** Sends a GET request. For a subdomain of .localhost, it connects to 127.0.0.1 without DNS. `ca` is for HTTPS. */
+/** Sends a GET request. Subdomains of .localhost go to 127.0.0.1 without DNS. `ca` is the CA to trust for HTTPS. */
 const fetchText = (url: string, host = new URL(url).host, ca?: string): Promise<Answer> =>
   new Promise((resolve, reject) => {
     const { protocol, hostname, port, pathname, search } = new URL(url);
@@ -108,7 +108,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
     );
   });
 
-  await t.test('the guestbook keeps messages, and reads them from its replicas', async (t) => {
+  await t.test('the guestbook stores messages, and reads them from its Redis replicas', async (t) => {
     await apply(guestbook);
     await untilReady('deployment/redis-master', 'deployment/redis-replica', 'deployment/frontend');
     const url = `${await urlOf('frontend')}/guestbook.php`;

@@ -1,6 +1,6 @@
 /**
  * Takes the screenshot for the dashboard's guide: `npx tsx e2e/recording/dashboard-picture.ts`.
- * It shows a shop with problems, in docs/pictures/dashboard.png.
+ * It writes docs/pictures/dashboard.png, which shows a sample shop application with problems.
  */
 import { chromium } from 'playwright-core';
 import { print } from '../../base/print.ts';

@@ -57,8 +57,8 @@ async function judge(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod
 }
 
 /**
- * Prepares a pod for comparing which node the schedulers choose. Removes its volumes and claims, because a scheduler
- * would update those before binding. Undefined if the pod requests devices as extended resources.
+ * Prepares a pod for the comparison of node choices. Removes its volumes and resource claims, because a scheduler would
+ * write to those objects before binding. Undefined if the pod requests devices as extended resources.
  */
 function choosingPod({ metadata, spec }: Pod): Pod | undefined {
   if (/accelerator|deviceclass/.test(JSON.stringify(spec))) return undefined;
@@ -74,8 +74,8 @@ interface Choice {
 }
 
 /**
- * Lets the real scheduler choose nodes, one pod at a time. Returns the choices that are not among the best nodes of our
- * scheduler.
+ * Lets the real scheduler choose nodes, one pod at a time. Returns the cases in which the chosen node does not have the
+ * top score in our scheduler.
  */
 async function wrongChoices(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod[]): Promise<Choice[]> {
   const wrong: Choice[] = [];

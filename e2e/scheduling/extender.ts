@@ -26,7 +26,7 @@ export interface RecordingExtender {
   stop(): void;
 }
 
-/** Records which nodes pass a scheduler's filters, and which one it chooses. No pod is bound. */
+/** Starts an extender that records the nodes that pass a scheduler's filters, and the chosen node. It binds no pod. */
 export async function startRecordingExtender(): Promise<RecordingExtender> {
   const passed = new Map<string, readonly string[]>();
   const chosen = new Map<string, string>();

@@ -1,6 +1,6 @@
 /**
- * Gives random gangs to the real kube-scheduler and to ours, each with its own API server, and waits until both
- * clusters match.
+ * Gives the same random gangs (pod groups) to the real kube-scheduler and to ours, each with its own API server, and
+ * checks that both reach the same results.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,8 +22,8 @@ t.setTimeout(3_000_000); // only catches hangs; busy machines are slow
 
 const clusters = Number(process.env['KUORUM_CLUSTERS'] ?? 30);
 /**
- * The maximum number of test runs per seed. The test fails only if the schedulers differ in all of them, because a
- * scheduler may retry a pod group before it has seen all changes.
+ * The maximum number of test runs per seed. A seed fails only if the schedulers differ in every run, because the result
+ * depends on timing: a scheduler may retry a pod group before it has seen all changes.
  */
 const attemptsMax = 3;
 const seed = Number(process.env['KUORUM_SEED'] ?? systemRandom.below(1_000_000));
@@ -32,7 +32,7 @@ async function startApi(t: Test, { nodes: hosts, placed, groups, waiting }: Rand
   const api = await ScratchApi.start(t, {
     featureGates: new Map([['GenericWorkload', true]] as const),
     runtimeConfig: new Map([['scheduling.k8s.io/v1beta1', true]]),
-    // the objects set their priorities directly
+    // the pods and groups set `spec.priority` themselves, which the Priority plugin would refuse
     admission: { disable: ['ServiceAccount', 'Priority', 'PodGroupProtection'] },
   });
   for (const each of hosts) await api.create(nodes, each);
@@ -42,9 +42,7 @@ async function startApi(t: Test, { nodes: hosts, placed, groups, waiting }: Rand
   return api;
 }
 
-/**
- * Removes the timing-dependent parts of a message, and a note on claims that kube-scheduler adds even without claims.
- */
+/** Removes a message's timing-dependent parts, and a phrase on ResourceClaims that kube-scheduler adds needlessly. */
 const normalize = (text: string): string =>
   text
     .replace('deallocation and deletion of ResourceClaims completed, ', '')

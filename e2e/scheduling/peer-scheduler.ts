@@ -12,7 +12,7 @@ import { configurationWith } from './configuration.ts';
 import { startRecordingExtender } from './extender.ts';
 import type { ScratchApi } from './scratch-api.ts';
 
-/** The minor version of the kube-scheduler whose decisions our scheduler matches. */
+/** Our scheduler makes the same decisions as the kube-scheduler of this minor version. */
 const minorMin = 37;
 
 /** Returns a reason to skip a test if kube-scheduler is missing or older than `minorMin`; otherwise false. */
@@ -36,8 +36,8 @@ export interface PeerScheduler {
   readonly profiles: readonly Profile[];
   verdictOn(pod: Pod): Promise<Verdict>;
   /**
-   * Returns the node that a pod with the annotation `failBindingAnnotation` would get. Undefined if the pod fits
-   * nowhere. Call this only while no other pod is pending.
+   * Returns the node that kube-scheduler chooses for the pod; undefined if the pod fits nowhere. The pod must have the
+   * annotation `failBindingAnnotation`, and no other pod may be pending.
    */
   choiceFor(pod: Pod): Promise<string | undefined>;
 }

@@ -30,8 +30,8 @@ const placedPod = (name: string, nodeName: string, priority: number, group?: str
 
 /**
  * Makes gangs that compete for scarce resources. Each has its own priority, so that their order is deterministic.
- * Preemption victims are deterministic only with a single node, so with several nodes the placed pods have the highest
- * priority.
+ * Preemption is deterministic only on a single node, so with several nodes the placed pods get the highest priority to
+ * prevent it.
  */
 export function randomGangs(seed: number): RandomGangs {
   const dice = new Dice(seed);

@@ -9,7 +9,7 @@ export const drivers = ['plain.example.com', 'counted.example.com', 'strict.exam
 /** the storage classes with volumeBindingMode WaitForFirstConsumer */
 const waitingClasses = ['static', 'plain', 'zoned', 'counted', 'strict'] as const;
 
-/** Objects that all clusters share. */
+/** The StorageClasses, which are the same in all test clusters. */
 export const storageClasses = [
   { name: 'static', provisioner: 'kubernetes.io/no-provisioner' },
   { name: 'plain', provisioner: 'plain.example.com' },

@@ -44,7 +44,7 @@ function nodeRequirement(dice: Dice): NodeSelectorRequirement {
   return { key, operator, ...(operator.endsWith('In') && { values: [dice.of(...values), dice.of(...values)] }) };
 }
 
-/** `hosts` are names of nodes */
+/** Returns a random node selector term. `hosts` are the node names that it may refer to. */
 export function nodeTerm(dice: Dice, hosts: readonly string[]): NodeSelectorTerm {
   const fields = dice.maybe(0.1, () => [
     { key: 'metadata.name', operator: dice.of('In', 'NotIn'), values: [dice.of(...hosts)] },

@@ -18,7 +18,7 @@ interface Made {
   readonly object: KubeObject;
 }
 
-/** An API server without controllers or kubelets. Its objects are replaced for each test cluster. */
+/** An API server without controllers or kubelets. Test clusters reuse it: each replaces the previous one's objects. */
 export class ScratchApi {
   readonly folder: string;
   readonly kubeconfig: string;

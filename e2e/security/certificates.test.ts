@@ -19,7 +19,7 @@ import { newTokenKey } from '../../testing/certificates.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 
-/** Starts an API server, and controllers that sign with a new CA. `clientOf` creates a client for any user name. */
+/** Starts an API server, and controllers that sign CSRs with a new CA. `clientOf` creates a client for any user. */
 async function start(test: Test) {
   const served = await startTestServer();
   const clientOf = served.kubeClient;

@@ -20,7 +20,7 @@ t.setTimeout(700_000); // only catches hangs; busy machines are slow
 const program = findPeer('kube-apiserver');
 const secretBytes = Buffer.alloc(32, 7).toString('base64');
 const kinds = ['aesgcm', 'aescbc', 'secretbox'] as const;
-/** one resource per cipher: each of the three is tested in both directions */
+/** the resource that each cipher encrypts. For each cipher, both servers write and both read */
 const encrypted = { aesgcm: 'secrets', aescbc: 'configmaps', secretbox: 'serviceaccounts' } as const;
 
 const configuration = {

@@ -25,8 +25,8 @@ async function tryParts(kubelet: Maker, proxy: Maker): Promise<string> {
 }
 
 /**
- * Runs node-session.ts on containerd for all four combinations of our or the upstream kubelet with our or the upstream
- * Service proxy. Prints a line for each combination, and returns how many failed.
+ * Runs node-session.ts on containerd for all four combinations of kubelet and Service proxy, each either ours or
+ * upstream's. Prints a line for each combination, and returns how many failed.
  */
 export async function printNodeMatrix(): Promise<number> {
   const missing = containerdClusterMissing() ?? skipUnlessInstalled('kubelet');

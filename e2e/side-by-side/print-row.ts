@@ -2,7 +2,7 @@ import type { Maker } from '../testing/maker.ts';
 
 const columnCharacters = 24;
 
-/** Prints a row of a table; the last cell may be longer than the others. */
+/** Prints a row of a table; only the last cell may be wider than its column. */
 export function printRow(...cells: readonly string[]): void {
   process.stdout.write(
     `${cells

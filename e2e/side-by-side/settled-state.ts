@@ -80,8 +80,8 @@ const jobState = ({ status, spec }: Job): object => ({
 });
 
 /**
- * Counts pods by state; only StatefulSet pods are listed by name. Pods that no controller replaces are left out:
- * whether a drain has removed them depends on their nodes, which the schedulers choose at random.
+ * Counts pods by state; only StatefulSet pods are listed by name. It omits bare pods and pods of Jobs: whether a drain
+ * has removed such a pod depends on its node, which the scheduler chooses at random.
  */
 function podStates(all: readonly Pod[]): Record<string, number> {
   const counts: Record<string, number> = {};
@@ -143,7 +143,7 @@ export async function settledState(client: KubeClient, namespace: string): Promi
   ]);
 }
 
-/** The lines in which two states differ: `deployment/web.readyReplicas: 3 and 2`. */
+/** Returns one line for each difference between two states: `deployment/web.readyReplicas: 3 and 2`. */
 export function differences(ours: unknown, theirs: unknown, path = ''): string[] {
   const isObject = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null;
   if (!isObject(ours) || !isObject(theirs)) {

@@ -72,7 +72,7 @@ const imageOf = (image: string, annotations: object | null = null): object => ({
   spec: { template: { metadata: { annotations }, spec: { containers: [{ name: 'c', image }] } } },
 });
 
-/** Returns the pods sorted by name. Pod names differ between clusters, so actions select a pod by its index here. */
+/** Returns the pods sorted by name. Pod names differ between clusters, so actions select a pod by its index. */
 async function podsOf(client: KubeClient, labelSelector: string): Promise<Pod[]> {
   const { items } = await client.resource(pods).list({ namespace, labelSelector });
   return items.sort((a, b) => ((a.metadata?.name ?? '') < (b.metadata?.name ?? '') ? -1 : 1));

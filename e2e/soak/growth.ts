@@ -1,9 +1,9 @@
-/** Detects leaks: decides whether a measured figure still grows in the second half of a soak run. */
+/** Detects leaks: decides whether a metric (a `Figure`) still grows in the second half of a soak run. */
 
 export type Unit = 'MB of memory' | 'descriptors' | 'mounts' | 'processes' | 'MB on disk' | 'files' | 'series';
 
 export interface Figure {
-  /** a process or a folder */
+  /** the process or folder that was measured */
   readonly of: string;
   readonly unit: Unit;
   readonly value: number;

@@ -40,7 +40,7 @@ export class Load {
     this.#rest = RestClient.of(cluster.kubeconfig, { connections: 8 });
   }
 
-  /** Creates a namespace with an application, replaces its pods once, then deletes it. */
+  /** Creates a namespace with an application, replaces its pods once, then deletes the namespace. */
   async application(round: number): Promise<void> {
     const name = `app-${round}`;
     const core = `/api/v1/namespaces/${name}`;
@@ -120,7 +120,7 @@ export class Load {
     await eventually(`${path} is gone`, isGone, timeoutMs);
   }
 
-  /** Retries a call that fails, as when a replica is killed. A failed attempt may still have taken effect. */
+  /** Makes a call, with retries because replicas get killed. A failed attempt may still have taken effect. */
   async #call(method: string, path: string, body?: object): Promise<object> {
     const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const repeatedCode = { POST: 409, DELETE: 404 }[method];

@@ -45,7 +45,8 @@ async function seriesAt(rest: RestClient, of: string, path: string): Promise<Fig
 }
 
 /**
- * Takes one sample. The only replica process measured is `survivor`: the test restarts the others, which hides leaks.
+ * Takes one sample. Of the replica processes it measures only `survivor`, because restarts hide the leaks of the
+ * others.
  */
 export async function measure(cluster: LocalCluster, survivor: string): Promise<Figure[]> {
   const { front, boundary, replicas, nodes } = await cluster.status();

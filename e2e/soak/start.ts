@@ -69,7 +69,7 @@ async function soak(cluster: LocalCluster): Promise<Figure[][]> {
   return samples;
 }
 
-// a long Lease keeps the controllers from moving to another replica on a busy machine
+// with a long leader election lease, the controllers stay on one replica even on a busy machine
 const cluster = await startCluster({ runtime: 'oci', lease: '30s' });
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.once(signal, () => void cluster.destroy().finally(() => process.exit(1)));

@@ -52,7 +52,7 @@ function testsOf(suite: Suite): string[] {
   return source.match(/(?<=^func )Test\w+(?=\(t \*testing\.T\))/gm) ?? [];
 }
 
-/** Runs one test in its own process, because a panic ends all tests of a process. Returns its output. */
+/** Runs one test in its own process, so that a Go panic cannot abort other tests. Returns the output. */
 function runTest(suite: Suite, test: string, subtests: readonly string[]): string {
   const bin = mkdtempSync(join(tmpdir(), 'kuorum-suite-'));
   try {

@@ -1,11 +1,11 @@
 /** An upstream Go test suite, as `npm run peers` builds it. */
 export interface Suite {
   readonly program: string;
-  /** the tests' working directory, which is their Go package; relative to the parent of the program's folder */
+  /** the folder of the tests' Go package, in which they run; relative to `dirname(program)/..` */
   readonly folder: string;
-  /** the files of the tests to run */
+  /** matches the names of the Go files whose tests are run */
   readonly files: RegExp;
-  /** true if its tests need a flag that names the folder of the `etcd` binary; others search PATH */
+  /** true if a flag must tell the suite where the `etcd` binary is; otherwise the suite searches PATH */
   readonly takesBinDir: boolean;
   readonly env?: Readonly<Record<string, string>>;
   /** a `NAME=value` that our `etcd` wrapper sets, because etcd's tests do not pass their environment to members */

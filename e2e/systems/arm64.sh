@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# arm64.sh [FOLDER]: installs the package with Debian's Node.js for arm64, which qemu emulates, and kills the leader of
-# three replicas. Only Node.js is emulated. Needs root and Linux 6.7 or later, where a user namespace can have its own
-# binfmt_misc.
+# arm64.sh [FOLDER]: a smoke test for arm64. Installs the package on Debian's arm64 Node.js, starts three replicas and
+# kills the leader. qemu emulates only Node.js. Needs root and Linux 6.7 or later, where a user namespace can have its
+# own binfmt_misc.
 set -euo pipefail
 checkout=$(cd "$(dirname "$0")/../.." && pwd)
 folder=${1:-$HOME/.cache/kuorum/machines}

@@ -3,7 +3,7 @@
 # The disk has a copy of CHECKOUT, owned by a non-root user. Leaves disk.img, kernel and initrd in FOLDER.
 set -euo pipefail
 system=$1 folder=$2 checkout=$3
-# system jobs that would only waste CPU time
+# systemd units to mask, because they would only waste CPU time
 idle_units=(apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service fstrim.timer
   systemd-tmpfiles-clean.timer getty@tty1.service)
 

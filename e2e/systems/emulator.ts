@@ -17,7 +17,7 @@ export class Emulator {
   #wake: () => void = () => {};
   #commands = 0;
 
-  /** `accelerator` may be kvm, which is about ten times faster if the processor supports it. */
+  /** `accelerator` is QEMU's `tcg` or `kvm`. kvm is about ten times faster, but the processor must support it. */
   constructor(folder: string, accelerator: string) {
     const options = [
       ['-accel', accelerator === 'tcg' ? 'tcg,thread=multi' : accelerator],
@@ -60,7 +60,7 @@ export class Emulator {
     return { output: text.slice(0, text.length - whole.length).trim(), exitCode: Number(exitCode) };
   }
 
-  /** Shuts down as root from the login prompt. Resolves when the computer is off. */
+  /** Logs in as root and powers off. The console must be at the login prompt. Resolves when the computer is off. */
   async shutDown(): Promise<void> {
     this.#type('root');
     await this.#until('# ', 60_000);

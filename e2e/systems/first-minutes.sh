@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# first-minutes.sh CHECKOUT: a new user starts a cluster in ~/project, runs an image of six layers as uid 1000, calls a Service, and mounts
-# the home folder in a pod. It creates files in the home folder, so run it as a throwaway user. Needs node, kubectl and
-# a static busybox.
+# first-minutes.sh CHECKOUT: acts as a new user: starts a cluster in ~/project, runs a six-layer image as uid 1000,
+# calls a Service, and mounts the home folder in a pod. The script creates files in the home folder, so run it as a
+# throwaway user. Needs node, kubectl and a static busybox.
 set -u
 checkout=$1 image=localhost/six:1
 kuorum() { KUORUM_NO_BUILD=1 node "$checkout/bin/kuorum.cjs" "$@"; }
@@ -10,7 +10,7 @@ fail() {
   kubectl get events --field-selector type=Warning --request-timeout=20s
   exit 1
 }
-# until_prints TEXT COMMAND…
+# until_prints TEXT COMMAND…: repeats COMMAND until its output contains TEXT
 until_prints() {
   local end=$((SECONDS + ${WAIT_SECONDS:-240}))
   until got=$("${@:2}" 2>&1); [[ $got == *"$1"* ]]; do

@@ -8,7 +8,7 @@ import { ociMissing } from '../../node/runtime/testing/busybox.ts';
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
 
-/** Returns the option `skip` for tests that imitate another system. `programs` must be installed as well. */
+/** Returns why tests that imitate another system must be skipped, or false. `programs` are extra tools they need. */
 export function otherSystemSkipReason(...programs: readonly string[]): false | string {
   const absent = ['kubectl', 'newuidmap', 'nft', ...programs].filter((name) => !isInstalled(name));
   if (absent.length > 0) return `${absent.join(' and ')} not installed`;

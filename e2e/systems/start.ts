@@ -1,9 +1,9 @@
 /**
- * `npm run systems`: tests Kuorum's main flow as a non-root user on several Debian releases. Each has a mount below
- * /var/lib, as on a machine that runs Docker. A release first runs in Linux namespaces on this machine: with crun, with
- * runc and with each Node.js version. Then it boots three times in QEMU with systemd and cgroup v2: normally, after a
- * power cut, and to test Kuorum as a systemd service. QEMU takes ten to thirty times as long as the namespaces;
- * `--accel kvm` speeds it up, and `--no-emulator` skips it.
+ * `npm run systems`: tests Kuorum's main flow as a non-root user on several Debian releases. Each test system has a
+ * mount below /var/lib, as if Docker were running. A release is first tested in Linux namespaces on this machine: with
+ * crun, with runc and with each Node.js version. Then it boots three times in QEMU with systemd and cgroup v2:
+ * normally, after a power cut, and to test Kuorum as a systemd service. QEMU takes ten to thirty times as long as the
+ * namespaces; `--accel kvm` speeds it up, and `--no-emulator` skips it.
  */
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';
@@ -93,7 +93,7 @@ const replica = "pgrep -f '[k]uorum replica-1'";
 const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
 
 /**
- * Steps that test Kuorum as a system-wide systemd service. Root runs them. The service must work although its user has
+ * Steps, run as root, that test Kuorum as a system-wide systemd service. The service must work although its user has
  * no login session, and although the npm package that notifies systemd is missing.
  */
 const unitSession: readonly Step[] = [

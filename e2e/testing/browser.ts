@@ -14,7 +14,7 @@ import { findPeer } from '../../testing/peers.ts';
 export const reboundName = 'rebound.example';
 const pageFolder = join(fileURLToPath(new URL('../..', import.meta.url)), 'dist', 'dashboard');
 
-/** Starts the system's Chromium without a window. */
+/** Starts the system's Chromium in headless mode. */
 export async function startBrowser(t: Test): Promise<Browser> {
   const browser = await chromium.launch({
     executablePath: findPeer('chromium'),
@@ -24,7 +24,7 @@ export async function startBrowser(t: Test): Promise<Browser> {
   return browser;
 }
 
-/** Starts a dashboard in this process, with the built page. */
+/** Starts a dashboard server in this process. Builds its web page first if that is missing. */
 export async function openDashboard(
   t: Test,
   kubeconfig: string,

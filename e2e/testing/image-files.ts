@@ -1,4 +1,4 @@
-/** Common layers for tests' images: a shell, and programs of this machine with their libraries. */
+/** Builds common layers for test images: a shell, and programs copied from this machine with their libraries. */
 import { execFile } from 'node:child_process';
 import { chmod, copyFile, mkdir, symlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -24,7 +24,7 @@ export async function placeProgram(name: string, path: string, mode?: number): P
 /** Copies a program and the libraries that it loads. */
 export async function placeWithLibraries(root: string, name: string, path: string): Promise<void> {
   const program = findPeer(name) ?? name;
-  // add /bin/sh so that ldd always lists the dynamic loader, which even a program without libraries may need
+  // also pass /bin/sh, so that ldd lists the dynamic loader. Even a program without libraries may need the loader
   const { stdout } = await run('ldd', [program, '/bin/sh']);
   const libraries = [...stdout.matchAll(/(\/\S+) \(0x/g)].map(([, found = '']) => found);
   for (const library of libraries) await copy(library, join(root, library));
@@ -44,7 +44,7 @@ export async function shellLayer(root: string): Promise<void> {
   await copyFile(busybox, join(root, 'bin', 'busybox'));
   const { stdout } = await run(busybox, ['--list-full']);
   const applets = stdout.split('\n').filter((path) => path !== '' && basename(path) !== 'busybox');
-  // link each applet twice: some scripts expect its usual Linux path, and others /bin, as in the busybox image
+  // link each applet at its usual Linux path and also in /bin, as in the busybox image, because scripts use both
   for (const path of new Set([...applets, ...applets.map((applet) => `bin/${basename(applet)}`)])) {
     await symlink('/bin/busybox', join(root, path));
   }

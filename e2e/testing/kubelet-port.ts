@@ -22,7 +22,7 @@ export function ask({ kubeletPort }: OneNode, path: string, token: string, metho
   });
 }
 
-/** Creates a service account with these rights on subresources of nodes, and returns its token. */
+/** Creates a service account that may use `verbs` on `resources` (subresources of nodes), and returns its token. */
 export async function tokenFor(
   { admin }: OneNode,
   name: string,

@@ -13,7 +13,7 @@ export const machineSessionOf = (page: string): Step[] =>
     / # on \w$/.test(command),
   );
 
-/** Runs the steps on their machines. `TOKEN` stands for the token of the last invitation. */
+/** Returns a function that runs each step on its machine, with `TOKEN` replaced by the last invitation's token. */
 export function machinePlayer(machines: Readonly<Record<string, TestMachine>>) {
   let token = '';
   return (t: Test, steps: readonly Step[]): Promise<void> =>

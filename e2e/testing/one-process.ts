@@ -12,9 +12,7 @@ import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startTestServer, testLog } from '../../testing/api-server.ts';
 import { newTokenKey } from '../../testing/certificates.ts';
 
-/**
- * Starts an API server with its store in memory, the controllers, the scheduler, and nodes, each with its own identity.
- */
+/** Starts an in-memory API server. Also starts the controllers, the scheduler and kubelets, each as its own user. */
 export async function startOneProcess(
   test: Test,
   nodeCount: number,

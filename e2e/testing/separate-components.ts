@@ -101,7 +101,7 @@ async function isLeading({ url }: EtcdMemberProcess): Promise<boolean> {
   return leader === header?.memberId;
 }
 
-/** Returns the members with the leader first, because an API server connects to the first one. */
+/** Returns the members with the leader first, because an API server connects to the first member in its list. */
 async function leaderFirst(members: readonly EtcdMemberProcess[]): Promise<EtcdMemberProcess[]> {
   let leading = -1;
   await eventually('a leader is elected', async () => {

@@ -22,8 +22,7 @@ export interface SessionOptions {
 }
 
 /**
- * One line of a shell session with the expected output. `prints` must match the output of a successful line,
- * and `fails` that of a failing one.
+ * A command line and a pattern for its output. With `prints` the line must succeed, and with `fails` it must fail.
  */
 export type Step = readonly [line: string, prints: RegExp] | { readonly line: string; readonly fails: RegExp };
 

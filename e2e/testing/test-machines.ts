@@ -37,7 +37,7 @@ export class TestMachine {
   readonly name: string;
   /** its home directory, as a path on the host */
   readonly home: string;
-  /** from a range reserved for documentation (RFC 5737) */
+  /** its IP address, from a range reserved for documentation (RFC 5737) */
   address: string;
   /** if true, `run`, `ok` and `until` run commands as root instead of the machine's user */
   isRoot = false;
@@ -57,7 +57,7 @@ export class TestMachine {
     this.address = `198.51.100.${number}`;
   }
 
-  /** The process through which `nsenter` enters the machine. */
+  /** The PID of the machine's init process, which is the target for `nsenter`. */
   get pid(): number {
     return this.#init;
   }

@@ -35,7 +35,7 @@ class Loop {
 
   constructor(periodMs: number, step: (number: number) => Promise<void>) {
     this.#ended = this.#run(periodMs, step);
-    this.#ended.catch(() => {}); // stop() throws it
+    this.#ended.catch(() => {}); // stop() reports the error
   }
 
   async #run(periodMs: number, step: (number: number) => Promise<void>): Promise<void> {
@@ -67,8 +67,8 @@ async function attempt(ask: () => Promise<RestAnswer>): Promise<RestAnswer | und
 
 /**
  * Increments a counter in one object with optimistic concurrency, and records a unique mark with each
- * increment. If the outcome of an increment is unknown, the writer retries only if the mark is missing. So no increment
- * may be lost or counted twice.
+ * increment. After an unknown outcome, the writer retries only if the mark is missing. So a lost or repeated increment
+ * is a bug in the cluster.
  */
 export function countingWriter(kubeconfig: string, name: string, periodMs = 60): Writer {
   const rest = RestClient.of(kubeconfig, { connections: 1 });
@@ -88,7 +88,7 @@ export function countingWriter(kubeconfig: string, name: string, periodMs = 60):
     const mark = number.toString(36);
     for (;;) {
       latest ??= await read();
-      if (marksOf(latest).includes(mark)) break; // the attempt had succeeded
+      if (marksOf(latest).includes(mark)) break; // an attempt with an unknown outcome was applied
       const count = Number(latest.data?.['count'] ?? 0) + 1;
       const data = { count: `${count}`, marks: [...marksOf(latest), mark].join(' ') };
       const exists = latest.metadata?.resourceVersion !== undefined;

@@ -23,8 +23,8 @@ function conditionText({ type, status, reason, message }: StatusCondition): stri
 }
 
 /**
- * Checks `Ready` or `Ready=False` as `kubectl wait --for=condition=…` does, and returns why it does not hold; undefined
- * if it holds. A condition from an earlier generation does not count.
+ * Checks a condition such as `Ready` or `Ready=False` as `kubectl wait --for=condition=…` does, and returns why it does
+ * not hold; undefined if it holds. A condition from an earlier generation does not count.
  */
 function missesCondition(object: Conditioned, wanted: string): string | undefined {
   const [type = '', status = 'True'] = wanted.split('=');

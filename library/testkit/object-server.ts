@@ -31,7 +31,7 @@ const describe = ({ ref, name, namespace }: FoundTarget): string =>
   `${ref.kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
 /**
- * Serves the calls of a test that runs in another process. Its only state is a cache of resource names.
+ * Reads and writes API objects on behalf of a test in another process. Keeps no state but a resource name cache.
  */
 export class ObjectServer implements ObjectCalls {
   readonly #client: KubeClient;
@@ -155,8 +155,8 @@ export class ObjectServer implements ObjectCalls {
   }
 
   /**
-   * Turns a temporary error into the state `unknown`: the resource may not be served yet, or an API server may be
-   * restarting. Rethrows other errors.
+   * Returns the state `unknown` for a temporary error, such as a resource that is not served yet or an API server that
+   * is restarting. Rethrows other errors.
    */
   #absence(error: unknown): ObservedState {
     const isBusy = error instanceof ApiError && (error.code === 0 || error.code >= 500 || isPathNotFound(error));

@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { ownProgram } from '../../cluster/process.ts';
 
 /**
- * Runs `kuorum record` as a child process, so that the cluster's process need not load code that only failed tests use.
+ * Runs `kuorum record` as a child process, so the cluster's process need not load code used only after a failed test.
  */
 export function saveRecording(dataDir: string, target: string): Promise<void> {
   const { file, flags } = ownProgram();

@@ -95,8 +95,8 @@ export interface ObjectHelpers {
   /** `list('pods')`, `list('books.example.com', { namespace: 'shop' })` */
   list<T = KubernetesObject>(resource: string, options?: ListOptions): Promise<Fetched<T>[]>;
   /**
-   * Changes the fields in `change`, and removes those that are `null` (a merge patch). `change` can also be a JSON
-   * patch, which is a list.
+   * Applies `change` as a merge patch: sets its fields on the object, and removes the fields that it sets to `null`. If
+   * `change` is an array, it is applied as a JSON patch.
    */
   patch<T = KubernetesObject>(target: Target, change: object, options?: TargetOptions): Promise<Fetched<T>>;
   /**
@@ -111,8 +111,8 @@ export interface ObjectHelpers {
    */
   delete(target: Target, options?: TargetOptions): Promise<void>;
   /**
-   * Waits until the object exists and fulfills the condition, and resolves with it. On a timeout, the error shows the
-   * object, how it differs from the condition, its events, and the logs of its pods.
+   * Waits until the object exists and fulfills the condition, and resolves with the object. On a timeout, the error
+   * shows the object, how it differs from the condition, its events, and the logs of its pods.
    */
   waitFor<T = KubernetesObject>(
     target: Target,

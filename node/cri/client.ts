@@ -27,8 +27,8 @@ function methodNamed(name: string): CriMethod {
 
 /**
  * `endpoint` is a URL such as `unix:///run/containerd/containerd.sock`. The client connects on first use, and
- * reconnects if the connection is lost. `ownClient` selects our own gRPC client instead of grpc-js, so that calls made
- * at every startup avoid loading that library.
+ * reconnects if the connection is lost. `ownClient` selects our own gRPC client instead of grpc-js. Calls during
+ * startup use it to avoid the cost of loading grpc-js.
  */
 export function createCriClient(
   endpoint: string,

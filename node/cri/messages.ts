@@ -41,7 +41,7 @@ export interface ContainerFacts {
   readonly reason?: string;
   readonly message?: string;
   readonly user?: { readonly uid: number; readonly gid: number; readonly additionalGids?: readonly number[] };
-  /** the stop signal, in CRI's numbering */
+  /** the stop signal, as a value of CRI's `Signal` enum */
   readonly stopSignalNumber?: number;
 }
 

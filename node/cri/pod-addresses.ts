@@ -101,8 +101,8 @@ export class PodAddresses {
 const halvedHostBitsMin = 4;
 
 /**
- * Splits each range for two allocators: `10.244.1.0/24` → `10.244.1.0/25`, `10.244.1.128/25`. If a range is too small
- * to split, both allocators get all of it.
+ * Splits each range in half, for two allocators: `10.244.1.0/24` → `10.244.1.0/25`, `10.244.1.128/25`. If a range is
+ * too small to split, both allocators get all of it.
  */
 export function halvesOf(cidr: string): readonly [string, string] {
   const halves = familyItems(cidr).map((each) => {

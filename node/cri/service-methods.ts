@@ -4,7 +4,7 @@ import type { CallContext, Method, ServerStream } from '../../wire/grpc/server.t
 import { criMethods } from './codec.ts';
 import type { ContainerEvent, CriMethodName, CriMethods } from './types.ts';
 
-/** The maximum number of queued events per subscriber. A subscriber with more loses its stream and must relist. */
+/** The maximum number of queued events per subscriber. Beyond that, its stream is closed and it must relist. */
 const eventsQueuedMax = 10_000;
 
 export type CriHandlers = {
@@ -38,7 +38,7 @@ async function streamEvents(subscribe: Subscribe, stream: ServerStream<unknown, 
 
 type Handler = (request: unknown, call: CallContext) => unknown;
 
-/** The list method behind each streaming method, and the field with its items. */
+/** For each streaming method, the list method that implements it, and the response field that holds the items. */
 const streamedLists: Readonly<Record<string, readonly [CriMethodName, string]>> = {
   StreamPodSandboxes: ['ListPodSandbox', 'items'],
   StreamContainers: ['ListContainers', 'containers'],

@@ -168,7 +168,7 @@ export interface Mount {
   recursiveReadOnly?: boolean;
   uidMappings?: IdMapping[];
   gidMappings?: IdMapping[];
-  /** for an image volume: the image to mount, or its folder `imageSubPath`. `hostPath` is then empty */
+  /** the image of an image volume, whose `hostPath` is empty. With `imageSubPath`, only that folder is mounted */
   image?: ImageSpec;
   imageSubPath?: string;
 }
@@ -213,7 +213,7 @@ export interface ContainerConfig {
   tty?: boolean;
   linux?: { resources?: LinuxContainerResources; securityContext?: LinuxContainerSecurityContext };
   cdiDevices?: { name: string }[];
-  /** a number from `stopSignals`; 0 for the image's signal */
+  /** a number from `stopSignals`; 0 means the stop signal that the image defines */
   stopSignal?: number;
 }
 export interface ContainerStatus {

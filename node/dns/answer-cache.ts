@@ -18,7 +18,7 @@ function rotate(answer: Buffer): void {
   first.copy(answer, start + (count - 1) * bytes);
 }
 
-/** Keeps answers for the cluster's names until a Service or an endpoint changes. */
+/** Caches DNS answers for names in the cluster until a Service or an endpoint changes. */
 export class AnswerCache {
   readonly #answers = new Map<string, Buffer>();
   #revision = 0;

@@ -11,7 +11,7 @@ export interface ClusterDnsOptions {
   /** the domain, such as `cluster.local` */
   readonly domain: string;
   readonly source: NameSource;
-  /** resolves with false if the cluster's names are not loaded in time */
+  /** waits until the cluster's names are loaded; resolves with false after a timeout */
   readonly ready: () => Promise<boolean>;
   /** answers queries for names outside the cluster */
   readonly outside: AnswerQuery;
@@ -71,7 +71,7 @@ export function clusterDns({ domain, source, ready, outside, machineAddresses }:
     const [question] = query.questions ?? [];
     if (question === undefined) return failureOf(message);
     const isOurs = `.${question.name}`.toLowerCase().endsWith(`.${domain}`);
-    // only names inside the cluster wait until the Services are loaded
+    // only queries for the cluster's domain wait until the Services are loaded
     if (isOurs && !(await ready())) return failureOf(message);
     const ofMachine = machineAddresses && !isOurs ? findMachine(question.name, machineAddresses) : undefined;
     const found = ofMachine ?? findName(question.name, domain, source);

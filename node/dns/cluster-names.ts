@@ -21,8 +21,8 @@ export interface NameSource {
 export type NameRecord = StringAnswer | SoaAnswer | SrvAnswer | TxtAnswer;
 
 /**
- * All records of a name. The list is empty if only its subdomains have records. `missing` means that the name does not
- * exist, and `outside` that it is outside the cluster.
+ * The result of a lookup: all records of the name, or [] if only its subdomains have records. `missing` means that the
+ * name does not exist, and `outside` that it is not a cluster name.
  */
 export type FoundName = readonly NameRecord[] | 'missing' | 'outside';
 
@@ -62,7 +62,7 @@ interface Place {
   readonly ports: EndpointSlice['ports'];
 }
 
-/** Returns the ready endpoints. With publishNotReadyAddresses, the slices already mark endpoints as ready. */
+/** Returns the ready endpoints. For publishNotReadyAddresses, the slices already mark all endpoints as ready. */
 function readyEndpointsOf(slices: readonly EndpointSlice[]): Place[] {
   return slices
     .filter(({ addressType }) => addressType !== 'FQDN')
@@ -215,7 +215,7 @@ const machineNames = ['host.kuorum.internal', 'host.docker.internal'];
 
 /**
  * Resolves the names by which pods reach this machine.
- * With a search domain appended, such a name is `missing`, so that the query never goes to an external resolver.
+ * Returns `missing` for such a name followed by a search domain, so that the query never goes to an external resolver.
  */
 export function findMachine(name: string, addresses: readonly string[]): FoundName | undefined {
   const lower = name.toLowerCase();
@@ -227,7 +227,7 @@ export function findMachine(name: string, addresses: readonly string[]): FoundNa
 const targetsMax = 32;
 
 /**
- * Returns the addresses of SRV records' targets, which saves clients further queries. `records` belong to one Service.
+ * Returns A and AAAA records for the SRV targets, to save clients more queries. `records` must be those of one Service.
  */
 export function targetAddresses(records: readonly NameRecord[], domain: string, source: NameSource): NameRecord[] {
   const all = records.flatMap((record) => (record.type === 'SRV' ? [record.data.target] : []));

@@ -2,7 +2,7 @@
 
 export const headerBytes = 12;
 export const typeOpt = 41;
-/** The size that every client accepts over UDP. */
+/** The largest UDP answer for a client without EDNS. */
 const plainBytesMax = 512;
 const flagTruncated = 0x02;
 const flagIsAnswer = 0x80;
@@ -31,7 +31,7 @@ export function questionEnd(message: Buffer): number | undefined {
 export const isQuery = (message: Buffer): boolean =>
   questionEnd(message) !== undefined && ((message[2] ?? 0) & flagIsAnswer) === 0;
 
-/** Returns the maximum size of a UDP answer. EDNS sets it in the record after the question. */
+/** Returns the largest UDP answer that the client accepts. With EDNS, the query's OPT record states that size. */
 export function answerBytesMax(query: Buffer): number {
   const end = questionEnd(query);
   const hasOpt =

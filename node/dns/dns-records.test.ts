@@ -36,7 +36,7 @@ const answerOf = (count: number): Buffer =>
     ],
   });
 
-void t.test('withShortNames keeps the content in fewer bytes', (t) => {
+void t.test('withShortNames compresses a message without changing its records', (t) => {
   const long = answerOf(400); // compression pointers can only point into the first 16 KiB
   const short = withShortNames(long);
   t.ok(short.length < long.length * 0.7, `${long.length} → ${short.length} bytes`);
@@ -67,7 +67,7 @@ void t.test('an answer that is too long for UDP keeps the records that fit, and 
   t.end();
 });
 
-void t.test('an unreadable answer is cut to its question', (t) => {
+void t.test('a malformed answer is truncated to its question section', (t) => {
   const bad = Buffer.concat([answerOf(0).subarray(0, 54), Buffer.alloc(700, 7)]);
   bad.writeUInt16BE(3, 6);
   const short = truncateForUdp(bad, query());

@@ -49,8 +49,8 @@ class NamePointers {
   readonly #offsets = new Map<string, number>();
 
   /**
-   * Records that the name at offset `from` in `message` has the offset `at` in the new message. Only labels that start
-   * in the name's first `bytes` bytes are recorded, because a pointer replaces the rest.
+   * Remembers that the name at offset `from` in `message` is at offset `at` in the new message. Only the labels in the
+   * name's first `bytes` bytes are remembered, because a pointer replaces the rest.
    */
   note(message: Buffer, from: number, at: number, bytes = Infinity): void {
     const end = nameEnd(message, from);

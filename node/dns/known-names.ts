@@ -18,8 +18,8 @@ const sharedMax = 1000;
 const sharedValues = new Map<string, unknown>();
 
 /**
- * Returns one shared object for all equal values. That saves memory, because many Services have equal ports and an
- * equal status.
+ * Interns a value: equal values get the same object. That saves memory, because many Services have the same ports and
+ * status.
  */
 function shared<T>(value: T): T {
   const text = JSON.stringify(value);

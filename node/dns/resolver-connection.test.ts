@@ -11,7 +11,7 @@ import { ResolverConnection } from './resolver-connection.ts';
 /** asks for the address of `a.example` */
 const query = Buffer.from('1234010000010000000000000161076578616d706c650000010001', 'hex');
 
-void t.test('an unanswered query gets SERVFAIL although no other query follows', async (t) => {
+void t.test('an unanswered query times out with SERVFAIL, even if no other query follows', async (t) => {
   const timers = new Set<() => void>();
   const clock: Clock = {
     ...systemClock,

@@ -13,7 +13,7 @@ interface Pending {
   readonly settle: (answer: Buffer) => void;
 }
 
-/** Sends queries to the nameserver at a unix socket, each with a new id. */
+/** Sends DNS queries to a nameserver over one unix socket. It replaces their ids, so that the ids do not collide. */
 export class ResolverConnection {
   readonly #path: string;
   readonly #clock: Clock;

@@ -26,7 +26,7 @@ export interface FleetNodesOptions {
 const workers = 16;
 /** The number of concurrent Lease renewals. It is high, because the store batches concurrent writes. */
 const leaseWorkers = 64;
-/** The nodes renew their Leases in this many groups, spread over the period. */
+/** The nodes renew their Leases in this many batches, spread evenly over `leaseMs`. */
 const slots = 20;
 
 const readyOf = ({ status }: Node) => status?.conditions?.filter(({ type }) => type === 'Ready');

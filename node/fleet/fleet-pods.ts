@@ -37,7 +37,7 @@ const isFinal = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || s
 /** True if the pod's status needs no further update until someone changes the pod. */
 function isSettled(pod: Pod): boolean {
   if (pod.metadata?.deletionTimestamp !== undefined) return false;
-  // a failed init container fails the pod before its sidecars have stopped
+  // if an init container fails, the pod's phase becomes Failed while its sidecars are still running
   if (isFinal(pod)) return !pod.status?.initContainerStatuses?.some(({ state }) => state?.running);
   // a readiness gate can make a ready pod unready at any time
   if (pod.spec?.readinessGates?.length) return false;

@@ -45,7 +45,7 @@ export class FleetServer {
     return this.#ports.get(name) ?? 0;
   }
 
-  /** Opens the ports. If the machine does not allow that many, the nodes still work, but without `kubectl logs`. */
+  /** Opens the ports. If the machine hits a limit, the nodes without a port still work, except for `kubectl logs`. */
   async listen(): Promise<void> {
     this.#server.followCertificate();
     for (const name of this.#names) {

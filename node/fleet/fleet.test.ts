@@ -87,7 +87,7 @@ const endings: Readonly<Record<string, [spec: Partial<PodSpec>, phase: string, r
   'if an init container fails beside a sidecar': [{ initContainers: [sidecar, exiting('i', 1)] }, 'Failed'],
 };
 for (const [name, [spec, phase, reason]] of Object.entries(endings)) {
-  void t.test(`a pod of a fleet ends, and all its containers stop, ${name}`, async (t) => {
+  void t.test(`a fleet pod ends ${name}, and all its containers stop`, async (t) => {
     const { create, get } = await start(t, 1);
     const whole = { restartPolicy: 'Never', terminationGracePeriodSeconds: 1, ...spec } as const;
     create('quick', 'node-0', whole);
@@ -105,7 +105,7 @@ for (const [name, [spec, phase, reason]] of Object.entries(endings)) {
   });
 }
 
-void t.test('start=fail fails a pod with restartPolicy Never, and ready=false needs a probe', async (t) => {
+void t.test('start=fail fails a pod with restartPolicy Never; ready=false is ignored without a probe', async (t) => {
   const { create, get } = await start(t, 1);
   const probed = { containers: [{ name: 'c', image: 'web', readinessProbe: { tcpSocket: { port: 80 } } }] };
   create('unstarted', 'node-0', { restartPolicy: 'Never' }, { 'kuorum.dev/simulate': 'start=fail' });

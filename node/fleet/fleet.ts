@@ -15,13 +15,13 @@ import { servedNode } from './served-node.ts';
 export interface FleetOptions {
   readonly client: KubeClient;
   readonly nodes: readonly { readonly name: string; readonly podCidr: string }[];
-  /** the addresses of all nodes, one for each family */
+  /** the addresses that all nodes share, one per IP family */
   readonly hostIps: readonly string[];
   readonly dataDir: string;
   readonly leaseMs: number;
   /** returns the names of the nodes that must behave as if they had crashed */
   readonly halted: () => ReadonlySet<string>;
-  /** the settings of the kubelet API; absent if the nodes have none */
+  /** the settings of the kubelet API; absent if the nodes do not serve that API */
   readonly server?: Omit<KubeletServerSettings, 'port'>;
   readonly clock?: Clock;
   readonly log: Log;
@@ -35,7 +35,7 @@ export interface Fleet {
 
 /**
  * Starts many nodes with simulated pods in one process, to test schedulers, controllers and dashboards with thousands
- * of them. Pods start, end, crash, log and stop as on other simulated nodes, but have no volumes.
+ * of nodes. Pods start, end, crash, log and stop as on other simulated nodes, but have no volumes.
  */
 export async function startFleet(options: FleetOptions): Promise<Fleet> {
   const { client, log, dataDir, leaseMs, clock = systemClock } = options;

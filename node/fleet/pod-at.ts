@@ -13,8 +13,7 @@ import { exitCodeSigkill, exitCodeStartError, ownCommandOf, simulatedProcess } f
 import type { SimulatedProcess } from '../simulator/simulated-process.ts';
 
 /**
- * Computes a simulated pod's state from its definition, its start time and the current time, so no state needs to be
- * stored:
+ * Computes a simulated pod's state from its spec, its start time and the current time, so no state needs to be stored:
  *
  *     sh -c "sleep 5; exit 1", started at 0 s    →  at 3 s it runs; at 5 s it has restarted once; at 12 s it waits until 20 s
  */
@@ -25,7 +24,7 @@ export interface PodMoment {
   readonly waiting: ReadonlyMap<string, Waiting>;
   /** the time of the pod's next state change; undefined if there is none */
   readonly nextMs: number | undefined;
-  /** when its main containers ended, or an init container failed, with no restart to follow */
+  /** when the pod finished: all main containers ended, or an init container failed, and they will not restart */
   readonly doneMs?: number | undefined;
 }
 
@@ -212,7 +211,7 @@ const deadlineExceeded: Failure = {
   message: 'Pod was active on the node longer than the specified deadline',
 };
 
-/** Like `podAt`, but stops the pod as a kubelet does: after its deletion, its deadline, or its main containers' end. */
+/** Like `podAt`, but also stops the pod when it is deleted, passes its deadline, or its main containers have ended. */
 export function podStateAt(
   pod: Pod,
   startedMs: number,

@@ -146,7 +146,7 @@ class Answer {
   }
 }
 
-/** Returns a simulated node for one request to its kubelet. */
+/** Returns the view of a simulated node that the kubelet's server needs. Create a new one for each request. */
 export function servedNode(options: ServedNodeOptions): ServedNode {
   const answer = new Answer(options);
   return {

@@ -11,7 +11,7 @@ import { TarParser } from './tar-parser.ts';
 
 /** The files of an image archive or folder. */
 export interface ArchiveFiles {
-  /** the archive's file name without extension. It is the repository name of images that have only a tag */
+  /** the archive's file name without extension. It becomes the repository name of images that have only a tag */
   readonly baseName: string;
   has(path: string): Promise<boolean>;
   open(path: string): Promise<Readable>;
@@ -85,7 +85,7 @@ class FolderFiles extends Files {
 
 /**
  * Unpacks all entries of a tar archive into a single file, and remembers the offset of each.
- * Entry names never become paths on disk, so none can escape to another folder, and each entry costs little.
+ * Entry names never become paths on disk, so no entry can escape to another folder, or needs a file of its own.
  */
 class UnpackedFiles extends Files {
   readonly #file: string;

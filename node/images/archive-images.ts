@@ -24,8 +24,8 @@ interface Found {
 }
 
 /**
- * Returns a descriptor's image for this platform. Undefined if the archive lacks it. That is normal: an index may list
- * images that the archive does not contain.
+ * Returns the image for `platform` that the descriptor points to. Undefined if the archive lacks the image, which is
+ * not an error: an index may list images that the archive does not contain.
  */
 async function findImage(
   files: ArchiveFiles,

@@ -1,5 +1,5 @@
 /**
- * Works on `limit` items at a time.
+ * Calls `work` for each item, with at most `limit` calls in flight.
  * After a failure it starts no more items, and rejects once the running ones have finished.
  */
 export async function eachAtMost<T>(

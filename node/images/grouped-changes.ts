@@ -7,7 +7,7 @@ interface Change {
 }
 
 /**
- * Batches a process's concurrent changes to the image store, so that they share one hold of its lease (a lock).
+ * Batches a process's concurrent changes to the image store, to take the store's lease (a lock) once per batch.
  * Otherwise a hundred containers that start together would wait for the lease one by one. A change may return items to
  * delete. `takeAway` receives the items of the whole batch, and returns deletions that run after the lease is released.
  */

@@ -25,7 +25,7 @@ export class ImageError extends Error {
   }
 }
 
-/** Converts a disk-full error, and returns others unchanged. */
+/** Converts a disk-full error to an ImageError, and returns other errors unchanged. */
 export function asImageError(error: unknown): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code !== 'ENOSPC' && code !== 'EDQUOT') return error;

@@ -57,7 +57,7 @@ void t.test('pull chooses this machine’s image from an index, and downloads on
   t.equal(byDigest.id, pulled.id);
   const next = makeImage([['base'], ['next']]);
   registry.putImage('v1', next);
-  t.not((await store.pull(`${name}:v1`)).id, pulled.id, 'a tag may move');
+  t.not((await store.pull(`${name}:v1`)).id, pulled.id, 'a pull notices that the tag has moved');
   t.strictSame((await store.resolve(`${name}@${digestOf(index)}`))?.names, [], 'a digest finds the old image');
   t.equal(blobRequests(registry, digestOf(image.layers[0] ?? Buffer.alloc(0))).length, 1);
   t.strictSame(await readdir(join(root, 'store', 'incoming')), []);

@@ -14,7 +14,7 @@ void t.test('list reads the records again only when their folder has changed', a
   await others.put({ name: 'a', image: 'sha256:1' });
   t.strictSame(names(await ours.list()), ['a']);
   await others.put({ name: 'b', image: 'sha256:2' });
-  t.strictSame(names(await ours.list()), ['a', 'b'], 'a change right after the first one is noticed');
+  t.strictSame(names(await ours.list()), ['a', 'b'], 'list notices two changes in quick succession');
 
   const aMinuteAgo = Date.now() / 1000 - 60;
   utimesSync(folder, aMinuteAgo, aMinuteAgo);

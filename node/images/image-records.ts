@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { digestOf, hexOf } from './digest.ts';
 
-/** Records that an image name points to an image, or that a container uses an image. */
+/** A reference to an image, either from an image name or from a container that uses the image. */
 export interface ImageRecord {
   readonly name: string;
   /** digest of the image's config */
@@ -15,7 +15,7 @@ export interface ImageRecord {
   readonly holder?: string;
 }
 
-/** Some file systems give all changes within this interval the same mtime. */
+/** The coarsest mtime resolution of file systems. Two changes within this time may get the same mtime. */
 const sameTimeMs = 2000;
 
 /** Keeps each record in its own file, so that processes can write at the same time. */

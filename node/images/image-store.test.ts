@@ -29,7 +29,7 @@ function dockerArchive(images: readonly { image: MadeImage; tags: readonly strin
     { path: `${i}.json`, content: image.config },
     ...image.layers.flatMap((content, layer) => [
       { path: `${i}-${layer}/` },
-      // a layer that images share is a link
+      // a layer that an earlier image already has is stored as a symlink
       i > 0 && layer === 0
         ? symlinkTo(`${i}-0/layer.tar`, '../0-0/layer.tar')
         : { path: `${i}-${layer}/layer.tar`, content },
@@ -137,7 +137,7 @@ void t.test('load chooses this machine’s image from an index, even if the arch
   await t.rejects(store.load(join(root, 'missing')), { code: 'not-found', message: `lacks its content for ${text}` });
 });
 
-void t.test('images of umoci can be loaded', { skip: skipUnlessInstalled('umoci') }, async (t) => {
+void t.test('images built by umoci can be loaded', { skip: skipUnlessInstalled('umoci') }, async (t) => {
   const root = t.testdir({ files: { hello: 'world' } });
   const layout = join(root, 'made');
   await run('umoci', ['init', '--layout', layout]);
@@ -181,7 +181,7 @@ void t.test(
   },
 );
 
-void t.test('an image that loses its last name to another image is deleted', async (t) => {
+void t.test('an image is deleted when its last tag moves to another image', async (t) => {
   const root = t.testdir();
   const old = makeImage([['old']]);
   const next = makeImage([['next']]);
@@ -211,7 +211,7 @@ void t.test('several stores can use one folder at the same time', async (t) => {
   t.strictSame(await readdir(join(root, 'store', 'leases')), []);
 });
 
-void t.test('an interrupted or damaged layer never looks complete', async (t) => {
+void t.test('a half-unpacked or damaged layer is never treated as complete', async (t) => {
   const root = t.testdir();
   const image = makeImage([['good'], ['bad']]);
   const lower = image.layers[1] ?? Buffer.alloc(0);

@@ -65,15 +65,15 @@ export interface ImageStoreOptions {
 }
 
 export interface PullOptions {
-  /** Pulls the image even if it was loaded from a file. */
+  /** Pulls the image even if that replaces one that was loaded from a file. */
   readonly isForced?: boolean;
 }
 
 const layersAtOnce = 3;
 const defaultRules = { unpackedBytesMax: 64 * 1024 ** 3, entriesMax: 2_000_000 };
-/** The maximum number of attempts if layers disappear because another image is removed at the same time. */
+/** The most attempts to add an image. An attempt fails if a concurrent removal deletes a layer that it needs. */
 const attemptsMax = 5;
-/** A download that has not written for this long is considered abandoned. */
+/** A download whose file has not changed for this long is considered abandoned. */
 const silentMs = 60_000;
 
 function asId(reference: string): string | undefined {
@@ -157,7 +157,7 @@ export class ImageStore {
 
   /**
    * Loads all images from an archive of `docker save` or `podman save`, or from an OCI layout as an archive or folder.
-   * Archives may be compressed. `name` is an additional name for an archive with one image.
+   * Archives may be compressed. If there is only one image, it also gets the name `name`.
    */
   async load(source: string | Readable, name?: string): Promise<StoredImage[]> {
     const files = await openArchive(source, join(this.folder, 'incoming'));
@@ -179,7 +179,7 @@ export class ImageStore {
 
   /**
    * Pulls an image, and downloads only missing layers. Simultaneous pulls of an image with the same credentials share
-   * one download. An image that was loaded from a file stays unchanged, because the user prefers it to the registry's.
+   * one download. An image that the user loaded from a file is not replaced, unless `isForced` is set.
    */
   async pull(reference: string, auth?: PullAuth, { isForced = false }: PullOptions = {}): Promise<StoredImage> {
     const parsed = parseReference(reference);
@@ -233,7 +233,7 @@ export class ImageStore {
 
   /**
    * Keeps an image's layers until `release`, even if the image is removed.
-   * Call it before mounting the layers, with the container's id as `owner`.
+   * Call it before mounting the layers, and pass the container's id as `owner`.
    */
   async use(owner: string, id: string): Promise<void> {
     await this.#changes.run(async () => {

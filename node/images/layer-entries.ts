@@ -6,7 +6,7 @@ import { TarParser } from './tar-parser.ts';
 
 export interface LayerRules {
   /**
-   * The namespace of overlayfs's extended attributes: `user` for mounts without root privileges on the host. With
+   * The prefix of overlayfs's extended attributes. It is `user` for mounts without root privileges on the host. With
    * `user`, device files are skipped, because only the host's root can create them.
    */
   readonly overlayAttributes: 'trusted' | 'user';
@@ -56,9 +56,9 @@ export const parentsOf = (path: string): string[] => [...path.matchAll(/\//g)].m
  *     etc/.wh.motd          →  etc/motd, a character device 0/0
  *     opt/.wh..wh..opq      →  opt/ again, with the attribute overlay.opaque=y
  *
- * A whiteout affects only lower layers, wherever it is in the archive (OCI image-spec, layer.md). So if a layer has
- * both a whiteout and a folder for one path, the folder becomes opaque; a file replaces the whiteout. This class writes
- * every header itself, so `tar` gets only checked headers: each entry comes after its parent folders, and no path leads
+ * A whiteout affects only lower layers, wherever it is in the archive (OCI image-spec, layer.md). So a folder with the
+ * same path as a whiteout becomes opaque, and a file with that path replaces the whiteout. This class writes every
+ * header itself, so `tar` gets only checked headers: each entry comes after its parent folders, and no path leads
  * through a symbolic link.
  */
 export class LayerEntries {
@@ -97,8 +97,8 @@ export class LayerEntries {
   }
 
   /**
-   * The hard links to files of lower layers, which the output archive omits. Links whose folder was replaced later are
-   * excluded.
+   * The hard links to files of lower layers, which the output archive omits. It skips links whose parent folder a later
+   * entry has replaced.
    */
   get lowerLinks(): LowerLink[] {
     return [...this.#lowerLinks]

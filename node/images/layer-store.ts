@@ -84,7 +84,7 @@ export class LayerStore {
     return text === undefined ? undefined : (JSON.parse(text) as LayerFacts);
   }
 
-  /** Returns the ids and sizes of the layers to mount for an image, the lowest first. Undefined if one is absent. */
+  /** Returns the ids and sizes of the layers to mount for an image, the lowest first. Undefined if any is absent. */
   async stackOf(diffIds: readonly string[]): Promise<Map<string, number> | undefined> {
     const facts = await Promise.all(diffIds.map((diffId) => this.#factsOf(diffId)));
     const copiesIds = facts.some((each) => each?.lowerLinks) ? copiesIdsOf(diffIds) : [];
@@ -94,14 +94,14 @@ export class LayerStore {
       if (facts[i]?.lowerLinks) layers.push([copiesIds[i] ?? '', await this.sizeOf(copiesIds[i] ?? '')]);
       for (const [id, sizeBytes] of layers) {
         if (sizeBytes === undefined) return undefined;
-        stack.delete(id); // the upper one of two equal layers hides the lower one
+        stack.delete(id); // if a layer occurs twice, keep only its upper position
         stack.set(id, sizeBytes);
       }
     }
     return stack;
   }
 
-  /** For each layer with hard links to lower layers, adds a layer with copies of those files; see lower-links.ts. */
+  /** For each layer with hard links to lower layers, adds a layer with copies of the link targets (lower-links.ts). */
   async ensureCopies(diffIds: readonly string[]): Promise<void> {
     for (const [i, id] of copiesIdsOf(diffIds).entries()) {
       const links = (await this.#factsOf(diffIds[i] ?? ''))?.lowerLinks;
@@ -174,7 +174,7 @@ export class LayerStore {
       // flush the files before the rename, so that a power failure leaves no incomplete layer under the final name
       await run('sync', ['-f', files]);
       await rename(temporary, join(this.#folder, name)).catch(async (error: NodeJS.ErrnoException) => {
-        // another process has finished the layer first
+        // the error is harmless if another process has finished the same layer first
         if ((await this.sizeOf(diffId)) === undefined) throw error;
         await this.#removeTree(temporary);
       });
@@ -195,7 +195,7 @@ export class LayerStore {
     const names = (await readdir(this.#folder)).filter((name) => name.startsWith('.'));
     for (const name of names) {
       if (await isHeld(join(this.#leases, `layer-${name.slice(1, 65)}`))) continue;
-      // another process may delete it at the same time
+      // ignore errors, because another process may be deleting the same folder
       await this.#removeTree(join(this.#folder, name)).catch(() => {});
     }
   }

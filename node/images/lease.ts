@@ -37,8 +37,8 @@ async function take(path: string, owner: string): Promise<boolean> {
 
 /**
  * Runs `work` while no other process holds the same lease file. Processes in different pid and network namespaces share
- * the store, so they cannot check each other's pids. Instead, the owner keeps updating the file's mtime to show that it
- * is alive. An owner that stalls until its lease expires may overlap with the next owner. `work` must tolerate that.
+ * the image store, so they cannot check each other's pids. Instead, the owner keeps updating the file's mtime to show
+ * that it is alive. An owner that stalls until its lease expires may overlap with the next; `work` must allow that.
  */
 export async function withLease<T>(path: string, work: () => Promise<T>): Promise<T> {
   const owner = randomBytes(8).toString('hex');

@@ -5,7 +5,7 @@ import { systemClock } from '../../base/clock.ts';
 /** The age at which a file counts as abandoned. No download or unpacking takes that long. */
 const abandonedMs = 24 * 60 * 60 * 1000;
 
-/** Returns the entries of a folder that are unchanged for a day, or for `ageMs`. */
+/** Returns the names of the folder's entries that were last modified more than `ageMs` ago. */
 export async function abandonedIn(folder: string, ageMs = abandonedMs): Promise<string[]> {
   const nowMs = systemClock.nowMs();
   const names = await readdir(folder);

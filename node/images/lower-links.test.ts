@@ -17,7 +17,7 @@ async function loader(root: string) {
   return { store, load };
 }
 
-void t.test('a hard link in a shared layer resolves to the file in the lower layers of each image', async (t) => {
+void t.test('if images share a layer, its hard links resolve to each image’s own lower layers', async (t) => {
   const root = t.testdir();
   const { store, load } = await loader(root);
   const upper = [

@@ -1,7 +1,7 @@
 /**
  * A layer may have a hard link to a file of a lower layer. Images that share this layer may have different layers below
  * it, so the link cannot be stored in the layer itself. Instead, its layer.json lists the link. For each distinct stack
- * of layers, a small extra layer above it holds a copy of the file:
+ * of lower layers, a small extra layer (`copies`) on top of this layer holds a copy of the file:
  *
  *     copies   bin/ls          named by the ids of all layers below it
  *     upper    (bin/ls → bin/busybox in layer.json)

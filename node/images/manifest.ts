@@ -143,7 +143,7 @@ export function parseDescription(bytes: Buffer): ImageDescription {
   };
 }
 
-/** Throws for an image of another platform, like containerd. */
+/** Throws if the image is for another platform, as containerd does. */
 export function requirePlatform({ platform }: ImageDescription, wanted: Platform, image: string): void {
   if (isSame(platform, wanted)) return;
   throw new ImageError('no-platform', `${image} is for ${platformText(platform)}, not for ${platformText(wanted)}`);

@@ -17,7 +17,7 @@ export interface PullTarget<Stored> {
   readonly platform: Platform;
   readonly hostsFolders: readonly string[];
   hasLayer(diffId: string): Promise<boolean>;
-  /** Returns the config of the image with this name, if the store has all its parts. */
+  /** Returns the config of the image with this name, if the store has the complete image. */
   configOf(this: void, name: string): Promise<Buffer | undefined>;
   /** Adds the image to the store, and downloads the layers that the store lacks. */
   add(image: ImageContent): Promise<Stored>;

@@ -47,7 +47,7 @@ export class ProgressReport {
     }
   }
 
-  /** Adds received bytes. A negative number means that a download starts again. */
+  /** Adds received bytes. A download that restarts passes a negative number, to undo its progress. */
   add(bytes: number): void {
     this.#receivedBytes += bytes;
   }

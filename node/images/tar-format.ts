@@ -1,7 +1,7 @@
 import { ImageError } from './image-error.ts';
 
 export const blockBytes = 512;
-/** The maximum size of the names and attributes of one entry, far more than any file system accepts. */
+/** The size limit for an entry's long names and extended attributes. It is far above what file systems accept. */
 export const extensionBytesMax = 1024 * 1024;
 
 /** An entry's header with its extensions. Strings are latin1, so that names in any encoding keep their bytes. */
@@ -181,8 +181,8 @@ function record(key: string, value: string): string {
 }
 
 /**
- * Returns the blocks of one entry's header for GNU tar.
- * Long names use GNU's extensions, because GNU tar converts names in POSIX's extensions to the locale's character set.
+ * Encodes one entry's header as blocks that GNU tar will read. Long names go into GNU's long-name entries, because GNU
+ * tar would convert a name in a POSIX extended header to the locale's character set.
  */
 export function encodeHeader(header: TarHeader): Buffer[] {
   const blocks: Buffer[] = [];

@@ -57,7 +57,7 @@ export class TarParser {
   }
 
   /**
-   * Throws if the archive is incomplete. Some archives, such as umoci's, end directly after the last file's content.
+   * Throws if the archive is incomplete. Missing padding after the last file is accepted, as umoci omits it.
    */
   end(): void {
     if (this.#contentLeft > 0 && this.#contentLeft <= this.#padding) {

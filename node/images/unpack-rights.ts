@@ -44,7 +44,7 @@ async function detectRights(): Promise<UnpackRights> {
 let found: Promise<UnpackRights> | undefined;
 
 /**
- * Returns the widest rights with which this process can unpack layers. For an ordinary user, it unpacks as root of a
- * user namespace with subordinate ids, as the nodes do.
+ * Returns the highest privileges available for unpacking layers. An unprivileged user unpacks them as root in a user
+ * namespace that maps the user's subordinate ids, as the nodes do.
  */
 export const findRights = (): Promise<UnpackRights> => (found ??= detectRights());

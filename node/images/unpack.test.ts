@@ -153,7 +153,7 @@ void t.test('whiteouts hide the files of a lower layer, wherever they come in th
   t.equal(seen, './file ./first/new ./kept ./last/new ./opaque/new ./opaque/newer ./replaced/new new');
 });
 
-void t.test('unpackLayer follows a layer’s own links, and adds missing folders whatever the umask', async (t) => {
+void t.test('unpackLayer follows links within a layer, and creates missing folders with mode 755', async (t) => {
   const folder = t.testdir();
   const umask = process.umask(0o077);
   t.teardown(() => void process.umask(umask));

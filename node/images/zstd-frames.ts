@@ -3,7 +3,7 @@ import { ImageError } from './image-error.ts';
 /** The largest accepted decompression window. The zstd program has the same limit by default. */
 const windowBytesMax = 128 * 1024 * 1024;
 const headerBytesMax = 18;
-/** The largest content of a block (RFC 8878, section 3.1.1.2.4). */
+/** The maximum decompressed size of a block (RFC 8878, section 3.1.1.2.4). */
 const blockBytesMax = 128 * 1024;
 const pieceBytesMax = 4 * blockBytesMax;
 const invalid = (message: string): ImageError => new ImageError('invalid', `damaged zstd data: ${message}`);
@@ -29,8 +29,8 @@ function frameHeader(bytes: Buffer): { length: number; windowBytes: number; hasC
 }
 
 /**
- * Reads the frames and blocks of a zstd stream, so that no frame can make the decompressor use too much memory, and
- * so that an incomplete stream is noticed.
+ * Parses the frame and block headers of a zstd stream. It refuses frames that would make the decompressor use too much
+ * memory, and detects a truncated stream.
  */
 export class ZstdFrames {
   #held: Buffer = Buffer.alloc(0);

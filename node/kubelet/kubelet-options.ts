@@ -20,13 +20,13 @@ export interface KubeletOptions {
   readonly waitsForCloud?: boolean;
   readonly runtimeEndpoint: RuntimeEndpoint;
   /**
-   * for `oci`. With `own` (default), pods have a separate network.
-   * With `current`, they connect to a bridge in the node's network
+   * for the `oci` runtime. With `own` (default), pods have a network that is separate from the node's. With `current`,
+   * they connect to a bridge in the node's network
    */
   readonly podNetwork?: 'own' | 'current';
   /**
-   * For `oci`: a Unix time in ms. As long as no registry has answered a pull since this time, pods with missing images
-   * are simulated. If absent, pods wait for their images, as in Kubernetes.
+   * For `oci`: a Unix time in ms. Pods with missing images are simulated, unless a registry has answered a pull since
+   * this time. If this option is absent, pods wait for their images, as in Kubernetes.
    */
   readonly simulatesOfflineSinceMs?: number;
   /** for `oci`: this node's options for the shared image store */
@@ -38,8 +38,8 @@ export interface KubeletOptions {
   /** the folder for pods' volumes and logs, and the embedded runtime's state */
   readonly dataDir: string;
   /**
-   * the node's log folder (`/var/log`), if it exposes pod logs in its subfolder `pods`. The kubelet then fills the
-   * subfolder `containers` with links to those logs
+   * the node's log folder, `/var/log`. Set it only if the pod logs are visible in `/var/log/pods`. The kubelet then
+   * creates links to them in `/var/log/containers`
    */
   readonly nodeLogs?: string;
   /**
@@ -76,7 +76,7 @@ export interface KubeletOptions {
   readonly relistMs?: number;
   /** how often to refresh the files of ConfigMaps, Secrets and tokens; default 1 min */
   readonly volumeRefreshMs?: number;
-  /** the settings of the KubeletConfiguration; by default Kubernetes' */
+  /** the settings of the KubeletConfiguration; if absent, Kubernetes' defaults apply */
   readonly settings?: KubeletSettings;
   readonly clock?: Clock;
   readonly log?: Log;

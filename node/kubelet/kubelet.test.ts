@@ -100,7 +100,7 @@ void t.test('the kubelet stops a deleted pod’s containers, reports their exit,
   await eventually('the pod is gone', () => get('a') === undefined);
   cancel();
   const wanted = ['Running running ready', 'Succeeded terminated'];
-  t.strictSame([...new Set(states)], wanted, 'it is ready until it exits, and is reported as ended before it is gone');
+  t.strictSame([...new Set(states)], wanted, 'ready until its container exits, then Succeeded, then removed');
   await eventually('its files are gone', async () => {
     return (await readFile(join(dataDir, 'pods', uid, 'etc-hosts')).catch(() => undefined)) === undefined;
   });
@@ -303,7 +303,7 @@ void t.test('a restarted kubelet keeps a running pod’s container, and starts n
   t.equal(cluster.get('kept')?.status?.containerStatuses?.[0]?.restartCount, 0);
 });
 
-void t.test('an unknown simulated program exits only in an init container, a Job or a Helm hook', async (t) => {
+void t.test('a simulated unknown program runs forever, except in init containers, Jobs and Helm hooks', async (t) => {
   const { create, phase, server, condition } = await startNode(t);
   create('has-init', { initContainers: [container(['app', 'migrate'], { name: 'migrate' })] });
   const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'j', uid: 'j', controller: true }];

@@ -204,7 +204,7 @@ class NodeKubelet implements Kubelet {
     await Promise.all([server?.close(), housekeeping?.stop(), staticPods.stop(), this.#csi?.drivers.stop()]);
     await Promise.all([this.#agent.stop(), this.#factory.stop()]);
     await Promise.all([this.#workers.stop(), this.#lifecycle.stop()]);
-    this.#probes.stop(); // stop this after the workers, which start probes
+    this.#probes.stop(); // only after the workers have stopped, because they start probes
     await Promise.all([this.#refreshing, this.#files.deletedLogs.stop()]);
     await this.#cgroups?.close();
     await this.#recorder.stop();
@@ -240,7 +240,7 @@ class NodeKubelet implements Kubelet {
 
   #changedInRuntime(uid: string): void {
     if (this.#workers.has(uid)) this.#workers.wake(uid);
-    // A pod that the API server does not have is a leftover. That is certain only after the informer has synced.
+    // Once the informer has synced, a pod without a worker is unknown to the API server, so clean it up.
     else if (this.#synced) this.#workers.gone(uid);
   }
 

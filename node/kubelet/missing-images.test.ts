@@ -12,7 +12,7 @@ const podWith = (...images: string[]): Pod => ({
 
 interface Registry {
   readonly present?: readonly string[];
-  /** if true, `hasAnswer` turns true at the first pull, even if that pull fails */
+  /** if true, the registry is reachable: `hasAnswer` becomes true at the first pull, even if that pull fails */
   readonly answers?: boolean;
   /** the pull succeeds, but only after 500 ms */
   readonly isLarge?: boolean;

@@ -20,8 +20,8 @@ export interface MissingImagesOptions {
 }
 
 /**
- * How long a pod waits for a registry's first answer. Without a limit, a firewall that drops packets would block the
- * pod.
+ * How long a pod waits for a registry's first answer before it is simulated. Without a limit, a firewall that drops
+ * packets would keep the pod waiting.
  */
 const timeoutMs = 10_000;
 const retryMs = 10_000;
@@ -121,7 +121,7 @@ export class MissingImages {
   async #failureOf(pod: Pod, container: Container): Promise<string | undefined> {
     const { cri, sources, clock } = this.#options;
     const { image = '' } = container;
-    // an invalid name and a built-in image need no registry; the pod's status reports any error about them
+    // no registry is asked for an invalid image name or a built-in image; their errors show in the pod's status
     if (!referencePattern.test(image) || image.startsWith(`${builtInRegistry}/`)) return undefined;
     if ((await cri.call('ImageStatus', { image: { image } })).image) return undefined;
     const known = this.#failures.get(image);
@@ -138,7 +138,7 @@ export class MissingImages {
     let message: string | undefined = `no answer within ${timeoutMs / 1000} s`;
     const pulling = ensureImage(context).then(
       () => (message = undefined),
-      // the pod's status reports other errors
+      // only a failed pull is a reason to simulate; other errors show in the pod's status
       (error: unknown) => {
         const isPull = error instanceof StartError && error.reason === 'ErrImagePull';
         message = isPull ? messageOf(error) : undefined;

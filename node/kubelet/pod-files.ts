@@ -21,7 +21,7 @@ const exitMessageBytesMax = 2048;
 export class PodFiles {
   readonly deletedLogs: DeletedLogs;
   readonly logLinks: LogLinks | undefined;
-  /** the folder with substitutes for hostPath volumes that the node cannot create on the machine */
+  /** the folder with substitutes for hostPath volumes that the node cannot create at their real path */
   readonly standIns: string;
   /** the folder of seccomp profiles of the type Localhost */
   readonly seccompFolder: string;
@@ -132,7 +132,7 @@ export class PodFiles {
     return Buffer.concat(lines).subarray(-exitMessageBytesMax).toString();
   }
 
-  /** Removes the emptyDir volumes of a pod that has ended. Otherwise they would use disk space until it is deleted. */
+  /** Removes a finished pod's emptyDir volumes. They would otherwise use disk space until the pod is deleted. */
   async removeEmptyDirs(uid: string, pod: Pod | undefined): Promise<void> {
     for (const { name, emptyDir } of pod?.spec?.volumes ?? []) {
       if (emptyDir === undefined) continue;

@@ -57,7 +57,7 @@ export const asRootMethods = (): Readonly<Record<string, AsRoot>> => ({
   ...Object.fromEntries(ociRuntimePaths().map((program) => [program, byOciRuntime(program)])),
 });
 
-/** Returns the uid map that this method gives an ordinary user. Empty if the method fails. */
+/** Returns the uid map that a command sees when it is wrapped with `asRoot`. Empty if `asRoot` does not work. */
 export async function idsAsRoot(asRoot: AsRoot): Promise<string> {
   const [program = '', ...args] = asRoot(['cat', '/proc/self/uid_map']);
   return run(program, args).then(

@@ -3,8 +3,8 @@ import { agentsCgroup } from '../../base/system/cgroup-mounts.ts';
 import { withArguments } from './init-process.ts';
 
 /**
- * The name prefix of the container that encloses all nodes. runc puts the container in a cgroup of that name, beside
- * the cgroup in which runc itself runs.
+ * The name prefix of the container that encloses all nodes. runc names the container's cgroup after the container, and
+ * creates it as a sibling of runc's own cgroup.
  */
 export const nodesContainer = 'kuorum-nodes';
 
@@ -22,6 +22,6 @@ const enterCgroups = readFileSync(new URL('./enter-cgroups.sh', import.meta.url)
 export const ownCgroups = (cluster: string, node: string): string =>
   withArguments(enterCgroups, [cluster, node, agentsCgroup, nodesContainer]);
 
-/** Removes a cluster's empty cgroups. */
+/** Returns a shell command that removes a cluster's empty cgroups. */
 export const removeCgroups = (cluster: string): string =>
   `find /sys/fs/cgroup/${cluster} /sys/fs/cgroup/*/${cluster} -depth -type d -exec rmdir {} ';' 2>/dev/null`;

@@ -17,7 +17,7 @@ import { childOf } from './process-numbers.ts';
 export interface ClusterNamespacesOptions {
   /** the folder for the files of the namespaces' init processes */
   readonly folder: string;
-  /** the nodes end when this file is deleted */
+  /** the nodes shut down when this file is deleted */
   readonly stateFile: string;
   /** folders in which nodes may write */
   readonly writable: readonly string[];
@@ -25,7 +25,7 @@ export interface ClusterNamespacesOptions {
   readonly visible: readonly string[];
   /** the addresses at which nodes and pods reach the API servers and nameservers. Nodes use the first one */
   readonly apiAddresses: readonly string[];
-  /** the nodes end after this time, even if this process is killed */
+  /** the nodes shut down after this many seconds, even if this process is killed first */
   readonly secondsMax?: number;
 }
 
@@ -39,7 +39,7 @@ export interface NodeOptions {
   readonly podCidr: string;
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
-  /** a loopback range of this machine that routes to Services. The node and its pods can use it too */
+  /** a loopback IP range through which the host, the node and its pods reach Services */
   readonly machineRange?: string;
   /** further folders of this machine that this node must see */
   readonly visible?: readonly string[];
@@ -89,7 +89,7 @@ export class ClusterNamespaces {
   }
 
   /**
-   * Runs a shell script in the outer namespaces, unless it already runs. Resolves with its PID as we see it.
+   * Runs a shell script in the outer namespaces, unless it already runs. Resolves with its PID in our PID namespace.
    */
   async ensureService(name: string, program: string): Promise<number | undefined> {
     const outer = await this.#ensureOuter();
@@ -164,7 +164,7 @@ export class ClusterNamespaces {
 
   /**
    * Returns the last few lines of the log.
-   * One is not enough, because programs such as mount print the cause before their last line.
+   * The last line alone is not enough, because programs such as mount print the cause of an error earlier.
    */
   #logEnd(): string {
     const lines = existsSync(this.#logFile) ? readFileSync(this.#logFile, 'utf8').split('\n') : [];

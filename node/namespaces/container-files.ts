@@ -5,8 +5,8 @@ import { asRootMethods } from './as-root-of-user.ts';
 const run = promisify(execFile);
 
 /**
- * Runs a command as root of a user namespace, so that a non-root user can access files that containers' users own. If
- * no user namespace works, containers cannot have run as other users, so this runs the command directly.
+ * Runs a command as root of a user namespace, so that a non-root user can access files owned by container users. If
+ * user namespaces do not work, containers cannot have run as other users, so this runs the command directly.
  */
 async function runAsRoot(command: readonly string[]): Promise<void> {
   const ways = process.getuid?.() === 0 || process.platform !== 'linux' ? [] : Object.values(asRootMethods());
@@ -21,7 +21,7 @@ async function runAsRoot(command: readonly string[]): Promise<void> {
   await run(command[0] ?? '', command.slice(1));
 }
 
-/** Deletes the paths, including files that containers' users own. Ignores files that it cannot delete. */
+/** Deletes the paths, including files owned by users inside containers. Ignores files that it cannot delete. */
 export const removeAsRoot = (paths: readonly string[]): Promise<void> =>
   runAsRoot(['rm', '-rf', '--', ...paths]).catch(() => {});
 

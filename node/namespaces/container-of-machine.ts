@@ -9,7 +9,7 @@ export interface MachineEntry {
   readonly isFolder?: boolean;
 }
 
-/** All capabilities of root in a user namespace. */
+/** The capabilities that the container's root user gets in its user namespace. */
 const capabilities =
   'CHOWN DAC_OVERRIDE DAC_READ_SEARCH FOWNER FSETID KILL SETGID SETUID SETPCAP LINUX_IMMUTABLE NET_BIND_SERVICE NET_BROADCAST NET_ADMIN NET_RAW IPC_LOCK IPC_OWNER SYS_CHROOT SYS_PTRACE SYS_ADMIN SYS_NICE SYS_RESOURCE MKNOD AUDIT_WRITE SETFCAP'
     .split(' ')

@@ -7,7 +7,7 @@ enter_unified() {
   # systemd puts the processes of `systemctl reload` into .control
   case $own in */"$agents" | */.control | */"$container"-*) base=/sys/fs/cgroup${own%/*} ;; *) base=/sys/fs/cgroup ;; esac
   # In a container, the base cgroup may have processes, and enabling controllers in it would make it a threaded cgroup.
-  # In that case, mount the cgroups read-only, so that runc cannot enable controllers either.
+  # If it has processes, enable none, and mount the cgroups read-only, so that runc cannot enable any either.
   if [ -f "$base/cgroup.type" ] && read -r _ <"$base/cgroup.procs"; then mount -o remount,bind,ro /sys/fs/cgroup; return; fi
   remove_old "$base/$cluster/$node"
   mkdir -p "$base/$cluster/$node/$agents" || return

@@ -97,15 +97,15 @@ export class InitProcess {
   }
 
   /**
-   * Has the init process run a shell script. Resolves with the script's PID in our PID namespace, or with undefined if
-   * the script has already ended.
+   * Tells the init process to run a shell script. Resolves with the script's PID in our PID namespace, or with
+   * undefined if the script has already ended.
    */
   async run(name: string, program: string): Promise<number | undefined> {
     const { pid } = this;
     if (pid === undefined) throw new Error('the init process has ended');
     const path = join(this.folder, name);
     rmSync(`${path}.pid`, { force: true });
-    // the program may contain secrets, so it deletes its own file first
+    // the script may contain secrets, so its first command deletes its own file
     writeFileSync(path, `rm -f ./${name}\n${program}\n`, { mode: 0o600 });
     const commands = openSync(join(this.folder, 'commands'), constants.O_WRONLY | constants.O_NONBLOCK);
     writeSync(commands, `${name}\n`);

@@ -8,6 +8,6 @@ export const single = (address: string): string => (address.includes(':') ? `${a
 
 /**
  * Shell commands that turn IPv6 on in a network namespace, regardless of the machine's setting.
- * They turn off duplicate address detection, so that new addresses work at once, and ignore router advertisements.
+ * Router advertisements are ignored. Duplicate address detection is off, so that new addresses work at once.
  */
 export const turnOnIpv6 = readFileSync(new URL('./turn-on-ipv6.sh', import.meta.url), 'utf8');

@@ -74,7 +74,7 @@ const userNamespaceOf = (pid: number): string => {
 
 /**
  * The launcher for ordinary users.
- * Its shell waits until the new user namespace has id mappings, and then becomes root there through `exec`.
+ * Its shell waits for the id mappings of the new user namespace. Only an `exec` after that gains root's capabilities.
  */
 export const asUser = (prefix: readonly string[], map = mapIds): Launcher => ({
   name: 'unshare',
@@ -107,7 +107,7 @@ export const machineEntries = (): MachineEntry[] =>
 
 /**
  * On some systems, only certain programs may create user namespaces.
- * This launcher therefore has an OCI runtime run the nodes, in a container that mounts all of the machine's folders.
+ * So this launcher starts the nodes through an OCI runtime, in a container that mounts all of the machine's folders.
  */
 const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => ({
   name: program,
@@ -137,8 +137,8 @@ const delegatesCgroups = (): boolean =>
   existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
 
 /**
- * Returns the command prefix that starts the nodes in their own systemd scope. Otherwise they would end with the user's
- * login session.
+ * Returns the command prefix that starts the nodes in their own systemd scope. Without that scope, they would be killed
+ * when the user logs out.
  */
 const scope = (isRoot: boolean): string[] => [
   'systemd-run',

@@ -31,7 +31,7 @@ void t.test(
     t.teardown(() => {
       for (const pid of childrenOf(first.pid ?? 0)) process.kill(pid);
     });
-    await eventually('it runs', () => childrenOf(first.pid ?? 0).length > 0);
+    await eventually('the cluster’s script is running', () => childrenOf(first.pid ?? 0).length > 0);
 
     const removed = removeLeftoverCgroups();
     t.ok(removed.includes(gone));

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Creates a node in the outer namespaces. A bind mount keeps the node's new network namespace alive. It is unmounted
-# once a process has entered the namespace, so that the namespace ends with the node's last process.
+# Runs in the outer namespaces, and creates a node. A bind mount keeps the node's new network namespace alive until a
+# process has entered it. We then remove the mount, so that the namespace ends with the node's last process.
 name=$1 folder=$2 mtu=$3 prepare=$4 outside=$5 inside=$6
 set -e
 cd "$folder"

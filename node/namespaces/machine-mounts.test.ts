@@ -32,7 +32,7 @@ void t.test('withTopFolders adds the folders that a container runtime mounts one
   t.end();
 });
 
-void t.test('outermost removes folders inside others', (t) => {
+void t.test('outermost drops each path that lies inside another path of the list', (t) => {
   t.strictSame(outermost(['/a/b', '/a', '/ab', '/a', '/c/d']), ['/a', '/ab', '/c/d']);
   t.end();
 });

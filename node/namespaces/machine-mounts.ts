@@ -7,7 +7,7 @@ export interface MachineMount {
   readonly options: string;
 }
 
-/** Decodes a path, in which mountinfo writes a space as \040. */
+/** Decodes the octal escapes in a path from mountinfo, such as \040 for a space. */
 const unescaped = (text: string): string =>
   text.replace(/\\([0-7]{3})/g, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
 
@@ -50,7 +50,7 @@ export const mountsToProtect = (mounts: readonly MachineMount[]): MachineMount[]
   });
 
 /**
- * Returns a path, and the other paths at which bind mounts show the same file. `text` is that of /proc/self/mountinfo.
+ * Returns `path` and all paths that reach the same file through bind mounts. `text` comes from /proc/self/mountinfo.
  */
 export function allPathsOf(path: string, text: string): string[] {
   const mounts = text.split('\n').flatMap((line) => {

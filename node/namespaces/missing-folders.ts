@@ -35,12 +35,12 @@ const mountPointsFor = (parent: string, copy: string): string[] =>
   });
 
 /**
- * Returns mount commands that add the `wanted` folders that this machine lacks. Prepares what they need in `folder`.
+ * Returns mount commands that add the `wanted` folders that this machine lacks, and writes helper files to `folder`.
  * Run the commands from `folder` inside a mount namespace, so that the machine stays unchanged.
  *
  * Normally, an overlay mount on the parent adds the missing folder. But an overlay hides mounts below the parent, such
- * as Docker's in /var/lib, and in a user namespace the kernel refuses to hide them. So a parent with mounts below it is
- * instead rebuilt from bind mounts of its entries.
+ * as Docker's in /var/lib, and the kernel refuses such an overlay in a user namespace. So a parent with mounts below it
+ * is instead rebuilt from bind mounts of its entries.
  */
 export function prepareMissingFolders(
   wanted: readonly string[],

@@ -23,15 +23,15 @@ export interface NodeNamespaces {
   /** the part of `podCidr` for simulated pods */
   readonly simulatedPodCidr: string;
   /**
-   * a loopback range, such as `127.25.43.0/24`, that leads to Services both on this machine and inside the node. If
-   * absent, all of 127.0.0.0/8 stays local to the node
+   * a loopback range, such as `127.25.43.0/24`, through which Services are reached, both from the host and from inside
+   * the node. If absent, all of 127.0.0.0/8 stays local to the node
    */
   readonly machineRange?: string;
   readonly nameserver: string;
   readonly mtu?: number | undefined;
 }
 
-/** Folders of which each node has a private version. The values are the names of those versions below `files`. */
+/** Folders that are private to each node. Each maps to the subfolder of `files` that is mounted in its place. */
 export const ownFolders: Readonly<Record<string, string>> = {
   '/var/lib/kubelet': 'kubelet',
   '/var/log': 'log',
@@ -47,7 +47,7 @@ export const ownFolders: Readonly<Record<string, string>> = {
  */
 export const disableIcmpRateLimit = 'echo 0 >/proc/sys/net/ipv4/icmp_ratelimit || :';
 
-/** Returns the gateway's address at the outer end of a node's link. It is link-local, so all nodes share it. */
+/** Returns the gateway's address at the outer end of a node's link. It is link-local, so all nodes can share it. */
 const gatewayFor = (address: string): string => (address.includes(':') ? 'fe80::1' : '169.254.1.1');
 
 const linkNode = readFileSync(new URL('./link-node.sh', import.meta.url), 'utf8');

@@ -18,7 +18,7 @@ export interface OuterNamespaces {
   readonly cgroup: string;
   /** folders in which nodes may write */
   readonly writable: readonly string[];
-  /** shell commands that create folders which nodes need but which are missing on this machine */
+  /** shell commands that create the folders that nodes need and this machine lacks */
   readonly addMissing: readonly string[];
   /** the namespaces end after this time */
   readonly secondsMax?: number | undefined;
@@ -35,7 +35,7 @@ const checkSeconds = 5;
  */
 export function outerScript(options: OuterNamespaces): string {
   const { folder, stateFile, cgroup, writable, addMissing, toProtect, apiAddresses, secondsMax } = options;
-  // the writable folder that contains `folder` comes last, because restoring its mount hides the mounts in `kept/`
+  // the writable folder that contains `folder` is mounted back last, because that mount hides the mounts in `kept/`
   const kept = outermost(writable).sort((a, b) => Number(isBelow(folder, a)) - Number(isBelow(folder, b)));
   return [
     begin(),

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Gives a node its hostname and its own folders. `folders` lists pairs such as /var/log:log, which mounts $files/log on
-# /var/log. The remaining arguments are host paths below these mounts that must stay visible.
+# /var/log. The remaining arguments are host paths under these mount points that must stay visible.
 name=$1 files=$2 nameserver=$3 folders=$4
 shift 4
 set -e

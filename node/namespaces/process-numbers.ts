@@ -14,7 +14,7 @@ export function numbersIn(text: string): ProcessNumbers {
   return { pid, parent: Number(field('PPid')), own: Number(field('NSpid').split(/\s+/).at(-1)) || pid };
 }
 
-/** Finds the child of `parent` whose PID in its own namespace is `own`. Returns its PID in ours, if it still runs. */
+/** Translates `own`, the PID that a child of `parent` has in its namespace, to our namespace. Undefined if it ended. */
 export function childOf(parent: number, own: number): number | undefined {
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;

@@ -31,7 +31,7 @@ const scripts = {
   nodeInitScript: nodeInitScript(node),
 };
 for (const [name, script] of Object.entries(scripts)) {
-  void t.test(`${name} is valid, whatever the data folder is called`, (t) => {
+  void t.test(`${name} is valid shell, even if paths contain quotes, spaces or $`, (t) => {
     const { status, stderr } = spawnSync('sh', ['-n'], { input: script, encoding: 'utf8' });
     t.equal(status, 0, stderr);
     t.end();
@@ -44,7 +44,7 @@ void t.test('outerScript mounts a writable folder last if it contains the folder
   t.end();
 });
 
-void t.test('nodeInitScript keeps machine folders visible even if a mount of the node covers them', (t) => {
+void t.test('nodeInitScript keeps host folders visible even if the node’s own mounts would hide them', (t) => {
   const [setArguments] = scripts.nodeInitScript.split('\n');
   const { stdout } = spawnSync('sh', ['-c', `${setArguments}; shift 4; printf '%s\\n' "$@"`], { encoding: 'utf8' });
   t.equal(stdout, `${data}\n/tmp/images\n`, '/work is not listed, because no mount of the node hides it');

@@ -22,8 +22,8 @@ export function subordinateIds(text: string, names: readonly string[]): readonly
 
 /**
  * Maps root inside the namespace to the user outside, and all other ids to the user's subordinate ids, like
- * `unshare --map-root-user --map-auto`. The first range is shortened by one id to make up for root. That way each
- * further range of 65,536 ids starts at a multiple of 65,536, and a pod can get the whole range.
+ * `unshare --map-root-user --map-auto`. Root takes id 0, so the first range is shortened by one. That way each further
+ * range of 65,536 ids starts at a multiple of 65,536 inside the namespace, and a pod can get the whole range.
  */
 export function idMap(own: number, ranges: readonly IdRange[]): [inside: number, outside: number, count: number][] {
   let inside = 1;
@@ -52,7 +52,7 @@ function textOf(path: string): string {
 }
 
 /**
- * Returns the user's name and uid. Empty for a user that /etc/passwd lacks, as in many CI containers. `newuidmap`
+ * Returns the user's name and uid. Empty if the user is not in /etc/passwd, as in many CI containers. `newuidmap`
  * refuses such a user.
  */
 function ownNames(): string[] {

@@ -13,7 +13,7 @@ import type { PortWarning } from './plan-host-ports.ts';
 import { hostPortsOf, onlyHostPorts, planPodPorts } from './plan-pod-ports.ts';
 import { ownerOfNodes, PortRequests } from './port-requests.ts';
 
-/** The delay before trying again to open a port that another program uses. */
+/** The delay before we retry a port that another program has bound. */
 const retryMs = 10_000;
 
 export interface HostPortsOptions {
@@ -39,8 +39,8 @@ const onlyAddresses = ({ metadata, status }: Node): Node => {
 const idOf = ({ object, message }: PortWarning): string => `${object.metadata?.uid} ${message}`;
 
 /**
- * Opens NodePorts and the host ports of pods on this machine: at 127.0.0.1, and at the address that each node has on
- * this machine.
+ * Makes NodePorts and pods' host ports reachable from this machine: at 127.0.0.1, and at the local address that is
+ * assigned to each node.
  */
 export class HostPorts {
   readonly #options: HostPortsOptions;

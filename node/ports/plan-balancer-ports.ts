@@ -10,8 +10,8 @@ export const ownerAtLocalhost = (service: string): string => `${service} at loca
 
 /**
  * Returns the host ports to open for LoadBalancer Services with a loopback ingress address, by owner name. The
- * controllers open these ports too, but only on their own machine. They use the same owner names, so that they and this
- * node can request the same port without a conflict.
+ * controllers open these ports too, but only on their own machine. This node uses the same owner names as the
+ * controllers, so both can request the same port without a conflict.
  */
 export function planBalancerPorts(services: readonly Service[]): Map<string, HostPort[]> {
   const owned = new Map<string, HostPort[]>();

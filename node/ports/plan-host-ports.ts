@@ -15,8 +15,8 @@ export interface HostPort {
   /** TCP by default */
   readonly protocol?: 'UDP';
   /**
-   * the target that the node connects to.
-   * Without `host`, it is the node's own address: IPv6 if `family` is set, otherwise preferably IPv4
+   * where the node forwards the traffic. `host` defaults to the node's own address: its IPv6 address if `family` is
+   * set, otherwise preferably its IPv4 address
    */
   readonly to: { readonly host?: string; readonly port: number; readonly family?: 'IPv6' };
 }
@@ -32,7 +32,7 @@ export interface NodePortAddresses {
   readonly node: readonly string[];
 }
 
-/** True for loopback addresses, which nodes with simulated pods share with the machine. */
+/** True for loopback addresses. Nodes with simulated pods use them, because they share this machine's network. */
 export const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
 /** Picks the node address to forward to: IPv6 for an IPv6-only Service, otherwise preferably IPv4. */
@@ -88,7 +88,7 @@ function problemOf(code: string): Problem {
   return { reason: 'PortNotOpen', text: `the port could not be opened: ${code}` };
 }
 
-/** Sorts the oldest object first, because the oldest gets the port if several objects want the same one. */
+/** Sorts objects from oldest to newest. If several objects request the same port, the oldest gets it. */
 export const byAge = (a: Service | Pod, b: Service | Pod): number => {
   const [first, second] = [a, b].map((each) => `${each.metadata?.creationTimestamp} ${keyOf(each)}`) as [
     string,
@@ -103,7 +103,7 @@ const hasOnlyV6 = ({ spec }: Service): boolean =>
 
 const opensNodePorts = ({ spec }: Service): boolean => spec?.type === 'NodePort' || spec?.type === 'LoadBalancer';
 
-/** Returns a warning for `object` if the port does not open. `what` is the port's name in the message. */
+/** Returns a warning for `object` if the port cannot be opened. `what` names the port in the message. */
 export function portWarning(
   object: Service | Pod,
   what: string,

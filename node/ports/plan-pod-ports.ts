@@ -30,7 +30,7 @@ export function onlyHostPorts(pod: Pod): Pod {
   return { metadata, spec: { containers: [{ name: '', ports }] }, status: { hostIP, conditions } };
 }
 
-/** Returns the node address that serves a host port; undefined if its hostIP is unreachable, such as 127.0.0.1. */
+/** Returns the node address that serves a host port; undefined if the port's hostIP is not one of the node's. */
 function nodeAddressOf({ hostIP = '' }: ContainerPort, { node }: NodePortAddresses): string | undefined {
   if (hostIP === '' || hostIP === '0.0.0.0') return addressFor({ to: { port: 0 } }, node);
   return node.find((address) => address === hostIP || (hostIP === '::' && address.includes(':')));

@@ -3,7 +3,7 @@ import { connectUnix } from '../../base/net/unix-socket.ts';
 import { parseJsonLines } from '../../client/json-lines.ts';
 import type { HostPort, RefusedPorts } from './plan-host-ports.ts';
 
-/** The `owner` in requests for NodePorts at the nodes' addresses. */
+/** The `owner` of the requests that open NodePorts on the nodes' addresses. */
 export const ownerOfNodes = 'nodes';
 
 /** Asks the balancer to open ports on this machine. Each request is a JSON line with all ports that `owner` wants. */
@@ -21,7 +21,7 @@ export interface PortAnswer {
 /** Sends `PortRequest`s to the balancer through a unix socket, one at a time. */
 export class PortRequests {
   readonly #path: string;
-  /** called when the balancer has exited. All its ports are closed then */
+  /** called when the balancer has exited, which closes all its ports */
   readonly #onLost: () => void;
   #socket: Socket | undefined;
   #last: Promise<unknown> = Promise.resolve();

@@ -18,7 +18,7 @@ export type ProxyMode = 'nftables' | 'iptables';
 
 interface Attempt {
   readonly backend: ServiceBackend;
-  /** removes the rules that an earlier proxy in another mode has left. Called once the new rules are in effect */
+  /** removes the rules left behind by an earlier proxy in another mode. Called once the new rules are in effect */
   readonly cleanUp: () => Promise<void>;
   /** used if the first write of rules to the kernel fails */
   readonly fallback?: (() => ServiceBackend) | undefined;

@@ -32,7 +32,7 @@ const cases: Readonly<Record<string, [places: EndpointPlace[], cluster: string, 
     'a,b',
     '',
   ],
-  'endpoints with a node hint before those with a zone hint': [
+  'node hints take precedence over zone hints': [
     [place('a', { forNodes: ['n'], forZones: ['z'] }), place('b', { forNodes: ['m'], forZones: ['z'] })],
     'a',
     '',

@@ -22,7 +22,7 @@ function usable(places: readonly EndpointPlace[]): readonly EndpointPlace[] {
 
 /**
  * Applies topology hints. They are used only if every endpoint has a hint, and some hint names this node or its zone.
- * Otherwise some endpoints would get too much traffic, or none.
+ * Using incomplete hints would give some endpoints too much traffic, or none.
  */
 function hinted(
   places: readonly EndpointPlace[],

@@ -9,7 +9,7 @@ export interface EndpointPlace {
   /** true if it is on this proxy's node */
   readonly isLocal: boolean;
   readonly isReady: boolean;
-  /** true if it is terminating, but still answers */
+  /** true if it is terminating, but still serving */
   readonly isLeaving: boolean;
   /** the nodes and zones in its topology hints */
   readonly forNodes: readonly string[];
@@ -20,7 +20,7 @@ export interface NodeView {
   readonly nodeName: string;
   /** this node's zone */
   readonly zone: string;
-  /** true if the pod is simulated, so that no process answers */
+  /** returns true if the endpoint's pod is simulated, and so has no process that could serve traffic */
   readonly isSimulated: (endpoint: Endpoint) => boolean;
 }
 
@@ -38,8 +38,8 @@ const placeOf = (endpoint: Endpoint, port: number, { nodeName }: NodeView): Endp
 };
 
 /**
- * Returns the endpoints of a Service's port, sorted by address and without duplicates. Slices may overlap while the
- * controller moves an endpoint from one to another.
+ * Returns the endpoints of a Service's port, sorted by address and without duplicates. Duplicates occur while the
+ * controller moves an endpoint from one slice to another.
  */
 export function endpointPlaces(
   slices: readonly EndpointSlice[],

@@ -28,14 +28,14 @@ export function hashOf(text: string): number {
   return mixed(hash);
 }
 
-/** Returns the number of slots. Changing it moves all flows, so it grows only in large steps: 256, 1024, 4096. */
+/** Returns the number of slots. A new number remaps all flows, so it grows only in large steps: 256, 1024, 4096. */
 export function slotCount(endpoints: number): number {
   let count = slotsMin;
   while (count < endpoints * slotsEach && count < slotsMax) count *= 4;
   return count;
 }
 
-/** Returns the index of each slot's endpoint: the one with the highest hash for the slot (rendezvous hashing). */
+/** Returns an endpoint index for each slot. The endpoint with the highest hash for a slot wins (rendezvous hashing). */
 export function slotOwners(endpoints: readonly string[], count = slotCount(endpoints.length)): number[] {
   const seeds = endpoints.map(hashOf);
   return Array.from({ length: count }, (_, slot) => {

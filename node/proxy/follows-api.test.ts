@@ -18,7 +18,7 @@ const answerOf = (port: number): Promise<{ code: number | undefined; text: strin
     request.on('error', () => resolve({ code: undefined, text: '' }));
   });
 
-void t.test('the proxy follows the API, and writes all rules again if the kernel refuses a change', async (t) => {
+void t.test('the proxy applies API changes, and rewrites all rules if the kernel refuses an update', async (t) => {
   const [healthPort = 0] = await freePorts(1);
   const server = await startTestServer({ serviceNodePorts: { first: healthPort, last: healthPort } });
   t.teardown(() => server.stop());
@@ -74,7 +74,7 @@ void t.test('the proxy follows the API, and writes all rules again if the kernel
     ports: [{ name: '', port: 8080 }],
     endpoints: [pod('10.244.1.8', 'n'), pod('10.244.7.7', 'fake')],
   });
-  await eventually('its endpoint is used', hasWritten(/dnat to 10\.244\.1\.8:8080/));
+  await eventually('the rules use the local endpoint', hasWritten(/dnat to 10\.244\.1\.8:8080/));
   t.notOk(hasWritten(/10\.244\.7\.7/)(), 'the endpoint on the simulated node is not used');
   const health = await answerOf(healthPort);
   t.hasStrict([health.code, JSON.parse(health.text)], [200, { service: { name: 'web' }, localEndpoints: 1 }]);

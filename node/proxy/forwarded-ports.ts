@@ -17,7 +17,7 @@ export interface ForwardedPort extends Target {
   readonly protocol: 'tcp' | 'udp';
   /** the endpoints in a fixed order. If there are none, connections are refused */
   readonly targets: readonly Target[];
-  /** true if each client keeps its endpoint as long as possible */
+  /** true for `sessionAffinity: ClientIP`: each client stays with the same endpoint as long as possible */
   readonly isAffine: boolean;
 }
 

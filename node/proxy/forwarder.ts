@@ -31,7 +31,7 @@ function ip(lines: readonly string[]): Promise<void> {
   });
 }
 
-/** Returns the command that lets this machine accept traffic for an address that no interface has. */
+/** Returns the `ip` command for a local route, which accepts traffic for an address that no interface has. */
 const route = (verb: 'replace' | 'delete', host: string): string =>
   `route ${verb} local ${host}/${isIPv6(host) ? 128 : 32} dev lo proto ${routeProtocol}`;
 

@@ -1,6 +1,6 @@
 /**
- * Tells load balancers whether this node has endpoints of a Service, on a separate port for each Service with a health
- * check.
+ * Serves each Service's `healthCheckNodePort`, which tells load balancers whether this node has endpoints of that
+ * Service.
  */
 import { createServer, type Server } from 'node:http';
 import type { Service } from '../../api/types/core-v1.ts';

@@ -11,7 +11,7 @@ import type { RulePart } from './nftables/rule-part.ts';
 import { RuleTable } from './nftables/rule-table.ts';
 import { serviceRules, type ProxyView } from './nftables/service-rules.ts';
 
-/** The current objects of the API. */
+/** The current Services and EndpointSlices. */
 export interface ServiceState {
   readonly services: readonly Service[];
   /** finds a Service by `namespace/name` */

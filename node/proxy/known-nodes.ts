@@ -19,8 +19,8 @@ function contains(cidr: string, address: string): boolean {
 }
 
 /**
- * True for our own runtime, which gives simulated pods the upper half of the node's range.
- * With other runtimes, no endpoint counts as simulated.
+ * True for our own runtime, which gives simulated pods addresses in the upper half of the node's pod CIDR. With other
+ * runtimes, an address does not show whether its pod is simulated.
  */
 const isOwnRuntime = (version: string): boolean => version.startsWith('kuorum://');
 

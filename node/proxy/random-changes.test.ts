@@ -49,7 +49,7 @@ function anyPart(name: string, random: Random): RulePart {
   return serviceRules(service, [slice], 'IPv4', view);
 }
 
-void t.test('after random changes, the rules equal those computed from scratch, and each step is valid', (t) => {
+void t.test('after random changes, the rules equal those computed from scratch, and each update is valid', (t) => {
   for (let seed = 1; seed <= 8; seed++) {
     const random = seededRandom(seed);
     const book = new RuleBook('ip t');

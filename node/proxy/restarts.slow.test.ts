@@ -73,7 +73,7 @@ else {
         );
       /** Waits until the new proxy has written its own table and deleted the table of the previous proxy. */
       const untilSettled = (): Promise<void> =>
-        eventually('the rules of each family are in one table', () => {
+        eventually('each IP family has exactly one table', () => {
           const tables = execFileSync('nft', ['list', 'tables'], { encoding: 'utf8' }).trim().split('\n');
           return tables.length === 2 && JSON.stringify(rulesNow()).includes(last);
         });

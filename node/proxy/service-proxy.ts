@@ -1,4 +1,4 @@
-/** Routes connections from Service addresses to their endpoints, with rules in the kernel. */
+/** Installs kernel rules that redirect connections to a Service's address to one of its endpoints. */
 import type { Node, Service } from '../../api/types/core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
@@ -25,8 +25,8 @@ export interface ServiceProxyOptions {
   readonly families?: readonly Family[];
   readonly nodePortAddresses?: readonly string[];
   /**
-   * the machine's loopback range for Services, such as `127.25.43.0/24`. Pods can use these addresses too. The
-   * userspace forwarder ignores it
+   * the loopback range at which the host reaches Services, such as `127.25.43.0/24`. The rules make these addresses
+   * work for pods too. The userspace forwarder ignores this option
    */
   readonly machineRange?: string;
   /**
@@ -46,7 +46,7 @@ export interface ServiceProxyOptions {
 export interface ServiceProxy {
   /** resolves when the first rules are in effect */
   readonly started: Promise<void>;
-  /** Resolves when no Service sends new connections to this address, or after a time limit. */
+  /** Resolves when no Service routes new connections to this pod address any more, or after a time limit. */
   untilUnused(address: string): Promise<void>;
   /** Stops the proxy. Its rules stay in the kernel, so that Services stay reachable. */
   stop(): Promise<void>;

@@ -22,11 +22,11 @@ export interface ClusterRouterOptions {
   readonly apiPort: number;
   /** ports of this machine that pods reach at `apiAddresses` */
   readonly sharedPorts?: readonly number[];
-  /** the addresses of the Service `kubernetes`, for nodes without a Service proxy */
+  /** the cluster IPs of the Service `kubernetes`. The router serves them for nodes without a Service proxy */
   readonly apiServiceAddresses: readonly string[];
-  /** the addresses of the Service `kube-dns`, for nodes without a Service proxy */
+  /** the same for the Service `kube-dns` */
   readonly dnsServiceAddresses?: readonly string[];
-  /** the ranges of nodes, pods and Services. All other addresses are outside */
+  /** the ranges of nodes, pods and Services. All other addresses are outside the cluster */
   readonly clusterRanges: readonly string[];
   readonly log: Log;
   /** returns the function that answers DNS queries. It can pass queries to `outside`, this machine's resolver */
@@ -44,8 +44,8 @@ const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' 
 
 /**
  * Relays traffic between the machine and the outer network namespace, which links all nodes. This process must be in
- * that namespace. It gives pods API access, DNS and outside connections, so these keep working while a kubelet is down.
- * If a part fails to start, the log names the feature that pods lose.
+ * that namespace. Pods get API access, DNS and outbound connections from the router, so they keep them while their
+ * kubelet is down. If a part fails to start, the log names the feature that pods lose.
  */
 export async function startClusterRouter(options: ClusterRouterOptions): Promise<Router> {
   const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;

@@ -63,7 +63,7 @@ void t.test('a CONNECT proxy connects a client to its target, or reports why it 
   t.match(await text(early), /^HTTP\/1\.1 400 not an address with a port: nonsense\r\n/);
 });
 
-void t.test('dialThrough reports at once that no process listens', async (t) => {
+void t.test('dialThrough fails at once if no proxy listens on the socket', async (t) => {
   const target = { host: '10.0.0.1', port: 1 };
   await t.rejects(dialThrough(join(folder, 'none'), target, 'node-1 is not running'), {
     code: 502,

@@ -14,7 +14,7 @@ export interface ConnectServerOptions {
   readonly socket: string;
   /** opens a connection. Rejects with a DialError, whose text goes to the client */
   readonly dial: (target: Target) => Promise<Socket>;
-  /** true if clients may also exchange datagrams with addresses of this network */
+  /** true if clients may also open UDP tunnels, to addresses that this process can reach directly */
   readonly passesUdp?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** Carries UDP between the machine and a node's network over streams. Each datagram has a length prefix. */
+/** Tunnels UDP over stream sockets between this machine and a node's network. Each datagram has a length prefix. */
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
@@ -15,7 +15,7 @@ export function writeDatagram(stream: Socket, datagram: Buffer): void {
 export const onDatagram = (stream: Socket, take: (datagram: Buffer) => void): Socket =>
   stream.on('data', messageReader(take));
 
-/** Exchanges datagrams with `target` until the stream ends. The stream also ends if the target refuses them. */
+/** Relays datagrams between the stream and `target` until the stream ends. Closes the stream on a UDP socket error. */
 export function passDatagrams(stream: Socket, { host, port }: Target): void {
   const socket = createSocket(isIPv6(host) ? 'udp6' : 'udp4');
   stream.once('close', () => socket.close());

@@ -28,7 +28,7 @@ function untilConnected(socket: Socket, what: string): Promise<Socket> {
       socket.destroy();
       reject(new DialError(504, `${what} did not answer within ${timeoutMs / 1000} s`));
     });
-    // the listener stays, because an error without a listener ends the process
+    // keep this listener after connecting, because an unhandled 'error' event would crash the process
     socket.on('error', (error: NodeJS.ErrnoException) => {
       cancel();
       reject(new DialError(502, `cannot connect to ${what}: ${error.code ?? messageOf(error)}`));
@@ -86,8 +86,8 @@ function readHead(socket: Socket): Promise<string> {
 }
 
 /**
- * Connects through the proxy at a unix socket.
- * With UDP, the result is a stream of datagrams. `absent` is the error's text if no process listens at the socket.
+ * Connects through the proxy at a unix socket. With UDP, the result is a stream of datagrams. Throws a DialError with
+ * the message `absent` if no process listens at the socket.
  */
 export async function dialThrough(
   path: string,

@@ -17,7 +17,7 @@ const skip =
   (!existsSync('/proc/sys/net/ipv6') && 'the kernel has no IPv6') ||
   (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this user may not create namespaces here');
 
-void t.test('a pod reaches addresses outside, and an API server reaches the pod', { skip }, async (t) => {
+void t.test('a pod reaches external addresses, and an API server reaches the pod', { skip }, async (t) => {
   const run = mkdtempSync(join(tmpdir(), 'kuorum-router-'));
   t.teardown(() => rmSync(run, { recursive: true, force: true }));
   const PLACES = [process.execPath, '--import', 'tsx', here('places.ts')].join(' ');

@@ -4,7 +4,7 @@ import { dial } from './dial.ts';
 import { startRelay } from './relay.ts';
 
 export interface NodeRouterOptions {
-  /** the folder of the sockets that connect the cluster's nodes with the machine */
+  /** the folder of the sockets that connect the nodes' networks with the host's network */
   readonly runDir: string;
   /** a name such as `node-1` */
   readonly name: string;
@@ -16,8 +16,8 @@ export interface Router {
 }
 
 /**
- * Connects a node's network with the machine: the kubelet can reach the API servers, and they can reach the node, its
- * pods and Services. This process must run in the node's network namespace.
+ * Connects a node's network with the host's: the kubelet can reach the API servers, and the API servers can reach the
+ * node, its pods and Services. This process must run in the node's network namespace.
  */
 export async function startNodeRouter({ runDir, name, apiPort }: NodeRouterOptions): Promise<Router> {
   const addresses = [{ host: '127.0.0.1', port: apiPort }];

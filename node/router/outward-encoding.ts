@@ -14,7 +14,7 @@ import { isIPv6 } from 'node:net';
 import type { IpFamily } from '../../base/net/ip-block.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
-/** The first port of the listeners. It is above Linux's ephemeral ports and the NodePort range. */
+/** The lowest of the listeners' ports. It is above Linux's ephemeral ports and the NodePort range. */
 export const firstListener = 61_440;
 export const listenerCount = 256;
 
@@ -129,13 +129,13 @@ export function iptablesRules(family: IpFamily, inside: readonly string[]): stri
 
 /**
  * Returns the input for `ip -4 -batch` or `ip -6 -batch` that routes outbound TCP connections to the local listeners.
- * The kernel replies only from addresses in the routing table `local`, so the catch-all route has to be in that table.
- * The node's routes to pods take precedence, and traffic to other nodes uses the default route of the table `main`.
+ * The catch-all route must be in the routing table `local`, because a reply's source address must be in that table. The
+ * node's routes to pods take precedence, and traffic to other nodes uses the default route of the table `main`.
  */
 export const routesToListener = (inside: readonly string[]): string[] => [
   'rule add pref 1 lookup local suppress_prefixlength 0',
   'rule add pref 2 lookup main suppress_prefixlength 0',
-  'rule add pref 3 ipproto 6 lookup local', // TCP. Its name needs /etc/protocols, which minimal systems lack
+  'rule add pref 3 ipproto 6 lookup local', // 6 is TCP; `tcp` needs /etc/protocols, which minimal systems lack
   'rule delete pref 0',
   // skip the loopback ranges, for which the kernel has its own routes
   ...inside

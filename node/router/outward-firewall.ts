@@ -8,7 +8,7 @@ interface Ended {
   readonly error: string;
 }
 
-/** Runs a program. Undefined if it is not installed. */
+/** Runs a program. Resolves with undefined if the program is not installed. */
 function run(program: string, args: readonly string[], input: string): Promise<Ended | undefined> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
@@ -41,7 +41,7 @@ const programs = {
 
 async function hasRoutes(family: IpFamily): Promise<boolean> {
   const { ipOption, unusedAddress } = programs[family];
-  // probe an address that no machine has. If the kernel routes it as local, it routes all outside addresses that way
+  // look up the route to an unused address: if that route is local, so are the routes to all external addresses
   const ended = await run('sh', ['-c', `ip ${ipOption} route get ${unusedAddress} ipproto 6 | grep -q "^local"`], '');
   return ended?.code === 0;
 }

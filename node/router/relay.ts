@@ -5,9 +5,9 @@ import { joinSockets } from '../../base/net/join-sockets.ts';
 import { connectUnix } from '../../base/net/unix-socket.ts';
 
 export interface RelayOptions {
-  /** the addresses for clients inside the node */
+  /** the addresses to listen on, for clients inside the node */
   readonly addresses: readonly RelayAddress[];
-  /** the unix socket to which connections are passed. Its server may be down */
+  /** the unix socket to forward connections to; no process has to be listening on it yet */
   readonly socket: string;
 }
 

@@ -4,7 +4,7 @@ import type { PullAuth } from '../images/registry/settings.ts';
 /** The store of images that a runtime starts containers from. */
 export interface Images {
   readonly folder: string;
-  /** by name, digest or id */
+  /** finds an image by name, digest or id */
   resolve(reference: string): Promise<StoredImage | undefined>;
   list(): Promise<readonly StoredImage[]>;
   remove(reference: string): Promise<void>;

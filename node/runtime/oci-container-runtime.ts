@@ -25,7 +25,7 @@ export interface OciContainerRuntimeOptions {
   /** the folder for sandboxes, containers and their state */
   readonly folder: string;
   readonly images: Images;
-  /** default: the best one that works on this machine */
+  /** the low-level runtime, such as runc; default: the best one that works on this machine */
   readonly oci?: OciRuntime;
   /** where the pods' bridge is: in a separate network namespace (`own`), or in that of this process (`current`) */
   readonly network: 'own' | 'current';
@@ -191,7 +191,7 @@ export class OciContainerRuntime {
     await Promise.all([...this.containers.records.values()].map((record) => this.containers.stop(record, graceMs)));
   }
 
-  /** Ends this runtime. Pods and containers continue to run. */
+  /** Closes this runtime, but leaves its pods and containers running. */
   async close(): Promise<void> {
     await this.#hostPorts.closeAll();
     await this.containers.release();

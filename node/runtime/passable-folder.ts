@@ -1,6 +1,6 @@
 import { chmod, mkdir } from 'node:fs/promises';
 
-/** Makes a folder that a pod's processes can traverse to reach their own files, whatever their UID, but cannot list. */
+/** Creates a folder that any UID can traverse but not list, so that a pod's processes can reach their own files. */
 export async function makeTraversable(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   await chmod(folder, 0o711);

@@ -4,7 +4,7 @@ import { writeWhole } from '../../base/files/write-whole.ts';
 
 const name = 'record.json';
 
-/** Atomically replaces the record in `folder`. It takes no lock, so callers must serialize saves to one folder. */
+/** Atomically replaces the record in `folder`. It takes no lock, so saves to the same folder must not overlap. */
 export async function saveRecord(folder: string, record: object): Promise<void> {
   await writeWhole(join(folder, name), JSON.stringify(record), { isDurable: false });
 }

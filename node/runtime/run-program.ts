@@ -22,7 +22,7 @@ export class ProgramError extends Error {
 }
 
 /**
- * A program's output is cut to this size, because longer outputs of two programs could interleave in the shared pipe.
+ * Each program's output is truncated to this size. All programs share one pipe, and larger writes to it are not atomic.
  */
 const outputBytesMax = 3500;
 
@@ -33,7 +33,7 @@ interface Waiting {
 
 /**
  * Starts programs through a long-lived shell, which forks much faster than this large process. That matters because
- * each pod needs a dozen programs.
+ * starting a pod runs a dozen programs.
  */
 class ProgramStarter {
   readonly #waiting = new Map<number, Waiting>();

@@ -21,7 +21,7 @@ export class ContainerTimes {
     this.#containers = containers;
   }
 
-  /** Reads the wall clock. After a jump, it also shifts the times of running containers. */
+  /** Reads the wall clock. If the clock has jumped, also shifts the start and exit times of running containers. */
   nowMs(): number {
     const offsetMs = wallOffsetMs(this.#clock);
     const nowMs = this.#clock.nowMs();
@@ -34,7 +34,7 @@ export class ContainerTimes {
   #move(jumpMs: number, nowMs: number): void {
     for (const container of this.#containers.values()) {
       if (container.startedAtMs === 0 || container.finishedAtMs !== 0) continue;
-      // a saved start lies in the future if the clock was set back while the node was down
+      // never leave a start time in the future, as happens if the clock was set back while the node was down
       const byMs = Math.min(jumpMs, nowMs - container.startedAtMs);
       container.startedAtMs += byMs;
       if (container.ending) container.ending.atMs += byMs;

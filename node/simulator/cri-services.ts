@@ -175,7 +175,7 @@ function eventMessage(runtime: EmbeddedRuntime, event: RuntimeEvent): ContainerE
   };
 }
 
-/** Both services of runtime.v1. Methods without a handler answer Unimplemented. */
+/** CRI's RuntimeService and ImageService for simulated containers. Methods without a handler answer Unimplemented. */
 export function criServices(runtime: EmbeddedRuntime): Method[] {
   const handlers: CriHandlers = {
     ...nodeHandlers(runtime),

@@ -20,13 +20,13 @@ export interface EarlierPod {
 
 export const newId = (): string => randomBytes(32).toString('hex');
 
-/** Drops the environment and the Linux settings to keep the state file small. No process runs that would need them. */
+/** Drops the environment and the Linux settings to keep the state file small. Simulated containers do not use them. */
 export function keptConfig({ envs: _envs, linux: _linux, ...kept }: ContainerConfig): ContainerConfig {
   return kept;
 }
 
 /**
- * Returns the runtime's records of the pod. Also adds the containers' images to `images`, as if they had been pulled.
+ * Rebuilds the runtime's records of the pod. Also adds the containers' images to `images`, as if pulled.
  */
 export function recordsOf(
   { config, runtimeHandler, ips, containers }: EarlierPod,

@@ -12,7 +12,7 @@ void t.test('a container prints its last line, even if the clock ticks just as i
     let timeMs = 1_000_000;
     let tickMs = 0;
     const timers = new Set<() => void>();
-    // each timer fires early
+    // timers ignore their delay: the loop below fires them at once
     const after = (_: number, action: () => void) => {
       timers.add(action);
       return () => void timers.delete(action);

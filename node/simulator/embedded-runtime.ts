@@ -48,8 +48,8 @@ export interface EmbeddedRuntimeOptions {
 }
 
 /**
- * How long a simulated program keeps running after its stdin ends. The delay lets a client that retries its attach with
- * another streaming protocol get the same error.
+ * How long a simulated program keeps running after its stdin ends. Attaching is unsupported, and a client that retries
+ * with another streaming protocol should get that error again, not one about an exited container.
  */
 const inputEndsAfterMs = 1000;
 export const containersMax = 10_000;
@@ -160,7 +160,7 @@ export class EmbeddedRuntime {
     return id;
   }
 
-  /** Recreates an earlier pod with its addresses and containers. Programs with a fixed run time start over. */
+  /** Recreates a pod that ran earlier, with its addresses and containers. Programs with a fixed run time start over. */
   resume(pod: EarlierPod): void {
     const { sandbox, containers } = recordsOf(pod, this.images, this.nowMs);
     this.sandboxes.set(sandbox.id, sandbox);

@@ -69,12 +69,12 @@ void t.test('Version and Status describe the runtime and its health', async (t) 
   t.match(version, { runtimeName: 'kuorum-embedded', runtimeVersion: /simulated/, runtimeApiVersion: 'v1' });
   const networkReady = async (): Promise<boolean | undefined> =>
     (await client.call('Status', {})).status.conditions.find(({ type }) => type === 'NetworkReady')?.status;
-  t.equal(await networkReady(), false, 'no addresses for pods yet');
+  t.equal(await networkReady(), false, 'the network is not ready without a pod CIDR');
   await client.call('UpdateRuntimeConfig', { runtimeConfig: { networkConfig: { podCidr: '10.1.2.0/24' } } });
   t.equal(await networkReady(), true);
 });
 
-void t.test('missing methods answer Unimplemented', async (t) => {
+void t.test('unsupported CRI methods fail with Unimplemented', async (t) => {
   const { client } = await runtimeIn(t);
   await t.rejects(client.call('ExecSync', { containerId: 'x', cmd: ['true'], timeout: 1 }), {
     code: grpcCode.unimplemented,

@@ -18,13 +18,13 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
   ['or', ['sh', '-c', 'false || echo no'], { code: 0, afterMs: 0 }, ['no']],
   ['redirection', ['sh', '-c', 'echo hi > /tmp/x && exit 4'], { code: 4, afterMs: 0 }],
   [
-    'a keyword in a message',
+    'a shell keyword inside a quoted string',
     ['sh', '-c', 'echo "waiting for db"; exit 1'],
     { code: 1, afterMs: 0 },
     ['waiting for db'],
   ],
   [
-    'redirections that keep the output',
+    'only output that goes to stdout or stderr is logged',
     ['sh', '-c', 'echo a >&2; echo b 2>>/x; echo c >/dev/stderr; echo d >>/x 2>&1'],
     { code: 0, afterMs: 0 },
     ['a', 'b', 'c'],
@@ -77,7 +77,7 @@ void t.test('simulatedProcess reads long scripts quickly', (t) => {
   t.end();
 });
 
-void t.test('ownCommandOf recognizes images with a shell', (t) => {
+void t.test('ownCommandOf recognizes images whose default command is a shell', (t) => {
   const shells = [
     'busybox',
     'docker.io/library/alpine:3',

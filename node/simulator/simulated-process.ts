@@ -42,8 +42,8 @@ export const asksForSimulation = (annotations: Readonly<Record<string, string>> 
 /** The kubelet sets this annotation to 'true' on containers that are expected to exit, such as init containers. */
 export const runsToCompletionAnnotation = 'kuorum.dev/runs-to-completion';
 /**
- * An internal key of `kuorum.dev/simulate`. A program that would exit later exits at once, but a server keeps running.
- * With `after=0s`, the server would exit too.
+ * An internal key of `kuorum.dev/simulate`. It makes a program that would eventually exit do so at once. Unlike
+ * `after=0s`, it does not end programs that run forever, such as servers.
  */
 export const instantSetting = 'instant';
 
@@ -119,7 +119,7 @@ function runShell(args: readonly string[], walk: Walk): void {
   const at = args.findIndex((arg) => /^-[a-z]*c$/.test(arg));
   const script = at < 0 ? undefined : args[at + 1];
   if (script === undefined) {
-    // a shell without a terminal reads EOF and exits, but `sh script.sh` is unknown
+    // a plain `sh` without a terminal reads EOF and exits, but `sh script.sh` counts as an unknown program
     if (args.some((arg) => !arg.startsWith('-'))) runUnknown(walk);
   } else {
     runScript(script, walk);
@@ -131,7 +131,7 @@ function runShell(args: readonly string[], walk: Walk): void {
 const isEndless = (script: string): boolean =>
   /\bwhile\s+(true|:|\[\s*1\s*\])\s*[;\n]/.test(script) && !/\b(break|exit|return|exec)\b/.test(script);
 
-/** Reads `a; b && c || d`. A script with loops, functions or substitutions counts as one unknown program. */
+/** Simulates `a; b && c || d`. A script with loops, functions or substitutions counts as one unknown program. */
 function runScript(script: string, walk: Walk): void {
   // a keyword counts only at the start of a command, which includes the script of an inner `sh -c`
   const hasKeyword = /(^|[;&|({\n]|c ["'])[ \t]*(while|until|for|if|case|function)\b/.test(script);

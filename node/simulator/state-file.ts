@@ -32,7 +32,7 @@ export class StateFile<T> {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
     }
-    // a power failure can leave the file empty or with blocks of zeros. It also ends all containers, so start afresh
+    // a power failure can leave the file empty or zero-filled. No container survives one, so start without state
     if (text === '' || text.includes('\0')) return undefined;
     try {
       return JSON.parse(text) as T;

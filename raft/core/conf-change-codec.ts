@@ -25,7 +25,7 @@ export function encodeConfChange(change: ConfChange): Uint8Array {
   return out;
 }
 
-/** Throws RangeError on bytes that `encodeConfChange` did not write. */
+/** Throws RangeError if the bytes are truncated, or have an unknown version or code. */
 export function decodeConfChange(bytes: Uint8Array): ConfChange {
   const byteAt = (at: number): number => {
     const value = bytes[at];

@@ -34,7 +34,7 @@ void t.test('configuration changes lead to the expected configuration, or are re
     { name: 'remove a voter', from: voters('1', '2'), steps: ['auto -2'], to: '(1)' },
     { name: 'remove an unknown member', from: voters('1'), steps: ['auto -2'], to: '(1)' },
     { name: 'remove the last voter', from: voters('1'), steps: ['auto -1'], to: /removed all voters/ },
-    { name: 'learner', from: voters('1'), steps: ['auto ~2'], to: '(1) learners (2)' },
+    { name: 'add a learner', from: voters('1'), steps: ['auto ~2'], to: '(1) learners (2)' },
     { name: 'promote', from: voters('1'), steps: ['auto ~2', 'auto +2'], to: '(1 2)' },
     { name: 'demote in a simple change', from: voters('1', '2'), steps: ['auto ~2'], to: '(1) learners (2)' },
     {
@@ -62,7 +62,7 @@ void t.test('configuration changes lead to the expected configuration, or are re
       steps: ['joint-implicit +2'],
       to: '(1 2)&&(1) auto-leave',
     },
-    { name: 'explicit', from: voters('1'), steps: ['joint-explicit +2'], to: '(1 2)&&(1)' },
+    { name: 'joint-explicit', from: voters('1'), steps: ['joint-explicit +2'], to: '(1 2)&&(1)' },
     { name: 'replace the only voter', from: voters('1'), steps: ['joint-explicit +2 -1', 'auto'], to: '(2)' },
     {
       name: 'a joint change while already joint',

@@ -7,8 +7,8 @@ const earlyAttemptsMax = 8;
 /** The number of quick retries if the campaign after an election timeout fails. */
 const retriesAfterTimeout = 3;
 /**
- * Members start early campaigns this many countdown steps apart, in id order (their "rank"). So each can collect
- * its pre-votes before the next one starts.
+ * Members start early campaigns one after another, this many countdown steps apart, so that each can collect its
+ * pre-votes before the next one starts. A member's position in the order of ids is its "rank".
  */
 const stepsPerRank = 3;
 /** The delay between retries doubles at most this many times. */
@@ -86,8 +86,8 @@ export class ElectionTimer {
   }
 
   /**
-   * Lets an election in progress take a full election timeout, because each vote needs a disk write. Only `retryEarly`
-   * cuts that timeout short.
+   * Stops the early countdown and gives the election in progress a full election timeout, because votes are slow: each
+   * needs a disk write. Only `retryEarly` ends this wait sooner.
    */
   awaitElection(): void {
     this.elapsed = 0;
@@ -101,7 +101,7 @@ export class ElectionTimer {
     this.#graceTicksLeft = 0;
   }
 
-  /** the number of ticks until the first tick that can start a campaign or advance the early countdown */
+  /** how many ticks remain until the timer has work: starting a campaign, or advancing the early countdown */
   get ticksAtRest(): number {
     if (this.#graceTicksLeft > 0 || this.#earlySteps > 0) return 1;
     return Math.max(1, this.#timeoutTicks - this.elapsed);

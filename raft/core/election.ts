@@ -7,8 +7,8 @@ export type Campaign = 'pre-election' | 'election' | 'transfer';
 const transferReason = 'leadership transfer';
 
 /**
- * True if the vote request is part of a leadership transfer, so the leader's lease does not block it. Details may
- * follow the prefix in `context`.
+ * True if the vote request is part of a leadership transfer, so the leader's lease does not block it. Its `context`
+ * starts with `transferReason`, and may add details.
  */
 export const overridesLeases = ({ context }: Message): boolean => context?.startsWith(transferReason) === true;
 
@@ -25,7 +25,7 @@ export function maybeCampaign(raft: Raft, reason: string, transfer = false): boo
   return true;
 }
 
-/** Campaigns because the leader transfers leadership to us. A committed configuration change must be applied first. */
+/** Campaigns because the leader transfers leadership to us. An unapplied configuration change postpones this. */
 export function handleTimeoutNow(raft: Raft, { context }: Pick<Message, 'context'> = {}): void {
   const started = maybeCampaign(raft, context ? `${transferReason}: ${context}` : transferReason, true);
   raft.campaignOnceApplied = !started && raft.role !== 'leader' && raft.isPromotable;
@@ -57,7 +57,7 @@ function campaign(raft: Raft, kind: Campaign): void {
 }
 
 /**
- * Sends a vote response to this member itself, which arrives once its vote is on disk.
+ * Sends a vote response to ourselves. It is delivered only once our vote is on disk.
  * Like any other vote, a candidate's own vote counts only when it is durable.
  */
 function saveVote(raft: Raft): void {
@@ -89,7 +89,7 @@ function lose(raft: Raft): void {
 
 /**
  * A granted pre-vote carries the term that we asked about, which is our term + 1. A grant with our current term is
- * stale: it belongs to the round before our last candidacy.
+ * stale: it answers the pre-vote that we held before we entered this term.
  */
 export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Message): void {
   if (reject || term > raft.term) countPreVote(raft, from, !reject);
@@ -140,8 +140,8 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
 }
 
 /**
- * Postpones our early campaign after we granted `other` a pre-vote. If we are asking for pre-votes too, the vote could
- * split, so the member with the higher id withdraws.
+ * After we grant `other` a pre-vote, postpones any campaign that we planned ahead of the election timeout. If we are
+ * asking for pre-votes too, the vote could split, so the member with the higher id withdraws.
  */
 function yieldTo(raft: Raft, other: NodeId): void {
   raft.timer.yieldEarly();
@@ -161,8 +161,8 @@ function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
 }
 
 /**
- * Vote requests and refusals carry the sender's commit index, which is valid in any term. Some groups cannot elect a
- * leader without it, because a member uses a new configuration only once it knows that the entry is committed:
+ * Vote requests and refusals carry the sender's commit index, which is valid in any term. Without that index, elections
+ * could get stuck, because a member uses a new configuration only once it knows that the entry is committed:
  * - a removed member that missed its removal would keep asking for votes;
  * - a leader that removed itself may still be counted as a voter, and denies its vote as its log is longer (in the
  *   thesis, section 4.2.2, such a leader continues to lead);
@@ -181,7 +181,7 @@ export function noteCandidacy(raft: Raft, message: Message): void {
   raft.noteCandidacy(message.term, message.from, reasonOfContext(message.context));
 }
 
-/** A closed connection means that the leader is probably dead: campaign early, and grant votes to others. */
+/** A closed connection means that the leader is probably dead: campaign early, and stop refusing votes to others. */
 export function handlePeerClosed(raft: Raft): void {
   // Without pre-vote and leases, one broken connection could depose a healthy leader.
   const { preVote, checkQuorum } = raft.config;

@@ -3,7 +3,7 @@ import { hearLeader } from './roles.ts';
 import type { Raft } from './raft.ts';
 import type { Message, SnapshotMeta } from './types.ts';
 
-/** Handles AppendEntries (Raft paper, section 5.3). The response is sent once the acknowledged entries are on disk. */
+/** Handles AppendEntries (Raft paper, section 5.3). The response is held back until the entries are on disk. */
 export function handleAppend(raft: Raft, message: Message): void {
   hearLeader(raft, message.from);
   raft.gotAppend = true;
@@ -18,8 +18,8 @@ export function handleAppend(raft: Raft, message: Message): void {
     raft.outbox.send({ type: 'app-resp', to, term, index: lastNew });
     return;
   }
-  // Our entries with a higher term than `logTerm` cannot match, so skip them. The hint includes a term, so that the
-  // leader can skip entries too. Both sides skip conflicts term by term instead of entry by entry (end of section 5.3).
+  // Our entries with a higher term than `logTerm` cannot match, so the reject hint skips them. The hint includes its
+  // term, so the leader can skip entries too. Each rejection thus skips a whole term, not one entry (section 5.3).
   const hint = log.findConflictByTerm(index, logTerm);
   raft.outbox.send({ type: 'app-resp', to, term, index, reject: true, rejectHint: hint.index, logTerm: hint.term });
 }

@@ -2,7 +2,7 @@ import type { Raft } from './raft.ts';
 import type { Entry, LogIndex, NodeId, Role, Term } from './types.ts';
 
 /**
- * A live, read-only view of a member for checkers. It shows the log as the member sees it, including
+ * A live, read-only view of a member for invariant checkers. It shows the log as the member sees it, including
  * entries that are not on disk yet.
  */
 export class Inspection {
@@ -48,7 +48,7 @@ export class Inspection {
     return this.#raft.log.lastIndex;
   }
 
-  /** the driver reported entries up to here as durable; 0 while a snapshot replaces the log */
+  /** the last index that the core's caller has reported as written to disk; 0 while a snapshot replaces the log */
   get durableIndex(): LogIndex {
     const { stableIndex, unstable } = this.#raft.log;
     return unstable.snapshot?.index === stableIndex ? 0 : stableIndex;
@@ -66,7 +66,7 @@ export class Inspection {
     return this.#raft.tracker.configuration.learners;
   }
 
-  /** on a leader: the last entry that the member is known to have; 0 if unknown */
+  /** on a leader: the index of the last entry that member `id` is known to have; 0 if unknown */
   matchOf(id: NodeId): LogIndex {
     return this.#raft.tracker.progress.get(id)?.match ?? 0;
   }

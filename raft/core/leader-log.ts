@@ -23,7 +23,7 @@ export function appendAsLeader(raft: Raft, proposals: readonly Proposal[]): bool
   return true;
 }
 
-/** Entries that are handed out for applying no longer count as uncommitted. */
+/** Subtracts committed entries from `uncommittedBytes` when they are handed to the state machine. */
 export function releaseUncommitted(raft: Raft, committed: readonly Entry[]): void {
   raft.uncommittedBytes = Math.max(0, raft.uncommittedBytes - payloadBytes(committed));
 }

@@ -18,7 +18,8 @@ export function handleAppendResponse(raft: Raft, message: Message): void {
 
 /**
  * Finds the next entry to probe.
- * The follower's hint skips its entries that cannot match ours. We then skip our entries that cannot match the hint.
+ * The follower's hint is its last entry that could match our log. From there we go back past our entries with a higher
+ * term than the hint's, because they cannot match.
  *
  *     index     1 2 3 4 5 6 7 8 9
  *     leader    1 3 3 3 5 5 5 5 5      append after (9, t5) is refused
@@ -41,8 +42,8 @@ function handleAcknowledgement(raft: Raft, message: Message, progress: Progress)
   if (!hasAdvanced) return;
   if (progress.state === 'replicate') progress.inflights.freeTo(index);
   else if (progress.state === 'probe' || progress.match + 1 >= raft.log.firstIndex) progress.becomeReplicate();
-  // If the commit index advanced, the next Ready sends it to all followers. Otherwise send it to this follower, which
-  // may have missed it while it was paused.
+  // If the commit index advanced, the next Ready sends it to all followers. Otherwise send the current commit index to
+  // this follower, which may have missed it while replication to it was paused.
   if (!maybeCommit(raft) && wasPaused && !raft.broadcastPending) sendAppend(raft, from);
   // One response can free several in-flight slots.
   while (maybeSendAppend(raft, from, false));
@@ -137,8 +138,8 @@ function hasHeardQuorum({ id: own, tracker }: Raft): boolean {
 }
 
 /**
- * Lets an idle leader send its heartbeat and check its quorum early. The check runs only if it will pass, so this call
- * never makes the leader step down.
+ * Lets an idle leader send its heartbeat and check its quorum early. If it has not heard from a quorum yet, the check
+ * is skipped, so this call never makes the leader step down.
  */
 export function maybeHeartbeatEarly(raft: Raft): void {
   const { heartbeatTicks } = raft.config;

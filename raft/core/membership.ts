@@ -12,9 +12,9 @@ import type { ConfChange, ConfState } from './types.ts';
 
 const leaveJointData = encodeConfChange({ transition: 'auto', changes: [], data: emptyData });
 
-/** Called when the change's entry is applied. The new configuration takes effect on this member. */
+/** Switches this member to the new configuration. Called when the log entry with the change is applied. */
 export function applyConfChange(raft: Raft, change: ConfChange): ConfState {
-  // A snapshot arrived while this entry waited to be applied. Its configuration includes or supersedes the change.
+  // A snapshot arrived while this entry waited to be applied. The snapshot includes or supersedes the change.
   if (raft.log.unstable.snapshot) return confStateOf(raft.tracker.configuration);
   const configuration = changeConfiguration(raft.tracker.configuration, change);
   raft.tracker.switchTo(configuration, raft.log.lastIndex);

@@ -37,7 +37,7 @@ void t.test('append overwrites the log from the first new index, skips compacted
 });
 
 void t.test(
-  'compact drops entries and keeps the last dropped term; reads below and above the log throw different errors',
+  'compact keeps the term of the last dropped entry; reads before and after the log’s range throw different errors',
   (t) => {
     const storage = storageOf(1, [1, 1, 2, 2]);
     storage.compact(2);

@@ -34,7 +34,7 @@ export class MemoryStorage implements LogStorage {
     this.#hardState = hardState;
   }
 
-  /** Sets the configuration for a restart. Pass the one in effect at the applied index that the core restarts with. */
+  /** Sets the membership that the core reads when it restarts. It must be the membership as of the applied index. */
   setConfState(confState: ConfState): void {
     this.#confState = confState;
   }

@@ -67,7 +67,7 @@ class Subject {
 const entry = (index: number, term: Term): Entry => ({ index, term, type: 'normal', data: new Uint8Array(0) });
 const text = (messages: readonly Message[]): string[] => messages.map(renderMessage);
 
-void t.test('5.1: a greater term is adopted, and makes a leader or candidate a follower', (t) => {
+void t.test('5.1: a member that sees a higher term adopts it and becomes a follower', (t) => {
   for (const role of ['follower', 'candidate', 'leader'] as const) {
     const subject = new Subject({ term: 1 });
     if (role === 'candidate') subject.node.campaign('test');
@@ -79,7 +79,7 @@ void t.test('5.1: a greater term is adopted, and makes a leader or candidate a f
   t.end();
 });
 
-void t.test('5.1: a request of an older term is refused', (t) => {
+void t.test('5.1: a request from an older term is ignored', (t) => {
   const subject = new Subject({ term: 5 });
   t.strictSame(subject.receive('vote', '2', 4, { index: 9, logTerm: 4 }), []);
   t.strictSame(subject.receive('app', '2', 4, { index: 0, logTerm: 0, entries: [entry(1, 4)] }), []);
@@ -133,7 +133,7 @@ void t.test('5.2: a member votes once in each term, even after a restart', (t) =
   t.end();
 });
 
-void t.test('5.2: only a majority wins an election', (t) => {
+void t.test('5.2: a candidate wins an election only with the votes of a majority', (t) => {
   const cases: [size: number, granted: number, refused: number, role: string][] = [
     [1, 0, 0, 'leader'],
     [3, 1, 0, 'leader'],
@@ -183,7 +183,7 @@ void t.test('5.2: election timeouts are spread over [timeout, 1.5 * timeout)', (
   t.end();
 });
 
-void t.test('5.3: an entry on a majority is committed, applied, and announced to the followers', (t) => {
+void t.test('5.3: an entry stored on a majority is committed and applied, and followers learn of the commit', (t) => {
   const subject = new Subject();
   subject.lead();
   subject.node.propose(new TextEncoder().encode('x'));

@@ -5,7 +5,7 @@ import { appendAsLeader, type Proposal } from './leader-log.ts';
 import type { Raft } from './raft.ts';
 import type { Message, Refusal } from './types.ts';
 
-/** Appends all of the message's proposals or none. Returns the reason if it refuses them. */
+/** Appends the message's proposals to the log, either all or none. Returns the reason if they are refused. */
 export function handleProposalAsLeader(raft: Raft, message: Message): Refusal | undefined {
   // A leader accepts no proposals if it was removed from the group or is transferring leadership.
   if (!raft.tracker.contains(raft.id)) return 'not-member';

@@ -7,7 +7,7 @@ import { ReadOnly } from './read-only.ts';
 import { StallGuard } from './stall-guard.ts';
 import type { HardState, LeaderChange, LogIndex, Message, NodeId, RaftConfig, ReadState, Role, Term } from './types.ts';
 
-/** The maximum number of undelivered leader changes; older ones are dropped. */
+/** The maximum number of leader changes that are queued for `takeLeaderChanges`; older ones are dropped. */
 const maxLeaderChanges = 64;
 
 /**
@@ -28,7 +28,7 @@ export class Raft {
   readonly timer: ElectionTimer;
   readonly stalls: StallGuard;
   heartbeatElapsed = 0;
-  /** On a follower: true if an append has arrived since it last answered a heartbeat. */
+  /** On a follower: true if it has received an append since its last response to a heartbeat. */
   gotAppend = false;
 
   /**
@@ -40,7 +40,7 @@ export class Raft {
 
   /** No further configuration change is proposed before the entry at this index is applied. */
   pendingConfIndex: LogIndex = 0;
-  /** the payload size of the leader's entries that are not yet handed out for applying */
+  /** the payload size of the leader's entries that are not yet handed to the state machine */
   uncommittedBytes = 0;
   /** true if the next Ready must send new entries or a new commit index to the followers */
   broadcastPending = false;
@@ -50,18 +50,18 @@ export class Raft {
   forwardedIndex: LogIndex = 0;
 
   leadTransferee: NodeId = '';
-  /** the human-readable reason for the transfer */
+  /** the human-readable reason for the leadership transfer */
   transferReason = '';
 
   /** true while our vote in the current election is not on disk yet */
   isSavingVote = false;
   /** true if we must campaign as soon as the pending configuration change is applied */
   campaignOnceApplied = false;
-  /** the leader that closed its connection; cleared when there is a leader again, or at the election timeout */
+  /** the former leader, if its connection to us closed; cleared once there is a leader, or at the election timeout */
   closedLeader: NodeId = '';
-  /** the reason of our campaign */
+  /** why we started our election campaign */
   campaignReason = '';
-  /** the last candidate that we heard of, with its reason */
+  /** the last candidate that we heard of, and why it campaigned */
   #candidacy: { term: Term; candidate: NodeId; reason: string } | undefined;
   #leaderChanges: LeaderChange[] = [];
   #leaderTerm: Term = 0;

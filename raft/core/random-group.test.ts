@@ -7,7 +7,7 @@ const seedsPerCase = Number(process.env['KUORUM_SEEDS'] ?? 15);
 
 for (const name of randomGroupNames) {
   void t.test(
-    `${name} under random faults keep election safety, log matching, leader completeness and state machine safety`,
+    `${name}: election safety, log matching, leader completeness and state machine safety hold under random faults`,
     (t) => {
       const seeds = onlySeed === undefined ? Array.from({ length: seedsPerCase }, (_, i) => i + 1) : [Number(onlySeed)];
       for (const seed of seeds) {

@@ -92,7 +92,7 @@ export class RawNode implements RawNodeApi {
       return;
     }
     this.#raft.closedLeader = '';
-    // retry early only with pre-vote: without it, each campaign increments the term and would depose a leader
+    // allow early election retries only with pre-vote; otherwise each one increments the term and can depose a leader
     if (config.preVote) timer.allowRetries();
     maybeCampaign(this.#raft, 'election timeout');
   }

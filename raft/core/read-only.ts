@@ -14,9 +14,9 @@ export const maxPendingReads = 4096;
 
 /**
  * Reads that wait for proof that we still lead (Raft paper, section 8). Each read gets a round number, and a quorum
- * must answer a heartbeat that carries it. A response to a later round also proves earlier ones, so a confirmed read
- * releases all reads before it. The request's context cannot replace the round number: late responses to a request
- * would then confirm its retry.
+ * must answer a heartbeat that carries it. A response to a later round also confirms earlier rounds, so a confirmed
+ * read releases all reads before it. We cannot use the request's context as the round number: a retry has the same
+ * context, so late responses to the first attempt would confirm it.
  */
 export class ReadOnly {
   readonly #pending = new Map<string, { request: ReadRequest; acks: Set<NodeId> }>();

@@ -17,7 +17,7 @@ export function maybeSendAppend(raft: Raft, to: NodeId, evenIfEmpty: boolean): b
   if (!progress || progress.isPaused) return false;
   const index = progress.next - 1;
   const logTerm = raft.log.termAt(index);
-  // If the inflight window is full, send no entries. The response to an empty append reveals lost appends.
+  // If the inflight window is full, send an empty append. The peer's response shows if earlier appends were lost.
   const windowFull = progress.state === 'replicate' && progress.inflights.full;
   const entries = windowFull ? [] : raft.log.entriesFrom(progress.next, raft.config.maxSizePerMessageBytes);
   if (logTerm === undefined || entries === undefined) return maybeSendSnapshot(raft, to, progress);
@@ -43,7 +43,7 @@ export function broadcastAppend(raft: Raft): void {
   for (const id of raft.tracker.progress.keys()) if (id !== raft.id) sendAppend(raft, id);
 }
 
-/** Sends heartbeats that confirm a ReadIndex round, by default the newest pending one. */
+/** Sends a heartbeat to each peer. The responses confirm ReadIndex `round`, by default the newest pending one. */
 export function broadcastHeartbeat(raft: Raft, round: string | undefined = raft.reads.lastRound()): void {
   raft.heartbeatElapsed = 0;
   for (const [to, progress] of raft.tracker.progress) {

@@ -2,13 +2,13 @@
 const stalledTimeouts = 2;
 /**
  * After stepping down, a leader does not campaign for this many election timeouts per recent stall (counting at most
- * `doublingsMax` stalls). The pause is long because members with slow disks need longer to elect a leader.
+ * `doublingsMax` stalls). The pause is long so that the others can elect a leader even with slow disks.
  */
 const abstainedTimeouts = 5;
 /**
  * The cause of a stall may just be slow links.
- * So each stall doubles the time that the leader waits before it steps down again, at most this many times. The wait is
- * reset after `rememberedTimeouts` election timeouts without a stall.
+ * So each stall doubles the time that the leader waits before it steps down again. This is the maximum number of
+ * doublings. The wait is reset after `rememberedTimeouts` election timeouts without a stall.
  */
 const doublingsMax = 4;
 const rememberedTimeouts = 60;
@@ -30,7 +30,7 @@ export class StallGuard {
     if (++this.#ticksSinceStall > rememberedTimeouts * this.#electionTicks) this.#doublings = 0;
   }
 
-  /** how long a follower may receive no append before it counts as starved */
+  /** how many ticks a follower may go without an append before it counts as starved */
   get starvedTicksMax(): number {
     return stalledTimeouts * this.#electionTicks * 2 ** this.#doublings;
   }

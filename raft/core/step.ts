@@ -113,7 +113,7 @@ function admitHigherTerm(raft: Raft, message: Message): boolean {
 
 function answerLowerTerm(raft: Raft, message: Message): void {
   if (message.type === 'pre-vote') {
-    // A pre-candidate never enters a higher term, so it learns our term only from this rejection.
+    // A pre-candidate does not increment its term, so it needs this rejection to catch up with ours.
     rejectVote(raft, message);
   } else if (message.type === 'app' || message.type === 'heartbeat') {
     // Tell the outdated leader our term, so that it steps down. Members that still hear from that leader ignore our

@@ -3,9 +3,9 @@ import { sendAppend } from './sending.ts';
 import type { Message, NodeId, Refusal } from './types.ts';
 
 /**
- * Leadership transfer (thesis, section 3.10): bring the target up to date, then tell it to campaign at once. Proposals
- * are refused meanwhile. The transfer ends when we see the target's higher term, or after an election timeout. It needs
- * no write to our own disk, so even a leader with a stuck disk can hand over.
+ * Leadership transfer (Raft thesis, section 3.10): bring the target up to date, then tell it to campaign at once.
+ * Proposals are refused meanwhile. The transfer ends when we see the target's higher term, or after an election
+ * timeout. It needs no write to our own disk, so even a leader with a stuck disk can hand over.
  */
 export function handleTransferAsLeader(raft: Raft, message: Message): Refusal | undefined {
   // the context holds the target's id and, after a space, the reason
@@ -23,7 +23,7 @@ export function handleTransferAsLeader(raft: Raft, message: Message): Refusal | 
   return undefined;
 }
 
-/** The voter that can take over soonest; '' if none answers. */
+/** Returns the live voter with the longest log, which can take over leadership soonest; '' if there is none. */
 export function bestSuccessor(raft: Raft): NodeId {
   let best = { id: '', match: -1 };
   for (const id of raft.role === 'leader' ? raft.tracker.voters() : []) {

@@ -87,13 +87,13 @@ export interface Message {
   readonly to: NodeId;
   readonly term: Term;
   /**
-   * `app`: index and term of the entry before `entries`; `vote`: of the last entry; `app-resp`: the acknowledged index
+   * The entry before `entries` in `app`, the candidate's last entry in `vote`, or the acknowledged entry in `app-resp`.
    */
   readonly index?: LogIndex;
   readonly logTerm?: Term;
   readonly entries?: readonly Entry[];
   readonly commit?: LogIndex;
-  /** in vote requests and rejections: the term of the entry at `commit`. A receiver with that entry commits it */
+  /** in vote requests and rejections: the term of the entry at `commit`. A receiver that has this entry commits it */
   readonly commitTerm?: Term;
   /** true if the request is rejected. In `heartbeat-resp`: true if no append has arrived since the last heartbeat */
   readonly reject?: boolean;
@@ -101,7 +101,7 @@ export interface Message {
   readonly rejectHint?: LogIndex;
   /**
    * `read-index` and its response: the request's id. `heartbeat` and its response: the id of the round that confirms
-   * pending reads. `vote`: why the member campaigns; 'leadership transfer' makes voters ignore leases.
+   * pending reads. `vote`: why the member campaigns; with 'leadership transfer', voters ignore the leader's lease.
    * `transfer-leader`: target and reason, with a space between; `timeout-now`: the reason.
    */
   readonly context?: string;
@@ -176,8 +176,8 @@ export interface RaftConfig {
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
   /**
-   * The ticks between heartbeats of an idle group; default: `heartbeatTicks`. It must not exceed about half of
-   * `electionTicks`, so that a follower campaigns only if a heartbeat is lost, not if it is a little late.
+   * The ticks between heartbeats of an idle leader; default: `heartbeatTicks`. Keep it at most about half of
+   * `electionTicks`, so that a slightly late heartbeat does not start an election.
    */
   readonly restingHeartbeatTicks?: number | undefined;
   readonly storage: LogStorage;
@@ -208,7 +208,7 @@ export interface RaftConfig {
 
 /**
  * The reason for dropping a request.
- * A leader may also drop a request that a follower forwarded, without reporting the reason.
+ * If the leader drops a request that a follower forwarded, the follower learns no reason.
  */
 export type Refusal =
   | 'no-leader'
@@ -263,16 +263,16 @@ export interface RawNodeApi {
   readonly ticksAtRest: number;
   /**
    * Makes an idle leader send its next heartbeat now.
-   * Optional: a driver may call it between ticks, when it is awake anyway.
+   * Optional: a driver that wakes up between ticks for other work may call it to save a later wake-up.
    */
   heartbeatAhead(): void;
   /**
-   * Optional, for drivers that want faster failover than ticks allow. While `isElectingEarly`, each call advances a
-   * short countdown, which `peerClosed` or a failed campaign has started. When it ends, the member campaigns.
+   * Optional, for drivers that want faster failover than ticks allow. `peerClosed` or a failed campaign starts a short
+   * countdown (`isElectingEarly`), and each call advances it. At zero, the member campaigns.
    */
   tickEarly(): void;
   readonly isElectingEarly: boolean;
-  /** a message from a peer, or one of our own `afterAppend` messages */
+  /** handles a message from a peer, or one of our own `afterAppend` messages */
   step(message: Message): void;
   campaign(reason: string): void;
   /**
@@ -282,7 +282,7 @@ export interface RawNodeApi {
   peerClosed(peer: NodeId): void;
   /** 'dropped' without a leader, during a leadership transfer, or above `maxUncommittedBytes`; see `refusal` */
   propose(data: Uint8Array): 'accepted' | 'dropped';
-  /** also 'dropped' while another change is not applied yet, or if the change is unsafe */
+  /** 'dropped' in the same cases as `propose`, and also if the change is unsafe or an earlier one is not applied yet */
   proposeConfChange(change: ConfChange): 'accepted' | 'dropped';
   /** call it when you apply a conf-change entry; returns the new configuration */
   applyConfChange(change: ConfChange): ConfState;
@@ -296,7 +296,7 @@ export interface RawNodeApi {
   /** 'dropped' without a leader, or if too many reads wait */
   readIndex(context: string): 'accepted' | 'dropped';
   /**
-   * Works even while our own disk is stuck, because only the target's log counts. Gives up after an election timeout.
+   * Works even if our disk is stuck, as only the target needs a complete log. Gives up after an election timeout.
    */
   transferLeadership(to: NodeId, reason?: string): void;
   /** The responsive voter with the longest log; '' if there is none, or if we do not lead. */

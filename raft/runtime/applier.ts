@@ -20,9 +20,9 @@ class StateMachineError extends Error {
 }
 
 /**
- * Gives committed entries to the state machine, in order and one batch at a time. It waits while the machine's buffer
- * is full or a snapshot replaces its state. The queue stays bounded, because the Raft core limits the entries that it
- * has handed out but that are not yet applied.
+ * Gives committed entries to the state machine, in order and one batch at a time. It waits while the state machine's
+ * buffer is full or a snapshot is being restored. The queue stays bounded, because the Raft core hands out only a
+ * limited amount of unapplied entries.
  */
 export class Applier {
   readonly #host: ApplierHost;
@@ -78,7 +78,9 @@ export class Applier {
     this.#pump();
   }
 
-  /** Replaces the machine's state. Entries wait meanwhile, and those that the snapshot contains are dropped. */
+  /**
+   * Restores a snapshot into the state machine. Queued entries wait, and those that the snapshot covers are dropped.
+   */
   async restore(meta: SnapshotMeta, image: () => Promise<AsyncIterable<Uint8Array>>): Promise<void> {
     while (this.#busy !== undefined) await this.#busy;
     if (this.#stopped) return;

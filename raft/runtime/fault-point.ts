@@ -1,5 +1,5 @@
 /**
- * Places where a test can inject a fault into a member. If etcd has the same failpoint, we use its name. A fault
+ * Places where a test can inject a fault into a member. Where etcd has the same failpoint, we use etcd's name. A fault
  * point costs nothing unless a hook is set.
  */
 export const raftFaultPoints = [

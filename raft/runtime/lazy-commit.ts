@@ -2,7 +2,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { HardState, RawNodeApi, Ready } from '../core/types.ts';
 import type { Wal } from './wal/wal.ts';
 
-/** how long a leader waits for new entries that can carry the commit index */
+/** how long a leader delays sending a new commit index, so that it can share a message with new entries */
 const sendDelayMs = 2;
 /** how long a new commit index may stay unwritten, so that it can share a WAL write with new entries */
 const unwrittenMs = 1_000;

@@ -83,23 +83,20 @@ for (const { name, reason, own, happens } of cases) {
   });
 }
 
-void t.test(
-  'a stuck disk causes no leader change if it is a follower’s, or if the followers are as slow as the leader',
-  async (t) => {
-    const group = await startGroup(t, 3, { electionMs });
-    const leader = await group.leader();
-    await group.write(leader, 'before');
-    const follower = group.follower();
-    const changes = leader.member.status().leaderChanges;
-    group.diskFault = (id, operation) => (id === follower.id && operation === 'fdatasync' ? sleep(1200) : undefined);
-    await group.write(leader, 'with one slow follower');
-    await sleep(1300);
-    group.diskFault = (_, operation) => (operation === 'fdatasync' ? sleep(1200) : undefined);
-    await group.write(leader, 'with three slow disks');
-    t.equal(leader.member.status().leaderChanges, changes);
-    t.equal(leader.member.status().role, 'leader');
-  },
-);
+void t.test('the leader stays if only a follower’s disk is stuck, or if all disks are equally slow', async (t) => {
+  const group = await startGroup(t, 3, { electionMs });
+  const leader = await group.leader();
+  await group.write(leader, 'before');
+  const follower = group.follower();
+  const changes = leader.member.status().leaderChanges;
+  group.diskFault = (id, operation) => (id === follower.id && operation === 'fdatasync' ? sleep(1200) : undefined);
+  await group.write(leader, 'with one slow follower');
+  await sleep(1300);
+  group.diskFault = (_, operation) => (operation === 'fdatasync' ? sleep(1200) : undefined);
+  await group.write(leader, 'with three slow disks');
+  t.equal(leader.member.status().leaderChanges, changes);
+  t.equal(leader.member.status().role, 'leader');
+});
 
 void t.test('kindOfReason drops a reason’s details, and maps unknown reasons to "other"', (t) => {
   t.equal(kindOfReason('leadership transfer: disk stuck for 1000 ms'), 'leadership transfer');

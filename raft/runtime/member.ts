@@ -240,7 +240,7 @@ export class RaftMember implements RaftNode, TransportEvents {
   onMessages(messages: readonly Message[]): void {
     this.#ticker?.catchUp();
     this.#heartbeats.onMessages(messages);
-    // a batch comes from one peer
+    // all messages of a batch come from the same peer
     if (messages[0] !== undefined) this.#links.heard(messages[0].from);
     this.#enter(() => {
       for (const message of messages) if (this.#gate.admits(message)) this.#raw.step(message);
@@ -270,8 +270,8 @@ export class RaftMember implements RaftNode, TransportEvents {
   }
 
   /**
-   * Calls the core, and then runs a turn if there is work. An error from the core means a broken invariant or a lost
-   * log, so it stops the node.
+   * Runs `action`, which calls the core, and then schedules a turn if there is work. An error from the core means a
+   * broken invariant or a lost log, so it stops the node.
    */
   #enter(action: () => void): void {
     this.#attempt(action);

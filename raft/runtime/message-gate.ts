@@ -11,11 +11,11 @@ export interface MessageGateHost {
   readonly machine: Pick<StateMachine, 'admitsConfChange'>;
   readonly window: LogWindow;
   readonly applied: () => LogIndex;
-  /** true if this process has just resumed, so that queued messages may date from while it was suspended */
+  /** true if this process has just resumed from a suspension, in which case queued messages may be stale */
   readonly hasJustSlept: () => boolean;
 }
 
-/** Filters messages for the core, which is unaware of memory use, the state machine and real time. */
+/** Drops incoming messages for reasons that the Raft core cannot see: memory use, the state machine and real time. */
 export class MessageGate {
   readonly #host: MessageGateHost;
 

@@ -7,7 +7,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { startGroup } from './testing/toy-group.ts';
 import type { ToyGroup } from './testing/toy-group.ts';
 
-/** A group in which one follower is down and so far behind that it needs a snapshot to catch up. */
+/** Starts a Raft group in which one follower is down and so far behind that it needs a snapshot to catch up. */
 async function withLaggard(t: { teardown(fn: () => unknown): unknown }): Promise<{ group: ToyGroup; id: NodeId }> {
   const group = await startGroup(t, 3, { snapshotCount: 20, catchUpEntries: 5 });
   await group.write(await group.leader(), 'first');
@@ -22,7 +22,7 @@ async function withLaggard(t: { teardown(fn: () => unknown): unknown }): Promise
   return { group, id };
 }
 
-/** Blocks each sync of the selected members until the test releases them. */
+/** Blocks each fsync of the selected members until the test calls `letGo`. */
 function holdDisks(group: ToyGroup, isSelected: (id: NodeId) => boolean): { held(): number; letGo(): void } {
   const waiting: (() => void)[] = [];
   group.diskFault = (id, operation) =>
@@ -60,7 +60,7 @@ void t.test('a failed fsync stops the member with an actionable error, and the o
   t.strictSame(all[2], all[0]);
 });
 
-void t.test('a slow disk delays writes, but neither heartbeats nor reads: the leader stays', async (t) => {
+void t.test('a slow disk delays writes, but not heartbeats or reads, so there is no election', async (t) => {
   const group = await startGroup(t, 3, { electionMs: 1000 });
   const leader = await group.leader();
   await group.write(leader, 'before');
@@ -120,7 +120,7 @@ void t.test(
 );
 
 void t.test(
-  'a crash between the snapshot file and its mark in the log: the old log stays valid, and the leader sends the snapshot again',
+  'a crash between saving a snapshot and recording it in the WAL: the old WAL stays valid, and the snapshot is resent',
   async (t) => {
     const { group, id } = await withLaggard(t);
     group.diskFault = (member, operation) =>

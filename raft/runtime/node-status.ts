@@ -4,8 +4,8 @@ import type { NodeStatus } from './types.ts';
 import type { Wal } from './wal/wal.ts';
 
 /**
- * Builds the status without object spreads. Each request calls this several times, and a plain object literal is ten
- * times as fast to create.
+ * Builds the member's status. It avoids object spreads, because it runs several times per client request, and a plain
+ * object literal is ten times as fast to create.
  */
 export function nodeStatus(
   raft: RaftStatus,

@@ -76,7 +76,7 @@ void t.test('killing all members loses no acknowledged write', async (t) => {
   for (const { machine } of group.live.values()) t.strictSame(machine.values, ['before', 'after']);
 });
 
-void t.test('a follower that lags too far gets a snapshot, and keeps it after a crash', async (t) => {
+void t.test('a follower that lags too far gets a snapshot, and needs no second one after a crash', async (t) => {
   const group = await startGroup(t, 3, { snapshotCount: 50, catchUpEntries: 10 });
   await group.write(await group.leader(), 'first');
   await group.agreeOn('first');

@@ -48,8 +48,8 @@ export interface RaftNodeHooks extends Partial<RaftPlatform> {
 
 /**
  * Starts a member: locks its data directory, reads the log, brings the state machine up to date, and listens for peers.
- * Rejects if it cannot listen on the peer URL, or with a DataDirLockedError, WrongDataDirError, CorruptFileError or
- * DiskError, whose message says what to do. After a rejection, nothing stays open.
+ * Rejects if it cannot listen on the peer URL. Also rejects with a DataDirLockedError, WrongDataDirError,
+ * CorruptFileError or DiskError, whose message says what to do. After a rejection, nothing stays open.
  */
 export async function openRaftNode(options: RaftNodeOptions, hooks: RaftNodeHooks = {}): Promise<RaftMember> {
   const { clock, random, disk, startTransport } = { ...systemPlatform, ...hooks };

@@ -17,7 +17,7 @@ export interface PeerTransport {
   readonly traffic?: RaftNode['peerTraffic'];
   /** true if the inbound and the outbound connection to the peer are both open */
   isUp(peer: NodeId): boolean;
-  /** also disconnects from peers that are not in the list */
+  /** replaces the list of peers, and disconnects from those that are no longer in it */
   setPeers(peers: readonly PeerAddress[]): void;
   /** never waits; drops messages that it cannot send, and calls `onUnreachable` */
   send(message: Message): void;

@@ -14,7 +14,7 @@ const refusals: Readonly<Record<Refusal, [kind: Kind, why: string]>> = {
     'too many proposals are uncommitted, because the disks of a majority cannot keep up',
   ],
   'change-pending': ['too-many', 'an earlier configuration change is not applied yet'],
-  'unsafe-change': ['too-many', 'it would leave the cluster without voters, or needs a joint configuration'],
+  'unsafe-change': ['too-many', 'the change would leave no voters, or needs a joint configuration'],
   'not-a-voter': ['no-leader', 'leadership can be handed to voters only'],
   'too-many-reads': ['too-many', 'too many reads are already waiting'],
   'refused-to-forget': ['no-leader', 'only a follower can forget its leader'],

@@ -5,7 +5,7 @@ import type { TickerOptions } from './ticker.ts';
 
 const tickMs = 25;
 
-/** A clock that only the test advances. It supports one timer and one periodic beat, which is all a ticker needs. */
+/** A clock that only the test advances. It supports one `after` timer and one `every` timer (the beat). */
 class StillClock implements Clock {
   ms = 0;
   fired = 0;
@@ -100,7 +100,7 @@ void t.test('an idle member ticks on the periodic beat of the process, without i
   t.end();
 });
 
-void t.test('catchUp runs due ticks before a message', (t) => {
+void t.test('catchUp runs the ticks that are due, as is needed before handling a message', (t) => {
   const { clock, seen, ticker } = start({ ticksAtRest: () => 8 });
   clock.pass(80);
   t.equal(seen.ticks, 0);

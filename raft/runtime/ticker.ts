@@ -3,9 +3,9 @@ import type { Clock } from '../../base/clock.ts';
 /** Makes ticks short enough for random election timeouts to differ, and for a fast election after a leader dies. */
 export const ticksPerHeartbeat = 4;
 /**
- * The longest time that the timer sleeps (called a "rest"), as a fraction of `pauseMs`. We detect a process pause only
- * by a late timer, so a pause within a rest goes unnoticed. Such a pause advances a follower's election timer by at
- * most one rest and one heartbeat interval, which is too little to start an election.
+ * The timer's longest delay, as a fraction of `pauseMs`. We detect a process pause only by a late timer, so a pause
+ * that ends before the timer is due goes unnoticed. Such a pause advances a follower's election timer by at most this
+ * delay plus one heartbeat interval, which is too little to start an election.
  */
 const restShareMax = 1 / 2;
 
@@ -29,8 +29,8 @@ export interface TickerOptions {
   readonly tick: () => void;
   readonly onPause: (ms: number) => void;
   /**
-   * returns the number of ticks (at least 1) until the first tick that has an effect. The ticks before it
-   * may be delayed until then
+   * returns the number of ticks (at least 1) until the first tick that has an effect. Earlier ticks may be delayed and
+   * run together with that one
    */
   readonly ticksAtRest: () => number;
   /** true while some work needs each tick on time; read after each tick */
@@ -108,7 +108,7 @@ export class Ticker {
 
   /**
    * Makes the timer fire earlier if a tick is now needed sooner. Call it after each event that may have changed the
-   * core.
+   * Raft core's state.
    */
   look(): void {
     if (!this.#isRunning && !this.#stopped && this.#wantedMs() < this.#timerMs) this.#rest();
@@ -138,11 +138,11 @@ export class Ticker {
   #rest(): void {
     if (this.#stopped) return;
     this.#timerMs = this.#options.isBusy() ? this.#dueMs : this.#wantedMs();
-    // Node.js wakes up even for a cleared timer. So if the pending timer is too early, let it fire and set a new one.
+    // Node.js wakes up even for a cleared timer. So we keep a timer that is too early, and set a new one when it fires.
     if (this.#timerMs < this.#firesMs) this.#setTimer();
   }
 
-  /** Sets no timer if the next beat comes first. */
+  /** Sets the timer to fire at `#timerMs`, unless the next beat wakes the ticker by then. */
   #setTimer(): void {
     const { clock } = this.#options;
     if (this.#timerMs >= this.#nextBeatMs) return;

@@ -1,9 +1,9 @@
 import type { Clock } from '../../base/clock.ts';
 
 /**
- * Schedules a member's turns; a turn handles one Ready. A turn runs either at once or after all pending callbacks, but
- * never inside another turn.
- * Even an empty turn costs an event loop iteration, so call `wake` only when there is work.
+ * Schedules a member's turns; a turn handles one Ready. A turn runs either at once (`now`) or after all pending
+ * callbacks (`wake`), but never inside another turn. Even an empty turn costs an event loop iteration, so call `wake`
+ * only when there is work.
  */
 export class TurnScheduler {
   readonly #clock: Clock;

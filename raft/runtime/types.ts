@@ -5,14 +5,14 @@ import type { TlsSettings } from '../../wire/grpc/tls.ts';
 import type { ConfChange, ConfState, LogIndex, NodeId, RaftStatus, Role, SnapshotMeta, Term } from '../core/types.ts';
 import type { PeerTraffic } from './transport/peer-traffic.ts';
 
-/** The runtime's interface to the replicated state machine, the store. */
+/** The interface through which the Raft runtime drives the replicated state machine (the key-value store). */
 export interface StateMachine {
-  /** the last entry in the machine's durable state; written in the same batch as the data */
+  /** the index of the last entry whose effect is on disk. The state machine writes it atomically with its data */
   readonly durableIndex: LogIndex;
   /**
-   * Called in log order with entries that are committed and durable here; synchronous and deterministic.
-   * `data` is the proposal. Empty entries of new leaders are left out, and no batch is empty. If it returns a promise,
-   * no further entry is applied until that settles, for example because the machine's buffer is full.
+   * Applies entries that are committed and on this member's disk, in log order. Must be synchronous and deterministic.
+   * `data` is the proposal. Empty entries of new leaders are left out, and no batch is empty. For backpressure, `apply`
+   * may return a promise: no further entry is applied until that promise settles.
    */
   apply(entries: readonly AppliedEntry[]): void | Promise<void>;
   /**
@@ -40,7 +40,7 @@ export interface AppliedEntry {
 
 export interface PeerAddress {
   readonly id: NodeId;
-  /** for example `https://127.0.0.1:2380`; we try them in turn */
+  /** the peer's URLs, such as `https://127.0.0.1:2380`; we try them in turn */
   readonly urls: readonly string[];
 }
 
@@ -63,7 +63,7 @@ export interface RaftNodeOptions {
   readonly advertisePeerUrls?: readonly string[];
   /** all members of a new cluster; ignored if the data directory already has a log */
   readonly initialMembers: readonly PeerAddress[];
-  /** the peers' addresses until `setPeers` changes them; default: those of initialMembers */
+  /** the peers' addresses at the start (`setPeers` changes them later); default: those of `initialMembers` */
   readonly peers?: readonly PeerAddress[];
   /** returns true for a removed member; we refuse its connections, and tell it that it was removed */
   readonly isRemoved?: (id: NodeId) => boolean;
@@ -81,7 +81,7 @@ export interface RaftNodeOptions {
   readonly electionMs: number;
   /** the log is compacted once this many entries were applied since the last snapshot; default 10,000 */
   readonly snapshotCount: number;
-  /** entries that stay in the log for slow followers after a snapshot; default 5,000 */
+  /** how many entries the log keeps after a snapshot, so that slow followers can catch up; default 5,000 */
   readonly catchUpEntries: number;
   /** tests only: a log without fsync */
   readonly unsafeNoFsync?: boolean;
@@ -141,15 +141,15 @@ export interface RaftNode {
   /** a subset of `status()` that is cheaper to read */
   readonly standing: { readonly role: Role; readonly term: Term; readonly leader: NodeId };
   readonly peerTraffic: ReadonlyMap<NodeId, PeerTraffic>;
-  /** Hands opaque bytes to the core. If they are committed, the StateMachine gets them through `apply`. */
+  /** Proposes opaque bytes as a log entry. If they are committed, the StateMachine gets them through `apply`. */
   propose(data: Uint8Array): void;
   proposeConfChange(change: ConfChange): void;
   /**
    * Makes reads linearizable: resolves once this member's state machine has applied everything that was committed
-   * before the call. Calls that wait together share one round of heartbeats.
+   * before the call. Concurrent calls share one round of heartbeats.
    */
   readBarrier(timeoutMs?: number): Promise<LogIndex>;
-  /** resolves when `to` leads; '' lets the leader choose. The change of leader is recorded with `reason` */
+  /** resolves when `to` is the leader. If `to` is '', the leader picks its successor. `reason` is recorded */
   transferLeadership(to: NodeId, timeoutMs?: number, reason?: string): Promise<void>;
   /** sets the peers' addresses, which the state machine learns from the contexts of configuration changes */
   setPeers(peers: readonly PeerAddress[]): void;

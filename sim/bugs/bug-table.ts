@@ -4,7 +4,7 @@ import type { Bug, Simulation } from './bug.ts';
 /** Returns the name under which the results of the bug-free build are recorded. */
 export const cleanName = (simulation: Simulation): string => `no-bug-${simulation}`;
 
-/** The result of the latest simulator runs that searched for one planted bug. */
+/** The result of the simulator's latest search for one planted bug. */
 export interface HuntRecord {
   readonly simulation: Simulation;
   readonly seeds: number;

@@ -1,4 +1,4 @@
-/** The entry point of test builds that run whole clusters, as `npm run sim` does. */
+/** The entry point of test builds that simulate a whole cluster for each seed, as `npm run sim` does. */
 import { drawConfig } from '../run/run-config.ts';
 import { runSeed } from '../run/run-seed.ts';
 import { runSeeds } from './seed-loop.ts';

@@ -2,7 +2,7 @@ import t from 'tap';
 import { allBugs } from './all-bugs.ts';
 import { huntBug } from './hunt-bug.ts';
 
-/** Deliberate bugs that any workload exposes within a few seeds. `npm run sim:bugs` tries all, and takes an hour. */
+/** Deliberate bugs that any workload exposes within a few seeds. `npm run sim:bugs` tries all bugs, in an hour. */
 const quick: Readonly<Record<string, RegExp>> = {
   'ack-before-fsync': /invariant/,
   'pre-vote-binds': /invariant: one vote a term/,
@@ -24,7 +24,7 @@ void t.test('the simulator finds deliberate bugs with the expected checks', asyn
   }
 });
 
-void t.test('a test build without a bug finds nothing', async (t) => {
+void t.test('the simulator finds nothing in a build without a deliberate bug', async (t) => {
   const { foundBy, seeds, text } = await huntBug(undefined, { maxSeeds: 2, seconds: 20 });
   t.equal(foundBy, undefined, text ?? 'nothing is found');
   t.equal(seeds, 2);

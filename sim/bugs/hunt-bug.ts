@@ -19,7 +19,7 @@ export interface Hunt {
   /** the number of seeds that ran, including the one that found the bug */
   readonly seeds: number;
   readonly simMs: number;
-  /** includes the start of the process, but not the build */
+  /** the real time of the run, including the child process's startup but not the build */
   readonly realMs: number;
   /** the checker that found the bug; undefined if none did */
   readonly foundBy?: string | undefined;

@@ -30,7 +30,7 @@ const { values } = scriptFlags(import.meta.url, {
     bug: { type: 'string', multiple: true },
     'max-seeds': { type: 'string' },
     seconds: { type: 'string' },
-    /** runs all bugs in this simulation, instead of the one that each bug specifies */
+    /** the simulation to use for all bugs, instead of the one that each bug specifies */
     simulation: { type: 'string' },
     /** runs only the bugs that the saved results do not list as found */
     missing: { type: 'boolean', default: false },

@@ -131,7 +131,7 @@ export const extensionBugs: readonly Bug[] = [
   },
   {
     name: 'snapshot-drops-tail',
-    what: 'a follower that gets a snapshot of entries it already has drops the acknowledged entries after them',
+    what: 'when a snapshot covers only entries that a follower has, the follower drops later, acknowledged entries',
     simulation: 'core',
     edits: [
       {
@@ -171,7 +171,7 @@ export const extensionBugs: readonly Bug[] = [
   },
   {
     name: 'inflights-leak',
-    what: 'acknowledged appends stay in the window of unacknowledged ones, so replication to a follower stops',
+    what: 'acknowledged appends stay in the inflight window, so replication to a follower stops',
     edits: [
       {
         file: 'raft/core/leader.ts',
@@ -182,7 +182,7 @@ export const extensionBugs: readonly Bug[] = [
   },
   {
     name: 'probe-never-resumes',
-    what: 'a leader never repeats a lost append to a follower that it probes',
+    what: 'a leader never resends a lost append to a follower in the probe state',
     edits: [
       {
         file: 'raft/core/leader.ts',

@@ -169,7 +169,7 @@ export const coreBugs: readonly Bug[] = [
   },
   {
     name: 'truncates-on-every-append',
-    what: 'an old append removes entries that a newer one added (§5.3 allows that for conflicts only)',
+    what: 'a delayed append removes entries that a newer one added (§5.3 allows that for conflicts only)',
     edits: [
       {
         file: 'raft/core/log/raft-log.ts',
@@ -191,7 +191,7 @@ export const coreBugs: readonly Bug[] = [
   },
   {
     name: 'aba-acknowledgement',
-    what: 'the fsync of overwritten entries counts for the entries that replaced them (A-B-A)',
+    what: 'the fsync of overwritten entries marks their replacements as durable (A-B-A)',
     simulation: 'core',
     edits: [
       {

@@ -45,7 +45,7 @@ export const runtimeBugs: readonly Bug[] = [
         replace: ';',
       },
     ],
-    notFound: 'writes without a sync are short and seldom cross a page; wal-on-sim-disk.test.ts finds it',
+    notFound: 'unsynced writes are short and seldom cross a page boundary; wal-on-sim-disk.test.ts finds it',
   },
   {
     name: 'short-write-ignored',
@@ -197,7 +197,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'configuration-lost-on-restart',
-    what: 'a restarted member uses the configuration of its last log cut and ignores later changes',
+    what: 'a restarted member uses the membership from its last log compaction and ignores later changes',
     edits: [
       {
         file: 'raft/runtime/member.ts',
@@ -251,7 +251,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'wrong-term-at-log-start',
-    what: 'a shortened log records the wrong term for the entry before its start',
+    what: 'a compacted log records the wrong term for the entry before its first one',
     edits: [
       {
         file: 'raft/runtime/log/log-cutter.ts',
@@ -295,7 +295,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'cut-overtakes-snapshot',
-    what: 'while it installs a received snapshot, a member cuts the log at the index of its old state',
+    what: 'while it installs a received snapshot, a member compacts the log at the index of its old state',
     edits: [
       {
         file: 'raft/runtime/log/log-cutter.ts',
@@ -305,7 +305,7 @@ export const runtimeBugs: readonly Bug[] = [
     ],
     maxSeeds: 900,
     notFound:
-      'a member that needs a snapshot has usually synced its own state long before, so nothing triggers a cut; log-cutter.test.ts finds it',
+      'a member that needs a snapshot has usually synced its own state long before, so nothing triggers a compaction; log-cutter.test.ts finds it',
   },
   {
     name: 'restores-overlap',
@@ -323,6 +323,6 @@ export const runtimeBugs: readonly Bug[] = [
       },
     ],
     notFound:
-      'a leader keeps the log after a snapshot that it sent, so a second snapshot needs another leader that has shortened its log; applier.test.ts finds it',
+      'a leader keeps the entries that follow a snapshot it sent, so only another leader with a compacted log sends a second one; applier.test.ts finds it',
   },
 ];

@@ -49,7 +49,7 @@ export const mvccBugs: readonly Bug[] = [
   },
   {
     name: 'leases-not-extended-by-new-leader',
-    what: 'a new leader keeps the expiry times that it estimated as a follower, without adding the time of its election',
+    what: 'a new leader keeps expiry times that it estimated as a follower, without adding the duration of its election',
     edits: [
       {
         file: 'store/etcd/state-machine/apply.ts',
@@ -74,7 +74,7 @@ export const mvccBugs: readonly Bug[] = [
   },
   {
     name: 'keys-survive-their-lease',
-    what: 'a renewed lease loses its keys, which then survive it',
+    what: 'a renewed lease forgets its keys, so they are not deleted when it ends',
     edits: [
       {
         file: mvcc,
@@ -85,7 +85,7 @@ export const mvccBugs: readonly Bug[] = [
   },
   {
     name: 'key-keeps-its-old-lease',
-    what: 'a lease still deletes a key that was put again without it',
+    what: 'an ending lease deletes a key that a later put has detached from it',
     edits: [
       {
         file: mvcc,
@@ -152,7 +152,7 @@ export const mvccBugs: readonly Bug[] = [
   },
   {
     name: 'compaction-drops-delete',
-    what: 'a compaction removes a deletion at its own revision together with the deleted values',
+    what: 'a compaction removes not only deleted values, but also a tombstone at the compaction revision',
     etcd: '19179',
     edits: [
       {

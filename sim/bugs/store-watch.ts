@@ -42,7 +42,7 @@ export const watchBugs: readonly Bug[] = [
   },
   {
     name: 'watch-goes-back',
-    what: 'a watch that fell behind continues from its start and repeats events',
+    what: 'a watch that fell behind goes back to its start revision and repeats events',
     etcd: '15271',
     edits: [
       {

@@ -20,7 +20,7 @@ export const storeBugs: readonly Bug[] = [
   },
   {
     name: 'durable-index-too-high',
-    what: 'a member assumes that a sync covers changes written while it ran',
+    what: 'a member assumes that a sync also covers the changes written during the sync',
     maxSeeds: 1000,
     edits: [
       {
@@ -130,7 +130,7 @@ export const storeBugs: readonly Bug[] = [
   },
   {
     name: 'answered-before-committed',
-    what: 'a member answers a write when it has passed it to Raft, not when it is applied',
+    what: 'a member acknowledges a write right after proposing it to Raft, before it is applied',
     edits: [
       {
         file: proposer,
@@ -181,7 +181,7 @@ export const storeBugs: readonly Bug[] = [
   },
   {
     name: 'snapshot-labelled-too-new',
-    what: 'a snapshot claims to include entries that were applied while it was being opened',
+    what: 'a snapshot wrongly claims to include entries that were applied while it was being opened',
     edits: [
       {
         file: machine,

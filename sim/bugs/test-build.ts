@@ -29,7 +29,7 @@ function patching(edits: readonly Edit[], applied: Set<string>): Plugin {
 }
 
 /**
- * Bundles a simulation with one bug (undefined for none) and returns the bundle's path. Throws if an
+ * Bundles a simulation with `bug` injected, if one is given, and returns the bundle's path. Throws if an
  * edit does not apply, or if its file is not part of the simulation.
  */
 export async function makeTestBuild(bug: Bug | undefined, simulation: Simulation): Promise<string> {

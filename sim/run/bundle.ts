@@ -18,7 +18,7 @@ export async function bundleSim(output = simBundle): Promise<string> {
     platform: 'node',
     target: 'node20',
     format: 'cjs',
-    // these modules look for their native code in their own folder
+    // do not bundle these modules, because they look for their native code in their own folder
     external: ['classic-level', 'msgpackr-extract'],
     sourcemap: 'inline',
     sourcesContent: false,

@@ -106,7 +106,7 @@ export class FaultEnv {
   /** Crashes a member. It stays down until the caller calls the returned function. */
   crash(member: SimMember, options: CrashOptions): () => void {
     const { place } = member;
-    // the fault's trigger came after the fault phase had ended
+    // ignore a crash that is triggered after the fault phase has ended
     if (this.over) return () => {};
     this.sim.cluster.crash(place, options);
     this.#paused.delete(place);
@@ -214,7 +214,7 @@ export class FaultEnv {
     for (const member of cluster.members) {
       const { place, disk, clock } = member;
       if (member.paused) cluster.resume(place);
-      // clears any trap by replacing it with one that is removed at once
+      // a disk has at most one trap, so setting a new one and removing it at once clears any pending trap
       disk.trap('read', 1, () => {})();
       disk.setStuck(false);
       disk.setFull(false);

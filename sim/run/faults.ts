@@ -31,7 +31,7 @@ const onDisk = (
     return () => heal(disk);
   });
 
-/** Gives each disk a different speed, up to seconds for one sync. */
+/** Slows the syncs of each disk by a different amount. On the slowest disk, a sync can take seconds. */
 const slowDisks: Fault = (env, { pick, strength, atMs, untilMs }) => {
   for (const [i, { disk }] of env.shuffled(pick).entries()) disk.slowSyncs((3000 * strength) / 3 ** i, untilMs - atMs);
   return nothing;
@@ -54,8 +54,8 @@ const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name
 const lateRestartMs = 500;
 
 /**
- * Cuts the power during or right after an upcoming disk operation; `strength` selects which one. The returned function
- * restarts the member if it has crashed. If not, the trap stays armed, and the member restarts soon after the crash.
+ * Sets a trap that cuts the power during or right after a later disk operation, chosen by `strength`. The returned
+ * function restarts the member. If the trap has not fired yet, it stays set, and the restart follows the crash.
  */
 function crashAtTrap(env: FaultEnv, member: SimMember, strength: number, countMax: number): () => void {
   const operation = trapped[Math.floor(strength * trapped.length)]!;
@@ -80,8 +80,8 @@ const crashInDiskOperation: Fault = onMember(
 );
 
 /**
- * Cuts a member off until it needs a snapshot. The next member that receives a snapshot loses power while it stores or
- * restores it, and in half of the cases its disk is also slowed down.
+ * Partitions a member so that it falls behind and needs a snapshot. The next member to receive a snapshot loses power
+ * while storing or restoring the snapshot. In half of the cases, that member's disk is also slowed down.
  */
 const crashAmidSnapshot: Fault = (env, planned) => {
   const { pick, strength } = planned;
@@ -179,7 +179,7 @@ const restartInARow: Fault = (env, { pick, atMs, untilMs }) => {
   return nothing;
 };
 
-/** Crashes a member and flips a bit in one of its files. It never damages more than a minority of members. */
+/** Crashes a member and flips a bit in one of its files. At most a minority of the members is ever damaged. */
 function bitFlip(match: RegExp): Fault {
   return (env, { pick }) => {
     const minority = Math.floor((env.voters.length - 1) / 2);
@@ -200,7 +200,7 @@ function bitFlip(match: RegExp): Fault {
   };
 }
 
-/** Flips a bit in a snapshot file as soon as a member starts to read it. After the restore, the file would be gone. */
+/** Flips a bit in a received snapshot as soon as the member starts to read it, because the restore deletes the file. */
 const flipInSnapshot: Fault = (env, planned) => {
   env.onSnapshotOffered(({ disk }) =>
     disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),

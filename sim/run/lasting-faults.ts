@@ -51,8 +51,8 @@ function divide({ sim, env }: LivenessParts, random: Random): { minority: SimMem
 }
 
 /**
- * Gives each disk a random speed, and makes a minority of members unavailable for the whole check. Each member of the
- * majority must answer reads and writes within `progressBoundMs`, in each of two rounds. Returns false at a violation.
+ * Makes a minority of members unavailable for the whole check, and gives the others random disk speeds. Each of these
+ * others must answer reads and writes within `progressBoundMs`, in each of two rounds. Returns false at a violation.
  */
 export function checkLastingFaults(parts: LivenessParts, { electionMs, segmentBytes }: RunConfig): boolean {
   const { sim, env } = parts;

@@ -16,8 +16,8 @@ export interface LivenessBounds {
 }
 
 /**
- * A call that started to hang during the faults may take its whole timeout (10 s) before its client retries. TCP
- * retransmissions and members that have just started add a few election timeouts.
+ * The bounds allow for a call that hangs for its whole timeout (10 s) before its client retries, and for a few election
+ * timeouts that TCP retransmissions and restarted members may cost.
  */
 export const livenessBounds = (electionMs: number): LivenessBounds => ({
   leaderMs: 10 * electionMs + 5_000,
@@ -38,12 +38,12 @@ export interface LivenessParts {
   readonly clients: readonly WorkloadClient[];
   readonly watchers: readonly WatcherClient[];
   readonly bounds: LivenessBounds;
-  /** the event from which the limits are measured, for messages */
+  /** names the event from which the bounds are measured, for error messages */
   readonly since: string;
   settled?: 'asked' | 'known' | undefined;
 }
 
-/** Runs until a condition is true. Reports a violation if that takes too long. */
+/** Runs the simulation until `holds` is true. Reports a liveness violation if that takes over `limitMs`. */
 function reaches(
   { sim, since }: LivenessParts,
   limitMs: number,
@@ -70,7 +70,7 @@ const describeAll = ({ env }: LivenessParts): string => env.members.map(describe
 
 /**
  * True once `settleMembership` has read the member list and completed interrupted membership changes. The first call
- * starts it, and later calls retry if it failed.
+ * starts `settleMembership`, and later calls restart it if it failed.
  */
 function settles(parts: LivenessParts): boolean {
   if (parts.settled === undefined) {
@@ -188,7 +188,7 @@ export function checkLeases(parts: LivenessParts): boolean {
 
 /**
  * Checks that the members converge to the same state after the last write.
- * Leases may still expire and change the store, so it waits for a moment at which all members are equal.
+ * Leases may still expire and change the store, so it waits until all members have the same applied index at once.
  */
 export function checkConvergence(parts: LivenessParts): boolean {
   const { env, sim, watchers, bounds } = parts;

@@ -70,7 +70,7 @@ async function ask(
 const withUrl = (list: MemberList, url: string): Listed | undefined =>
   list.find(({ peerURLs }) => peerURLs.includes(url));
 
-/** Adds a member as an operator does: as a learner that starts, catches up and becomes a voter. */
+/** Adds a member as an administrator does: as a learner that starts, catches up and becomes a voter. */
 async function add(env: FaultEnv): Promise<boolean> {
   const { sim, stats } = env;
   const { cluster } = sim;

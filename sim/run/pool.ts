@@ -10,7 +10,7 @@ export interface Job {
   readonly options: RunOptions;
 }
 
-/** Runs a seed in a macro task, because the simulator cannot drain microtasks from inside a promise job. */
+/** Runs a seed from `setImmediate`, because the simulator drains microtasks, which is impossible inside a microtask. */
 export const runJob = ({ seed, options }: Job): Promise<RunResult> =>
   new Promise((resolve, reject) => {
     setImmediate(() => {

@@ -62,13 +62,13 @@ export class Progress {
   }
 
   /**
-   * Writes the summary. It is also called during a run, so that an interrupted run can continue with `--from <next>`.
-   * `file` is the argument of `--summary`.
+   * Writes the summary to `file` (`--summary`). It is also called during a run, so that an interrupted run can be
+   * continued by passing the summary's `next` to `--from`.
    */
   writeSummary(file: string): void {
     const { from, run } = this.#options;
     const cpuS = this.#cpuS();
-    // summaries are published, so remove the local directory from the file's path
+    // summaries are published, so the recorded command shows the summary file without its local directory
     const args = process.argv.slice(2).map((arg) => arg.replace(file, basename(file)));
     const summary = {
       date: this.#startedAt,

@@ -163,7 +163,7 @@ function hashOf(events: readonly StoreEvent[]): number {
   return hash;
 }
 
-/** Hooks `leaseRevoke`. Returns a live map from each revision that a revocation creates to the revoked lease. */
+/** Hooks `leaseRevoke`. Returns a map, updated on each revocation, from the new revision to the revoked lease. */
 function noteLeaseEnds(store: MvccStore): Map<number, bigint> {
   const ends = new Map<number, bigint>();
   const revoke = store.leaseRevoke.bind(store);

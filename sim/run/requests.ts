@@ -36,7 +36,7 @@ const prefixes = ['a', 'b'] as const;
 const digits = 4;
 export const allKeys: readonly Key[] = prefixes.flatMap((p) => Array.from({ length: digits }, (_, i) => `${p}${i}`));
 
-/** How often each kind of request is drawn. */
+/** The relative frequency of each kind of request. */
 export type Weights = Readonly<Record<Request['kind'], number>>;
 export const defaultWeights: Weights = {
   put: 30,
@@ -239,7 +239,7 @@ export class RequestSource {
     return oldest + this.#random.below(Math.max(1, revision - oldest + 1));
   }
 
-  /** Picks a revision to compact to. It is often that of a delete, because a tombstone there is an edge case. */
+  /** Picks a revision to compact to. Often picks that of a delete, since compacting at a tombstone is an edge case. */
   #compactTo(known: ClientState): number {
     const { lastDelete, compactRevision } = known;
     return lastDelete > compactRevision && this.#chance(0.4) ? lastDelete : this.#pastRevision(known);

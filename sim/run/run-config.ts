@@ -24,9 +24,9 @@ export interface RunConfig {
   readonly segmentBytes: number;
   /** false if the membership may change even while members are down */
   readonly strictReconfigCheck: boolean;
-  /** faults and load end at this time; then everything heals */
+  /** at this time the load stops, no more faults begin, and all faults are undone */
   readonly safetyMs: number;
-  /** the earliest end of the run */
+  /** the run lasts at least this long */
   readonly totalMs: number;
   /** the maximum error of a clock's rate; 0.2 means 20% fast or slow */
   readonly clockDriftMax: number;

@@ -16,7 +16,7 @@ import type { Counts } from './stats.ts';
 import { WatcherClient } from './watcher.ts';
 import { WorkloadClient } from './workload.ts';
 
-/** A violation with its description. The first one of a run probably caused the others. */
+/** A failed check. The first violation of a run probably caused the later ones. */
 export interface RunViolation {
   /** 'invariant', 'member-failed', 'unhandled', 'check', 'liveness', or a checker's name */
   readonly kind: string;
@@ -30,15 +30,15 @@ export interface RunResult {
   readonly simMs: number;
   readonly events: number;
   readonly counts: Counts;
-  /** a hash of all events, which is equal for equal runs */
+  /** the run's counters (events, messages, revision and so on), joined; identical runs have the same fingerprint */
   readonly fingerprint: string;
   /** the planned faults that found a target and were injected */
   readonly happened: readonly PlannedFault[];
 }
 
 /**
- * The maximum number of operations for which a full linearizability search runs. Revisions already order nearly all
- * operations, and a search takes half as long as the run itself, so only one seed in ten searches a long history.
+ * The longest history, in operations, that gets a full linearizability search. Only one seed in ten has a high limit,
+ * because a search makes a run 50% slower, and revisions already determine the order of nearly all operations.
  */
 const searchOperationsMax = (seed: number): number => (seed % 10 === 0 ? 2_000 : 150);
 const answerMaxUnits = 30_000_000;

@@ -147,7 +147,7 @@ export function limitConcurrentOutages(planned: readonly PlannedFault[], spareab
   });
 }
 
-/** Draws the faults between two times, in order. */
+/** Generates random faults that begin between `startMs` and `endMs`, sorted by time. */
 export function drawSchedule(random: Random, { faults, meanGapMs, startMs, endMs }: ScheduleOptions): PlannedFault[] {
   const planned: PlannedFault[] = [];
   const total = faults.reduce((sum, name) => sum + faultPlans[name].weight, 0);

@@ -10,7 +10,7 @@ const seeds = 50;
 t.setTimeout(600_000); // only catches hangs; busy machines are slow
 const { folder, sim } = await buildSim(t);
 
-void t.test('seeds run without a violation, and faults have effects', async (t) => {
+void t.test('seeds run without a violation, and include events such as crashes and resumed watches', async (t) => {
   const counts = await checkSeeds(t, sim, seeds);
   const consequences = ['crashes', 'terms', 'watchEvents', 'watchesResumed', 'leases ended', 'damage refused by name'];
   for (const name of consequences) t.ok((counts[name] ?? 0) > 0, `${name}: ${counts[name]}`);
@@ -43,7 +43,7 @@ void t.test('the summary of a run in two processes shows its seeds and the next 
   t.match(
     summary,
     { command, from: 5, seeds: 3, next: 8, violations: { length: 0 } },
-    'the command omits the file’s folder',
+    'the recorded command names the summary file without its folder',
   );
   t.ok(Number(summary['simulated seconds']) >= 15);
   t.ok(Number(summary['processor seconds']) > 0);

@@ -16,7 +16,7 @@ function resultOf(options: RunOptions, fails: boolean, timeMs: number): RunResul
   return { seed, violations, simMs: 1000, events: 1, counts: {}, fingerprint: '', happened: schedule };
 }
 
-void t.test('shrink keeps only the necessary faults and time', (t) => {
+void t.test('shrink drops unnecessary faults and clients, and shortens the run', (t) => {
   const [a, , , b] = drawConfig(seed).schedule.slice(10);
   const needs = [a!.id, b!.id];
   const run = (_seed: number, options: RunOptions): RunResult => {
@@ -77,7 +77,7 @@ void t.test('an invalid option is named in the error message', (t) => {
   t.end();
 });
 
-void t.test('the seed decides the configuration, and schedules cover every fault', (t) => {
+void t.test('the seed decides the configuration, and every kind of fault occurs for some seed', (t) => {
   t.strictSame(drawConfig(7), drawConfig(7), 'the same seed gives the same configuration');
   t.strictNotSame(drawConfig(7).schedule, drawConfig(8).schedule, 'another seed, another schedule');
   const seen = new Set<string>();

@@ -44,8 +44,8 @@ export function shrink(failed: RunResult, options: RunOptions, { runsMax, run }:
 type Attempt = (options: RunOptions) => boolean;
 
 /**
- * Tries to end the fault phase right after the violation, because later faults cannot matter. Then tries earlier and
- * earlier ends.
+ * Tries to end the fault phase right after the violation, because later faults cannot matter. Then tries to shorten the
+ * phase further.
  */
 function cutTime(failed: RunResult, best: () => Shrunk, attempt: Attempt): void {
   const atMs = failed.violations[0]?.timeMs ?? 0;

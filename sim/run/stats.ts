@@ -1,6 +1,6 @@
 import type { Outcome, Request } from '../../check/history.ts';
 
-/** Counters by name. `addAll` adds those of many runs. */
+/** Counters by name. `addAll` sums the counters of several runs. */
 export type Counts = Record<string, number>;
 
 export function addAll(to: Counts, from: Counts): void {
@@ -57,7 +57,7 @@ function table(title: string, rows: readonly [string, number][]): string[] {
 }
 
 /**
- * Returns the coverage of a run: all faults (including those that never happened), operations and their consequences.
+ * Formats what a run covered: the counts of all faults (even if 0), operations, outcomes and other events.
  */
 export function coverageTable(counts: Counts, faultNames: readonly string[]): string {
   const faults = faultNames.map((name): [string, number] => [name, counts[`fault ${name}`] ?? 0]);

@@ -55,7 +55,7 @@ const services = { lock, election } as const;
 
 /**
  * Takes a lock or wins an election through etcd's Lock or Election API, holds it for a moment, and releases it. The
- * server may create and delete a key for this, so the history records both writes with an unknown outcome.
+ * server may create and then delete the lock's key, so the history records both writes with an unknown outcome.
  */
 export async function takeLock(
   parts: WorkloadParts,

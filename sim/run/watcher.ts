@@ -18,7 +18,7 @@ interface WireWatchResponse {
   readonly events: readonly WireEvent[];
 }
 
-/** The state of a watch across all its streams. */
+/** The state of a watch, which survives when the watch is resumed on a new stream. */
 interface Subscription {
   readonly request: HistoryWatch;
   /** the history's record of this watch on its latest stream */
@@ -74,7 +74,7 @@ export class WatcherClient {
     this.#endStream();
   }
 
-  /** For the end of a run: stops cancelling watches and pausing the stream, and resumes reading. */
+  /** Called near the end of a run. From now on the client reads without pauses and cancels no watches. */
   steady(): void {
     this.#steady = true;
     this.#stream?.setReading(true);
@@ -86,8 +86,8 @@ export class WatcherClient {
   }
 
   /**
-   * True if the client has seen all events up to `revision`. As in etcd, a stream sends no progress
-   * while one of its watches begins at a future revision. For such a stream, this method returns true without a check.
+   * True if the client has seen all events up to `revision`. As in etcd, a stream gets no progress notifications while
+   * one of its watches has a future start revision. For such a stream, this method returns true without a check.
    */
   isCurrent(revision: number): boolean {
     const watched = [...this.#byId.values()];
@@ -150,7 +150,7 @@ export class WatcherClient {
     });
   }
 
-  /** Some streams live for most of a run, and so see all faults of their member. */
+  /** Returns a random lifetime for a stream. Some last most of a run, so that they see all faults of their member. */
   #streamMs(): number {
     return streamMeanMs * (this.#random.next() < 0.25 ? 4 : 2 * this.#random.next());
   }
@@ -168,7 +168,7 @@ export class WatcherClient {
       sim.trace(this.name, () => `watch ${subscription.record!.id} at ${member}: ${JSON.stringify(request)}`);
       stream.send({ createRequest: watchMessage(request, id) });
     }
-    // request progress while the watch still catches up: the notification must not overtake older events (etcd 15220)
+    // request progress while the watch is catching up: the notification must not overtake older events (etcd 15220)
     if (this.#random.next() < 0.3) this.askProgress();
   }
 

@@ -13,7 +13,7 @@ export interface WorkloadOptions {
   /** the average time between two operations of a client */
   readonly thinkMs: number;
   readonly weights: Weights;
-  /** the chance that a client waits only a short time for a response */
+  /** the chance that a request gets a short timeout (0.1 to 1.6 s) */
   readonly shortTimeoutShare: number;
 }
 
@@ -219,7 +219,7 @@ export class WorkloadClient {
       return;
     }
     if (outcome.status !== 'ok') {
-      // the store may have granted the lease, so the client may use it
+      // a grant with an unknown outcome may have succeeded, so use its lease in later requests
       if (outcome.status === 'unknown' && request.kind === 'lease-grant' && request.lease !== '0')
         leases.push(request.lease);
       return;

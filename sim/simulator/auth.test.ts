@@ -13,7 +13,7 @@ const useEveryMs = 40;
 const forgottenAfterMs = 12_000;
 const denied = 'etcdserver: permission denied';
 const stale = new Set(['etcdserver: invalid auth token', 'etcdserver: revision of auth store is old']);
-/** the errors that show that an earlier try made the change */
+/** these errors mean that an earlier attempt has already made the change */
 const already = new Set([
   'etcdserver: user name already exists',
   'etcdserver: role name already exists',
@@ -27,7 +27,7 @@ interface Told {
   problems: string[];
 }
 
-/** A client that calls any member, and authenticates again whenever its token is rejected. */
+/** A client that calls random members, and authenticates again whenever its token is rejected. */
 class Person {
   readonly #sim: Simulator;
   readonly #name: string;
@@ -140,7 +140,7 @@ function disturb(sim: Simulator): void {
 }
 
 for (let seed = 1; seed <= seeds; seed++) {
-  void t.test(`seed ${seed}: a revoked permission cannot be used, whatever happens to the members`, async (t) => {
+  void t.test(`seed ${seed}: a revoked permission cannot be used, despite crashes and partitions`, async (t) => {
     await inMacroTask(() => {
       const sim = createSimulator({ seed, members: 3 });
       sim.cluster.startAll();

@@ -11,7 +11,7 @@ import type { CallOptions, SimStream, StreamHandlers } from './types.ts';
 /** The server must wait when the client has more than this many unread messages. */
 const windowMessages = 4;
 
-/** The server's half of a stream, for the handler. */
+/** The server's half of a stream, which is passed to the RPC handler. */
 class ServedStream extends SimCallContext implements ServerStream<unknown, unknown> {
   readonly #deliver: (message: unknown) => void;
   readonly #inbox: unknown[] = [];

@@ -8,8 +8,8 @@ export interface SimEvent {
 }
 
 /**
- * One run of one process. Its events wait while the process is paused, and never happen after its end. So the
- * async functions of a crashed member never continue.
+ * One run of one process. Its events wait while the process is paused, and are dropped once the process has ended. So
+ * the async functions of a crashed member never continue.
  */
 export class ProcessLifetime {
   #alive = true;

@@ -2,7 +2,7 @@
  * Runs all promise jobs and `process.nextTick` callbacks that are ready, including any that they schedule.
  *
  * A simulation takes an event from the queue and runs it. All its consequences must be complete before the next event.
- * An `await` would cost a turn of the event loop or a promise job for each event. Node.js itself drains the queues
+ * Using `await` for this would cost an event loop turn or a promise job per event. Node.js itself drains the queues
  * after each callback with `process._tickCallback`, which takes 0.2 µs. That function is undocumented, so
  * `assertDrains` checks that it works.
  */
@@ -18,7 +18,7 @@ export function drainMicrotasks(): void {
 
 /**
  * Throws a CannotDrainError if `drainMicrotasks` would leave jobs behind. That happens if `process._tickCallback` is
- * missing, or inside a promise job (such as code after an `await`), because V8 does not nest jobs.
+ * missing, or if the caller runs in a promise job (after an `await`): V8 does not nest jobs.
  */
 export function assertDrains(): void {
   if (drain === undefined) {

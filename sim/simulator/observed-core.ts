@@ -9,9 +9,9 @@ const reads: ReadonlySet<string> = new Set(['constructor', 'status', 'bestSucces
 type Method = (this: RawNode, a?: unknown, b?: unknown) => unknown;
 
 /**
- * A Raft core whose invariants are checked after every call, before any message is sent. All wrappers share
- * this class, so that V8 keeps their optimized code. The most frequently called methods are wrapped by hand.
- * `addTheRest` wraps all other methods of RawNode, including any that are added later.
+ * A Raft core whose invariants are checked after every call, before any message is sent. One class wraps all cores, so
+ * that V8 can reuse the optimized code. The most frequently called methods are wrapped by hand. `addTheRest` wraps all
+ * other methods of RawNode, including future ones.
  */
 class ObservedCore {
   readonly core: RawNode;

@@ -115,8 +115,8 @@ export class OpenFile implements DiskFile {
 }
 
 /**
- * Ends a short write at a sector boundary, as real systems do. The write-ahead log relies on that: it treats a
- * half-written sector as corruption.
+ * Rounds the length of a partial write down to a sector boundary, as real systems do. The write-ahead log relies on
+ * that: it treats a half-written sector as corruption.
  */
 function wholeSectors(position: number, written: number, asked: number): number {
   if (written === asked) return asked;

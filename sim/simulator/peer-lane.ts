@@ -7,8 +7,8 @@ import type { Connection, SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
 import type { SimTransport } from './sim-transport.ts';
 
-// These match the real transport's OutboundLane, except for a shorter `verdictMs`: the time for reconnecting after a
-// break, before the peer is reported as closed.
+// These times match the real transport's OutboundLane, except that `verdictMs` is shorter. It is how long a broken
+// connection may take to reconnect before the lane calls `onPeerClosed`.
 const backoffMinMs = 20;
 const backoffMaxMs = 200;
 const backoffRefusedMs = 2_000;
@@ -28,7 +28,7 @@ interface Link {
   readonly forth: SimPath;
   readonly back: SimPath;
   readonly connection: Connection;
-  /** true while TCP keeps retransmitting a packet that is too large, until the keep-alive ends the connection */
+  /** true once a message was too large for the path. Later ones are lost, and the keep-alive ends the connection */
   isStalled?: boolean;
 }
 
@@ -221,7 +221,7 @@ export class PeerLane {
     link.target.receive(frame);
   }
 
-  /** Delivers a message out of order, even if the connection breaks. */
+  /** Delivers a message after a random delay, so out of order. It arrives even if the connection breaks meanwhile. */
   #deliverLate({ forth, target }: Link, message: Message): void {
     const delayUs = forth.delayUs() + forth.random.next() * lateMsMax * 1000;
     forth.queue.plan(delayUs, target.life, () => {

@@ -35,7 +35,7 @@ export class BackendStore {
   #shared = false;
   /** how to undo each unsynced write */
   #unsynced: Undo[] = [];
-  /** the number of writes that came before the first one in `#unsynced` */
+  /** the number of earlier writes, which have been removed from `#unsynced` */
   #settled = 0;
   #bytes = 0;
 
@@ -43,7 +43,7 @@ export class BackendStore {
     this.#disk = disk;
   }
 
-  /** Returns the database as one process sees it. */
+  /** Returns a Backend through which one process accesses this database. */
   of(life: ProcessLifetime): Backend {
     const disk = this.#disk;
     return {
@@ -65,7 +65,7 @@ export class BackendStore {
     };
   }
 
-  /** Called when the machine loses its power. */
+  /** Simulates a power failure. `fate` says whether the unsynced writes are all lost, all kept, or partly kept. */
   lose(fate: 'lost' | 'kept' | 'some'): void {
     const writes = this.#unsynced.length;
     const kept = fate === 'kept' ? writes : fate === 'lost' ? 0 : this.#disk.random.below(writes + 1);
@@ -93,7 +93,7 @@ export class BackendStore {
       const name = latin1Of(key);
       const before = content.get(name);
       undo.push(name, before);
-      // needs no copy, because callers never change a value after a write
+      // store the value without copying it, because callers never change a value after writing it
       this.#set(content, name, before, value);
     }
     this.#unsynced.push(undo);

@@ -39,7 +39,7 @@ void t.test('a jump moves the wall clock and nothing else', (t) => {
   t.end();
 });
 
-void t.test('every() fires once after a pause, and never after its cancellation', (t) => {
+void t.test('every() skips the ticks missed during a pause, and stops when cancelled', (t) => {
   const { life, clock, runTo } = machine();
   let count = 0;
   const cancel = clock.every(10, () => count++);

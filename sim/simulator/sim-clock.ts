@@ -3,14 +3,14 @@ import type { Random } from '../../base/random.ts';
 import type { EventQueue, ProcessLifetime, SimEvent } from './event-queue.ts';
 import type { SimClockControl } from './types.ts';
 
-/** 2026-01-01T00:00:00Z, the approximate start of all members' wall clocks. */
+/** 2026-01-01T00:00:00Z. Each member's wall clock starts at about this time. */
 const epochMs = 1_767_225_600_000;
 
 /** The clock of one machine. It may drift or jump, and it keeps running while the process restarts or pauses. */
 export class MachineClock implements SimClockControl {
   readonly #queue: EventQueue;
   readonly #random: Random;
-  /** The longest delay of a `soon` callback. It simulates a busy event loop, so several messages may arrive first. */
+  /** The longest delay of a `soon` callback. It simulates a busy event loop: messages may arrive during the delay. */
   readonly #turnUsMax: number;
   /** local microseconds per global microsecond */
   #rate = 1;

@@ -56,7 +56,7 @@ void t.test('a power failure keeps a random prefix of the unsynced directory cha
   t.strictSame([...outcomes].sort(), ['', 'a', 'b'], 'the rename never survives without the creation');
 });
 
-void t.test('a trap fires once, during or right after its disk operation', async (t) => {
+void t.test('a trap calls its callback once, during or right after the chosen disk operation', async (t) => {
   const moments = new Set<string>();
   for (let seed = 0; seed < 20; seed++) {
     const { queue, disk, life, files, run } = machine(seed);

@@ -29,9 +29,9 @@ interface NameChange {
 
 /**
  * The disk of one simulated machine. It outlives the machine's processes. A power failure keeps all synced data. The
- * seed decides how much of the rest remains: see SimFile. Syncing a directory makes the changes to its entries durable,
- * in order. Directories themselves are durable at once. The files and the store's backend share one latency model and
- * one set of faults.
+ * seed decides how much unsynced data survives: see SimFile. Syncing a directory makes the changes to its entries
+ * durable, in order. Directories themselves are durable at once. The files and the store's backend share one latency
+ * model and one set of faults.
  */
 export class SimDisk implements SimDiskControl {
   /** true if one call can write and sync a file, as on Linux */

@@ -58,7 +58,7 @@ void t.test('scattered blocks survive independently, and holes read as zeros', (
   t.end();
 });
 
-void t.test('a sync makes only earlier writes durable', (t) => {
+void t.test('a sync makes durable only the writes that were made before it began', (t) => {
   const file = new SimFile();
   file.write(0, b('one'));
   const mark = file.made;

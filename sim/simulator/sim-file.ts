@@ -55,8 +55,8 @@ function apply(extent: Extent, change: Change): void {
 }
 
 /**
- * One file: the content that processes see, the durable content, and the changes between the two, in
- * order. A sync makes durable all changes that were made before the sync began.
+ * One file: the content that processes see, the durable content, and the unsynced changes in order. A sync makes
+ * durable all changes that were made before the sync began.
  */
 export class SimFile {
   readonly #seen = new Extent();
@@ -88,17 +88,14 @@ export class SimFile {
     this.#unsynced.push({ kind: 'truncate', number: this.#made++, size });
   }
 
-  /**
-   * Makes the changes with numbers from `from` to just below `mark` durable. That may include earlier ones: see
-   * `#take`.
-   */
+  /** Makes the changes numbered `from` to `mark - 1` durable, and possibly earlier ones too (see `#take`). */
   synced(mark: number, from = 0): void {
     for (const change of this.#take(mark, from)) apply(this.#durable, change);
   }
 
   /**
-   * Called if a sync fails. The system then marks the pages as clean and never writes them again, so a later sync does
-   * not cover them (as Linux does since "fsyncgate"). As in a crash, a random part of these changes becomes durable.
+   * Called if a sync fails. Like Linux ("fsyncgate"), we then mark the pages as clean, so no later sync writes them. As
+   * in a crash, a random part of these changes becomes durable.
    */
   syncFailed(mark: number, random: Random, from = 0): void {
     survive(this.#durable, this.#take(mark, from), 'scattered', random);
@@ -121,8 +118,8 @@ export class SimFile {
 
   /**
    * Removes and returns the unsynced changes from number `from` up to `mark`. A sync writes whole pages, so the result
-   * includes the parts of earlier changes that lie in the first page. If an earlier change is a truncation, or reaches
-   * beyond the offset at which change `from` begins, the result includes all earlier changes.
+   * includes the parts of earlier changes that lie in the page where change `from` begins. If an earlier change is a
+   * truncation, or ends after the start of change `from`, all earlier changes are included.
    */
   #take(mark: number, from = 0): Change[] {
     const until = countBelow(this.#unsynced, mark);
@@ -176,8 +173,8 @@ function survive(durable: Extent, changes: readonly Change[], fate: UnsyncedFate
 }
 
 /**
- * Keeps the first changes, and a part of the next one.
- * If that write overwrites existing data, the kept part ends at a sector boundary, because disks write whole sectors.
+ * Simulates a torn write: keeps a random prefix of `changes`, and the start of the next write. If that write overwrites
+ * existing data, the kept part ends at a sector boundary, because disks write whole sectors.
  */
 function tear(durable: Extent, changes: readonly Change[], random: Random): void {
   const whole = random.below(changes.length + 1);

@@ -40,7 +40,7 @@ const silentChance = 0.5;
 /** One machine and its process. */
 export class ClusterMember implements SimMember {
   readonly place: Place;
-  /** A new member derives its id from its flags, until the cluster assigns one. */
+  /** Derived from the member's flags at first; replaced by the id that the cluster assigns. */
   id: string;
   readonly name: string;
   readonly options: EtcdMemberOptions;
@@ -93,7 +93,7 @@ export class ClusterMember implements SimMember {
     this.disk.started();
     const process = new ProcessLifetime(this.#sim.queue);
     this.#process = process;
-    // the start is a separate event, so that its promise callbacks have all run before the next event
+    // start in a simulator event of its own, so that the start's promise callbacks all run before the next event
     this.#sim.queue.plan(0, process, () => {
       openMember(this.options, this.#platform(process)).then(
         (etcd) => this.#opened(process, etcd),

@@ -8,7 +8,7 @@ import type { Endpoint, LinkFaults, Place, SimNetworkControl } from './types.ts'
 export const peerUrl = (place: Place): string => `http://n${place}:2380`;
 export const clientUrl = (place: Place): string => `http://n${place}:2379`;
 
-/** All paths between members and clients, and all listening servers. */
+/** The simulated network: a one-way path from each member or client to each other one, and the listening servers. */
 export class SimNetwork implements SimNetworkControl {
   readonly queue: EventQueue;
   /** true if messages are encoded and decoded, as on a real connection */
@@ -20,7 +20,7 @@ export class SimNetwork implements SimNetworkControl {
   readonly #paths = new Map<Endpoint, Map<Endpoint, SimPath>>();
   readonly #listening = new Map<Place, SimTransport>();
   readonly #transports = new Set<SimTransport>();
-  /** machines without power, which do not even refuse connections */
+  /** machines without power; attempts to connect to them get no reply, not even a refusal */
   readonly #dark = new Set<Place>();
   readonly #places = new Map<string, Place>();
   /** faults set for an individual link; on that link they override `#peerFaults` */
@@ -113,7 +113,7 @@ export class SimNetwork implements SimNetworkControl {
 
   block(from: Endpoint, to: Endpoint): void {
     this.path(from, to).block();
-    // connections in the reverse direction get no responses, so they also end by keep-alive timeout
+    // connections that `to` opened get no responses from `from`, so they also end by keep-alive timeout
     this.path(to, from).suspect(() => this.path(from, to).blocked);
   }
 

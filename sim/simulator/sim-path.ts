@@ -22,7 +22,7 @@ const keepAliveMs = [5_000, 3_000] as const;
 
 /** A connection on a path. */
 export interface Connection {
-  /** called if this side notices that the other is silent */
+  /** called when the keep-alive times out because the peer is silent */
   expire(): void;
   /** called if the network resets the connection; both ends notice */
   reset(): void;
@@ -66,7 +66,7 @@ export class SimPath {
     this.suspect(() => this.#blocked);
   }
 
-  /** Heals the path. Held data arrives with TCP's next retransmission, unless its connection has broken. */
+  /** Heals the path. Held-back data arrives with TCP's next retransmission, unless its connection has broken. */
   unblock(): void {
     if (!this.#blocked) return;
     this.#blocked = false;
@@ -82,7 +82,7 @@ export class SimPath {
     this.#cloggedUntilUs = 0;
   }
 
-  /** Ends the current connections when their keep-alive expires, if `stillDead` is true then. */
+  /** Waits for the keep-alive timeout. If `stillDead` then returns true, ends the connections that are open now. */
   suspect(stillDead: () => boolean): void {
     const suspects = [...this.connections];
     if (suspects.length === 0) return;
@@ -138,7 +138,7 @@ export class OrderedStream {
     });
   }
 
-  /** Ends the stream. Messages under way still arrive, but held ones do not. */
+  /** Ends the stream. Messages in flight still arrive, but those held back by a blocked path are lost. */
   close(): void {
     this.#closed = true;
     this.#held = [];

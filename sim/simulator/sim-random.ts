@@ -11,7 +11,7 @@ function mixed(seed: number, name: string): number {
   return (hash ^ (hash >>> 16)) >>> 0;
 }
 
-/** Returns a random stream for each `name`, so that an extra draw in one simulated component does not affect others. */
+/** Returns a separate random stream per `name`, so that an extra draw in one component does not affect the others. */
 export const randomStream = (seed: number, name: string): Random => seededRandom(mixed(seed, name));
 
 /** Returns an exponentially distributed random number: most results are small, and a few are far greater. */

@@ -52,5 +52,5 @@ export class SimServer implements GrpcServer {
   }
 }
 
-/** The running servers, keyed by the number of their member. */
+/** The running servers, keyed by member number. */
 export type Servers = ReadonlyMap<Place, SimServer>;

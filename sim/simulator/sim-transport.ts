@@ -19,7 +19,7 @@ interface Peer {
   readonly bulk: PeerLane;
 }
 
-/** Gets each outgoing message, and returns the one to send. Undefined drops it. */
+/** Called with each outgoing message. Returns the message to send, or undefined to drop it. */
 export type SentObserver = (message: Message) => Message | undefined;
 
 /** All peer connections of a member's process. It behaves like `Transport`, which uses gRPC. */
@@ -31,7 +31,7 @@ export class SimTransport implements PeerTransport {
   readonly urls: readonly string[];
   readonly events: TransportEvents;
   readonly ports: readonly number[] = [2380];
-  /** the additional methods at the peer port */
+  /** the gRPC methods that the peer port serves besides those of Raft */
   readonly methods: ReadonlyMap<string, Method>;
   readonly #clusterId: string;
   readonly #onSent: SentObserver;

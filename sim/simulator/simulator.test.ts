@@ -163,7 +163,7 @@ void t.test(
   },
 );
 
-void t.test('a run inside a microtask is refused, because no promise could settle during it', async (t) => {
+void t.test('the simulator refuses to run in a microtask, where it cannot run promise callbacks', async (t) => {
   await Promise.resolve();
   const sim = createSimulator({ seed: 1 });
   await Promise.resolve().then(() => t.throws(() => sim.runFor(1), { name: 'CannotDrainError' }));

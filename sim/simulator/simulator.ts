@@ -9,9 +9,9 @@ import { randomStream } from './sim-random.ts';
 import type { SimServer } from './sim-server.ts';
 import type { Place, SimClient, SimFailure, Simulator, SimulatorOptions } from './types.ts';
 
-/** In one out of this many seeds, messages are encoded and decoded as on a real network. */
+/** About one seed in this many encodes and decodes its messages, as a real network would require. */
 const encodeOneIn = 8;
-/** Each seed picks one as the maximum delay of an event loop turn. With a long delay, several events share a turn. */
+/** Each seed picks one of these as the longest delay of an event loop turn. With a long one, events share turns. */
 const turnUsChoices = [0, 0, 300, 3_000] as const;
 
 const framesUntraced = 3;
@@ -126,8 +126,8 @@ export class SeededSimulator implements Simulator {
   }
 
   /**
-   * Calls `run`, which runs events, after checking that microtasks can be drained. An unhandled rejection during `run`
-   * fails the simulation.
+   * Checks that microtasks can be drained, and then calls `run`, which processes simulation events. An unhandled
+   * rejection during `run` fails the simulation.
    */
   #watched(run: () => boolean): boolean {
     assertDrains();

@@ -113,7 +113,7 @@ class Transfer implements Connection {
   }
 
   #answer(outcome: 'done' | Error): void {
-    // the response is lost on a blocked path, and the sender's keep-alive ends the stream
+    // a blocked path drops the response; the sender's keep-alive timeout then ends the stream
     if (this.#back.blocked) return;
     this.#network.queue.plan(this.#back.delayUs(), this.#from.life, () => this.#settle(outcome));
   }

@@ -25,7 +25,7 @@ import type { EtcdMemberOptions } from '../../store/etcd/options/member-options.
 import type { MemberPlatform } from '../../store/etcd/member/member-platform.ts';
 import type { EtcdMember } from '../../store/etcd/member/etcd-member.ts';
 
-/** The number of a member: 0, 1, 2, … in the order in which they were added. */
+/** A member's index: 0, 1, 2, … in the order in which the members were added. */
 export type Place = number;
 
 export interface SimulatorOptions {
@@ -33,13 +33,13 @@ export interface SimulatorOptions {
   readonly seed: number;
   /** default 3 */
   readonly members?: number;
-  /** replaces the simulation's defaults (snapshotCount 200, catchUpEntries 50, otherwise etcd's) */
+  /** overrides the members' options. The defaults are etcd's, except snapshotCount 200 and catchUpEntries 50 */
   readonly member?: Partial<EtcdMemberOptions>;
   /** the size of the log's segments; by default 4 KiB */
   readonly segmentBytes?: number;
   /** checks Raft's invariants after every call into a member's Raft core; default true */
   readonly invariants?: boolean;
-  /** passes peer messages through the wire's codec, which is slower; by default true for one seed in 8 */
+  /** encodes and decodes peer messages as on a real network, which is slower; by default true for one seed in 8 */
   readonly encodeMessages?: boolean;
   /** no trace by default */
   readonly trace?: TraceSink;
@@ -72,7 +72,7 @@ export interface Simulator {
   random(name: string): Random;
   /** runs `action` after the delay, independently of all members. Returns a function that cancels it */
   after(delayMs: number, action: () => void): () => void;
-  /** for workload code only: it resolves only while events run, so the code that calls `run*` must not await it */
+  /** for workload code. The code that calls `run*` must not await it, because it resolves only during `run*` */
   sleep(delayMs: number): Promise<void>;
   /** runs the events of the next `durationMs`. At a failure it stops early and returns false */
   runFor(durationMs: number): boolean;
@@ -91,7 +91,7 @@ export interface Simulator {
   trace(who: string, what: () => string): void;
   /** ends the run with a violation */
   fail(failure: SimFailure): void;
-  /** the first failure, and others from the same event */
+  /** the first failure, and any others that the same event caused */
   readonly failures: readonly SimFailure[];
 }
 
@@ -119,7 +119,7 @@ export interface SimMember {
   readonly name: string;
   readonly life: MemberLife;
   readonly paused: boolean;
-  /** the reason for 'failed', or for the failure of the last start */
+  /** why the member is 'failed', or why its last start failed */
   readonly error: Error | undefined;
   /** a new object for each start; undefined while the member does not run */
   readonly etcd: EtcdMember | undefined;
@@ -140,7 +140,7 @@ export interface SimCluster {
   startAll(): void;
   /** starts a member from its disk. It does nothing unless the member is 'down' or 'failed' */
   start(place: Place): void;
-  /** ends a member's process at once. By default the power fails, so unsynced data may be lost */
+  /** ends a member's process at once. By default it simulates a power failure, so unsynced data may be lost */
   crash(place: Place, options?: CrashOptions): void;
   /** stops a member as SIGTERM does; it is 'stopping', and then 'down' */
   stop(place: Place): void;
@@ -148,8 +148,7 @@ export interface SimCluster {
   pause(place: Place): void;
   resume(place: Place): void;
   /**
-   * adds a member with an empty disk, which can join with its option `initialCluster`.
-   * Returns its place, and does not start it
+   * adds a member with an empty disk, configured to join the existing cluster. Returns its place, and does not start it
    */
   addMember(options?: Partial<EtcdMemberOptions>): Place;
   /** empties the disk of a member that is down */
@@ -176,13 +175,13 @@ export interface CrashOptions {
 }
 
 /**
- * The unsynced data that survives a power failure: nothing, everything, the first part up to any byte, or any of its
- * blocks.
+ * How much unsynced data survives a power failure. 'lost': none; 'kept': all; 'torn': a prefix of random length;
+ * 'scattered': random blocks.
  */
 export type UnsyncedFate = 'lost' | 'kept' | 'torn' | 'scattered';
 
 export interface SimClockControl {
-  /** speeds up both the monotonic and the wall clock by parts per million; 0 ends the fault */
+  /** speeds up both the monotonic and the wall clock by `ppm` parts per million; 0 ends the fault */
   setDrift(ppm: number): void;
   /** changes only the wall clock */
   jump(byMs: number): void;
@@ -194,7 +193,7 @@ export type DiskOperation = 'read' | 'write' | 'sync' | 'name';
 export interface SimDiskControl {
   /** multiplies the latency of each operation; 1 ends the fault */
   setSlowness(factor: number): void;
-  /** makes the syncs of the next `forMs` take at least `latencyMs` */
+  /** for the next `forMs`, each sync takes at least `latencyMs` */
   slowSyncs(latencyMs: number, forMs: number): void;
   /** while true, all operations hang */
   setStuck(stuck: boolean): void;
@@ -224,11 +223,11 @@ export interface SimDiskControl {
 export type Endpoint = Place | string;
 
 export interface LinkFaults {
-  /** the shortest latency of a frame. A random delay with the mean `latencyMeanMs` is added, occasionally a long one */
+  /** the shortest latency of a frame. A random, occasionally long delay with the mean `latencyMeanMs` is added */
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
   /**
-   * the chance that a frame is lost once. It and all later ones then arrive after a retransmission (200 ms and more)
+   * the chance that a frame is lost and retransmitted, which delays it and all later frames by 200 ms or more
    */
   readonly loss: number;
   /** the chance, per frame, that the connection breaks */
@@ -237,7 +236,7 @@ export interface LinkFaults {
   readonly duplicate: number;
   /** the chance that other messages overtake a message */
   readonly reorder: number;
-  /** the chance that a message is lost without any other effect */
+  /** the chance that a message is lost for good, while its connection keeps working */
   readonly drop: number;
   /** a larger message never arrives, nor does any later one on its connection, as with a wrong MTU */
   readonly messageBytesMax: number;
@@ -312,7 +311,7 @@ export interface SimStream<Req> {
   send(request: Req): void;
   /** half-closes the stream */
   end(): void;
-  /** while false, answers wait at the server until its buffer is full */
+  /** while false, the client reads nothing, so responses fill the server's send buffer */
   setReading(reading: boolean): void;
   cancel(): void;
 }

@@ -44,7 +44,7 @@ class WalHarness {
     this.#open(life).catch((error: Error) => {
       if (!this.disk.mayFail) problem = error.message;
     });
-    // some processes stop before they have overwritten the tail that an earlier one left
+    // keep some runs short, so that they stop before overwriting the log tail that the previous process left
     this.run(10 + this.#random.below(this.#random.below(2) === 0 ? 30 : 400));
     return problem ?? this.#problem;
   }

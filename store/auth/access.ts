@@ -52,7 +52,7 @@ export class Access {
     if (requestTxn) this.txn(requestTxn);
   }
 
-  /** Checks all keys of a lease. A lease that does not exist has none. */
+  /** Checks the user's permission for every key attached to a lease. Passes if the lease does not exist. */
   leaseKeys(id: bigint, use: 'read' | 'write'): void {
     const lease = this.#leases.get(id);
     if (lease === undefined || this.#isAdmin()) return;

@@ -38,25 +38,25 @@ type Case = readonly [name: string, enabled: boolean, action: (store: AuthStore)
 const cases: readonly Case[] = [
   ['a user without a name', false, (s) => s.userAdd({ name: '', password: secret, noPassword: false }), 'user-empty'],
   ['adding a user twice', false, (s) => s.userAdd({ name: 'u', password: secret, noPassword: true }), 'user-exists'],
-  ['deleting root while enabled', true, (s) => s.userDelete('root'), 'invalid-auth-management'],
-  ['deleting root while not enabled', false, (s) => s.userDelete('root'), 'done'],
+  ['deleting root with auth on', true, (s) => s.userDelete('root'), 'invalid-auth-management'],
+  ['deleting root with auth off', false, (s) => s.userDelete('root'), 'done'],
   ['deleting an unknown user', true, (s) => s.userDelete('x'), 'user-not-found'],
   ['a password for an unknown user', true, (s) => s.userChangePassword('x', secret), 'user-not-found'],
-  ['an unknown role for an unknown user', true, (s) => s.userGrantRole('x', 'y'), 'user-not-found'],
+  ['granting an unknown role to an unknown user', true, (s) => s.userGrantRole('x', 'y'), 'user-not-found'],
   ['granting an unknown role', true, (s) => s.userGrantRole('u', 'y'), 'role-not-found'],
   ['granting the root role, which need not exist', true, (s) => s.userGrantRole('u', 'root'), 'done'],
   [
-    'revoking the root role from root while enabled',
+    'revoking the root role from root with auth on',
     true,
     (s) => s.userRevokeRole('root', 'root'),
     'invalid-auth-management',
   ],
-  ['revoking the root role from root while not enabled', false, (s) => s.userRevokeRole('root', 'root'), 'done'],
+  ['revoking the root role from root with auth off', false, (s) => s.userRevokeRole('root', 'root'), 'done'],
   ['revoking a role from an unknown user', true, (s) => s.userRevokeRole('x', 'r'), 'user-not-found'],
   ['revoking a role that was not granted', true, (s) => s.userRevokeRole('root', 'r'), 'role-not-granted'],
   ['a role without a name', true, (s) => s.roleAdd(''), 'role-empty'],
   ['adding a role twice', true, (s) => s.roleAdd('r'), 'role-exists'],
-  ['deleting the role root while enabled', true, (s) => s.roleDelete('root'), 'invalid-auth-management'],
+  ['deleting the role root with auth on', true, (s) => s.roleDelete('root'), 'invalid-auth-management'],
   ['deleting an unknown role', true, (s) => s.roleDelete('y'), 'role-not-found'],
   ['granting nothing', true, (s) => s.roleGrantPermission('y', undefined), 'permission-not-given'],
   ['granting to an unknown role', true, (s) => s.roleGrantPermission('y', permission(0, 'a')), 'role-not-found'],
@@ -125,7 +125,7 @@ void t.test('authentication needs the user root with the role root', (t) => {
   t.end();
 });
 
-void t.test('each change increments the revision, except for enabling and changes without an effect', (t) => {
+void t.test('each change increments the revision, except for no-ops and for enabling auth', (t) => {
   const store = populated();
   t.equal(store.revision, 7);
   store.enable();

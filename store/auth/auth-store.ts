@@ -26,7 +26,7 @@ const rootPermission: Permission = {
   rangeEnd: new Uint8Array(1),
 };
 
-/** etcd sorts by the bytes of UTF-8, JavaScript by UTF-16. */
+/** Compares by UTF-8 bytes, as etcd does. JavaScript's default order uses UTF-16 units. */
 const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 const sortedNames = (names: Iterable<string>): string[] => [...names].sort(byBytes);
 const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
@@ -39,9 +39,8 @@ function isRange({ key, rangeEnd }: Pick<Permission, 'key' | 'rangeEnd'>): boole
 }
 
 /**
- * Users, roles and permissions. They are part of the replicated state, so results depend only on the order of the
- * calls. Each change of users or roles creates a new revision, so that requests authenticated before the change can be
- * detected.
+ * Users, roles and permissions. They are part of the replicated state, so all methods must be deterministic. Each
+ * change of users or roles creates a new revision, so that requests authenticated before the change can be detected.
  *
  * Mutating methods first run the same checks as etcd, in the same order. If a check fails, they throw an AuthError and
  * change nothing. https://etcd.io/docs/latest/learning/design-auth-v3/
@@ -52,7 +51,7 @@ export class AuthStore {
   #revision = 1;
   readonly #users = new Map<string, User>();
   readonly #roles = new Map<string, Role>();
-  /** each user's ranges, computed on demand and dropped with each change */
+  /** a cache of each user's permitted key ranges; every change clears it */
   readonly #ranges = new Map<string, UserRanges>();
   #changes: AuthChange[] = [];
 
@@ -69,7 +68,7 @@ export class AuthStore {
     return this.#roles;
   }
 
-  /** Loads a saved change. */
+  /** Restores a user, a role or the metadata from storage. */
   load(change: AuthChange): void {
     this.#ranges.clear();
     if (change.kind === 'meta') {

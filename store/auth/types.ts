@@ -5,7 +5,7 @@ export const permissionType = { read: 0, write: 1, readWrite: 2 } as const;
 export interface Permission {
   readonly permType: number;
   readonly key: Uint8Array;
-  /** The permission covers [key, rangeEnd). Empty means only `key`; a single zero byte means all keys from `key` on. */
+  /** the end of the range [key, rangeEnd). Empty means only `key`; a single zero byte means all keys from `key` on */
   readonly rangeEnd: Uint8Array;
 }
 
@@ -21,11 +21,11 @@ export interface User {
   readonly password: Uint8Array;
   /** can authenticate only with a client certificate */
   readonly noPassword: boolean;
-  /** sorted by their bytes */
+  /** role names, sorted in byte order */
   readonly roles: readonly string[];
 }
 
-/** The user of a request. */
+/** The user who sent a request. */
 export interface AuthInfo {
   /** '' without authentication */
   readonly user: string;
@@ -58,7 +58,7 @@ export type AuthErrorKind =
   | 'invalid-auth-management'
   | 'no-password-user';
 
-/** The auth store refuses a request and has changed nothing. */
+/** Thrown when the auth store refuses a request. The request has changed nothing. */
 export class AuthError extends Error {
   override name = 'AuthError';
   readonly kind: AuthErrorKind;

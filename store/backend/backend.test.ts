@@ -83,7 +83,7 @@ void t.test('image: entries survive encoding and decoding, in chunks of at most 
 });
 
 void t.test(
-  'level: entries after a gap in the log are dropped, so the applied index is never ahead of the data',
+  'level: writes after a gap in the LevelDB log are dropped, so the applied index is never ahead of the data',
   async (t) => {
     const directory = await mkdtemp(join(tmpdir(), 'kuorum-backend-'));
     t.teardown(() => rm(directory, { recursive: true, force: true }));

@@ -46,7 +46,7 @@ export async function* encodeImage(entries: AsyncIterable<readonly BackendEntry[
 }
 
 const damaged = (what: string): BackendError =>
-  new BackendError('corrupt', `the snapshot received is damaged: ${what}`);
+  new BackendError('corrupt', `the received snapshot is damaged: ${what}`);
 
 /** Throws BackendError if the image is incomplete or has another format. */
 export async function* decodeImage(chunks: AsyncIterable<Uint8Array>): AsyncIterable<readonly BackendEntry[]> {

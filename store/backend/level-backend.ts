@@ -20,8 +20,8 @@ import { tableFault } from './level-files/table.ts';
 type Db = ClassicLevel<Uint8Array, Uint8Array>;
 
 /**
- * The native part of LevelDB's chained batch, which copies bytes immediately. The public methods check and convert keys
- * and values, which takes four times as long as LevelDB itself and is useless for bytes.
+ * The native part of LevelDB's chained batch, which copies bytes immediately. We bypass the public methods: their
+ * checks and conversions take four times as long as LevelDB itself, and byte arrays do not need them.
  */
 interface RawBatch {
   _put(key: Uint8Array, value: Uint8Array): void;
@@ -47,7 +47,7 @@ const lastKey = new Uint8Array([0xff, 0xff]);
 /** larger than LevelDB's default of 4 KiB, because we mostly scan all entries, and rarely look up a single one */
 const blockSize = 32 * 1024;
 const readBatchEntries = 2000;
-/** the size of the batches that LevelDB returns; its default of 16 KiB is just 45 entries */
+/** how much an iterator reads per call; the default of 16 KiB holds only about 45 entries */
 const readBatchBytes = 1024 * 1024;
 const replaceBatchBytes = 4 * 1024 * 1024;
 const views = { keyEncoding: 'view', valueEncoding: 'view' } as const;
@@ -68,7 +68,7 @@ function openError(location: string, error: unknown): BackendError {
     return new BackendError('in-use', `the store ${location} is in use by another process`, { cause: error });
   }
   if (/no space left/i.test(detail)) {
-    const advice = 'nothing acknowledged is lost; free space on its file system, then start the member again';
+    const advice = 'no acknowledged write is lost; free space on its file system, then start the member again';
     return new BackendError('unusable', `cannot open the store ${location}: ${detail}: ${advice}`, { cause: error });
   }
   if (cause?.code === 'LEVEL_CORRUPTION' || /corrupt|checksum|missing files|no such file/i.test(detail)) {
@@ -80,7 +80,7 @@ function openError(location: string, error: unknown): BackendError {
 /** Throws if a table is damaged. LevelDB would not notice, and a compaction would give bad data valid checksums. */
 async function refuseDamagedTables(location: string): Promise<void> {
   for (const file of filesInUse(location).tables) {
-    // another process that has the database open may delete a table; `openDb` then fails on its lock
+    // skip a table that another process has just deleted; `openDb` will fail anyway, as that process holds the lock
     const content = await readFile(file).catch(undefinedIfMissing);
     const fault = content && tableFault(content);
     if (fault !== undefined) throw damagedStore(location, `${file}, byte ${fault.offset}: ${fault.what}`);
@@ -202,7 +202,7 @@ export class LevelBackend implements Backend {
   }
 
   static async open(directory: string, log: Log = silentLog): Promise<LevelBackend> {
-    // As in etcd, only the owner may read the data. This call usually also creates the parent, the data directory.
+    // As in etcd, only the owner may read the data. This call usually also creates the parent (the data directory).
     await makeFolder(directory, 0o700);
     const named = await readFile(join(directory, 'current'), 'utf8').catch(undefinedIfMissing);
     const name = named?.trim() ?? 'db-1';
@@ -278,7 +278,7 @@ export class LevelBackend implements Backend {
     return read(this.#db, range);
   }
 
-  /** Reads the table files directly. After a write it uses an iterator instead, because the tables lack new data. */
+  /** Reads the table files directly. After a write it uses an iterator, because new data is not in the tables yet. */
   async scan(visit: VisitEntry): Promise<void> {
     if (this.#isWritten) return visitEntries(this, visit);
     const tables = await holdLiveTables(this.#db);

@@ -27,7 +27,7 @@ function noise(length: number, seed: number): Buffer {
 /** keys increase with the revision, as in a real store, and a compaction deletes the oldest */
 const keyOf = (n: number): Buffer => Buffer.from(`r${String(n).padStart(12, '0')}`);
 
-void t.test('freed disk space is reused, and compact releases it while reads and writes continue', async (t) => {
+void t.test('freed disk space is reused, and compact() shrinks the files during reads and writes', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-space-'));
   const backend = await LevelBackend.open(folder);
   t.teardown(async () => {
@@ -58,6 +58,6 @@ void t.test('freed disk space is reused, and compact releases it while reads and
     between++;
   }
   await compacting;
-  t.comment(`${between} writes and reads continued meanwhile`);
+  t.comment(`${between} writes and reads ran during the compaction`);
   t.ok((await backend.sizeBytes()) < 40 * mib, 'only live data remains on disk');
 });

@@ -43,7 +43,7 @@ void t.test('WriteBehind writes the applied index in the same batch as its data 
   t.equal(writer.durableIndex, 7);
 });
 
-void t.test('a full buffer blocks the caller until half of it is written', async (t) => {
+void t.test('a full buffer blocks the caller until the buffer is at most half full', async (t) => {
   const backend = new Gated();
   let open = (): void => {};
   backend.gate = new Promise((resolve) => (open = resolve));

@@ -5,7 +5,7 @@ import { latin1Of } from '../../base/text/latin1.ts';
 import type { Backend, WriteOp } from './backend.ts';
 
 export interface WriteBehindOptions {
-  /** returns the records to write at the end of a batch; they describe the state at `index`, its last commit */
+  /** returns the records that end a batch. They describe the state at `index`, the last log index in the batch */
   readonly closing: (index: number) => readonly WriteOp[];
   /** called when everything up to `index` is on disk */
   readonly onDurable: (index: number) => void;
@@ -43,8 +43,8 @@ const gatherBytes = 256 * 1024;
 const emptyGroup = (): Group => ({ ops: [], latest: new Map(), bytes: 0, index: 0, commit: 0, closed: false });
 
 /**
- * Writes changes to the backend after they happened in memory, in order and in batches that never split the changes of
- * one log index. A crash loses unwritten changes; they are replayed from the Raft log, from the durable index on.
+ * Writes changes to the backend after they are applied in memory. It writes them in order, in batches that never split
+ * one log index. After a crash, unwritten changes are replayed from the Raft log, starting at the durable index.
  */
 export class WriteBehind {
   readonly writeDurations = new DurationHistogram();
@@ -122,7 +122,7 @@ export class WriteBehind {
       this.#queue.push(staged);
       this.#staged = emptyGroup();
     }
-    // close a full batch now, because `closing` must describe the state at this index
+    // close a full batch now, because `closing` must run while the in-memory state is still at this index
     if (last.bytes >= batchBytes) this.#close(last);
     this.#startWriting();
     if (this.#queuedBytes >= gatherBytes) this.#hurry?.();
@@ -186,7 +186,7 @@ export class WriteBehind {
   #startWriting(): void {
     this.#writing ??= this.#write().finally(() => {
       this.#writing = undefined;
-      // waiting callers may have committed more by now
+      // callers that waited for buffer space may have committed more changes by now
       if (this.#queue.length > 0 && this.#failed === undefined) this.#startWriting();
     });
   }

@@ -74,7 +74,7 @@ void t.test('fnv1a64 matches its authors’ test vectors', (t) => {
 });
 
 void t.test(
-  'files can be read back with empty buckets, many long keys, values over many pages, and deep trees',
+  'a file with an empty bucket, many long keys, multi-page values and a deep tree can be read back',
   async (t) => {
     const random = seededRandom(7);
     const names = new Set<string>();
@@ -152,7 +152,7 @@ void t.test('a flipped bit is reported with its offset, or changes at most one e
   t.ok(found > 20, `${found} flipped bits were detected`);
 });
 
-void t.test('an incomplete file, or one of another format, is refused with the offset', async (t) => {
+void t.test('truncated, empty and non-bbolt files are refused, each with its own error', async (t) => {
   const file = await write({
     key: [
       ['a', big],

@@ -5,7 +5,7 @@ import type { ReadPage } from './page.ts';
 import { PageSource } from './page-source.ts';
 import type { LeafElement } from './tree-writer.ts';
 
-/** a billion entries need only three or four levels */
+/** a deeper tree must be corrupt: even a billion entries need only three or four levels */
 const depthMax = 64;
 const pageBytesMax = 64 * 1024;
 const metaHeadBytes = 80;
@@ -31,7 +31,7 @@ export class BoltFile {
   /** one bit per page: set if `check` has reached the page */
   #used: Uint8Array | undefined;
 
-  /** Given the file's size, `bytesOf` returns how many of its bytes are the database; by default all. */
+  /** `bytesOf` maps the file's size to the database's size, to exclude a trailing hash. By default they are equal. */
   static open(file: string, bytesOf?: (size: number) => number): BoltFile {
     const source = new PageSource(file, bytesOf);
     try {
@@ -56,7 +56,7 @@ export class BoltFile {
     return this.#source.file;
   }
 
-  /** the size of the used pages */
+  /** the database's size: the page count times the page size */
   get bytes(): number {
     return this.#meta.pageCount * this.#meta.pageBytes;
   }
@@ -211,7 +211,7 @@ export class BoltFile {
 function readMeta(source: PageSource): BoltMeta {
   if (source.bytes < metaHeadBytes) throw source.damaged(source.bytes, 'it ends within its first page');
   const first = decodeMetaPage(source.read(0, metaHeadBytes));
-  // the second meta page's offset is the page size; if the first is damaged, assume the usual page size
+  // we need the page size to find the second meta page. If the first one is damaged, assume the usual size
   const pageBytes = typeof first === 'string' ? 4096 : first.pageBytes;
   if (pageBytes < 1024 || pageBytes > pageBytesMax || (pageBytes & (pageBytes - 1)) !== 0) {
     throw source.damaged(0, `the page size of ${pageBytes} bytes is invalid`);

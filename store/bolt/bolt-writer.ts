@@ -22,7 +22,7 @@ export interface BoltPlan {
 /** the freelist's page, after the two meta pages */
 const freelistPage = 2;
 const firstTreePage = 3;
-/** the transaction id of the newer meta page; the other has one less */
+/** the transaction id of the newer meta page; the id of the older one is lower by one */
 const transaction = 2;
 const chunkBytes = 64 * 1024;
 
@@ -79,7 +79,7 @@ class PageCollector implements PageSink {
 }
 
 /**
- * Writes the tree of each bucket to `sink`, then the tree of buckets. Yields the items of `step()` after each batch.
+ * Writes the tree of each bucket to `sink`, then the root bucket's tree. Yields the items of `step()` after each batch.
  */
 async function* writeTrees<T>(
   buckets: readonly BoltBucket[],

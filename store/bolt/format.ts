@@ -1,7 +1,7 @@
 /**
  * The file format of bbolt (https://github.com/etcd-io/bbolt), the database that etcd uses for its data and snapshots.
- * All numbers are little-endian. A file consists of pages of 4096 bytes. A longer page continues in the next ones
- * (`overflow`). Each bucket is a B+ tree: leaf pages hold its entries, branch pages the first key of each page below.
+ * All numbers are little-endian. A file consists of pages of 4096 bytes. Longer content spills into `overflow` extra
+ * pages. Each bucket is a B+ tree: leaf pages hold its entries, branch pages the first key of each page below.
  *
  *     page      | id u64 | flags u16 | count u16 | overflow u32 | elements ... | keys and values ... |      16 bytes + ...
  *     leaf      | flags u32 (1: a bucket) | pos u32 | key size u32 | value size u32 |                      an element
@@ -10,8 +10,8 @@
  *               | freelist page u64 | pages in use u64 | transaction u64 | FNV-1a of all before it u64 |
  *
  * `pos` is the offset from the element to its key; the value follows the key. Each bucket is an entry in the root tree.
- * The entry's value is the bucket's root page and sequence, both u64. A bucket that is small enough has root page 0,
- * and its only leaf page (with its own header of 16 bytes) follows in the value.
+ * The entry's value is the bucket's root page and sequence, both u64. A small bucket is stored inline: it has root page
+ * 0, and its only leaf page (with its own header of 16 bytes) follows in the value.
  *
  * A file with the buckets `key` (three entries of 2,000 bytes) and `meta` (one of 3 bytes):
  *

@@ -61,7 +61,7 @@ export function encodePage(out: Buffer, id: number, { flags, elements }: PageCon
   }
 }
 
-/** One level above the leaves, with its unfinished page. */
+/** The unfinished page of one of the tree's branch levels. */
 interface BranchLevel {
   elements: BranchElement[];
   bytes: number;
@@ -83,7 +83,7 @@ export class TreeWriter {
     this.#sink = sink;
   }
 
-  /** Adds an entry. Keys must be in order. */
+  /** Adds an entry. Keys must be added in ascending order. */
   add(key: Uint8Array, value: Uint8Array, flags = 0): void {
     assert(key.length > 0 && key.length <= keyBytesMax, 'a key has 1 to 32,768 bytes');
     assert(value.length <= valueBytesMax, 'a value has less than 2 GiB');
@@ -96,7 +96,7 @@ export class TreeWriter {
     this.#leafBytes += bytes;
   }
 
-  /** Returns the bucket's value in the tree of buckets: its root page number, or the whole bucket if it is small. */
+  /** Returns the value that bbolt's root bucket stores for this bucket: its root page id, or its content if small. */
   finishBucket(): Uint8Array {
     const inline = this.#levels.length === 0 && this.#leafBytes <= inlinePageBytesMax;
     const value = Buffer.alloc(bucketHeaderBytes + (inline ? this.#leafBytes : 0));
@@ -134,7 +134,7 @@ export class TreeWriter {
   #addChild(depth: number, element: BranchElement): void {
     const level = (this.#levels[depth] ??= { elements: [], bytes: pageHeaderBytes });
     const bytes = branchBytes(element);
-    // move the last child to the new page too, so that no page has a single child
+    // when a page is full, its last child moves to the next page, so that no page ends up with a single child
     if (level.elements.length > 3 && level.bytes + bytes > pageBytes) {
       const moved = level.elements.pop()!;
       const first = level.elements[0]!;

@@ -4,7 +4,7 @@ import { noPosition } from './record-log.ts';
 import type { Position, RecordLog } from './record-log.ts';
 import type { Commit, StoreEvent } from './types.ts';
 
-/** One change within a revision. It is valid only until the store changes, because it builds its event lazily. */
+/** One put or delete within a revision. It reads its event lazily, so use it before the store's next write. */
 export class Change {
   readonly #history: History;
   readonly #position: Position;
@@ -43,7 +43,7 @@ export class History {
     this.#last = nextRevision - 1;
   }
 
-  /** the revision of the oldest change, or of the next one if there is none yet */
+  /** the revision of the oldest change, or the next revision if the history is empty */
   get firstRevision(): number {
     return this.#first;
   }

@@ -6,7 +6,7 @@ const capacityMin = 8;
 /** the maximum number of keys in a chunk */
 export const chunkSizeMax = 512;
 
-/** four characters of a name, starting at `from` and padded with zeros, as a number with the same sort order */
+/** Packs four characters of `name`, starting at `from` and zero-padded, into a number that sorts like them. */
 function headOf(name: KeyName, from: number): number {
   let head = 0;
   for (let i = from; i < from + 4; i++) head = (head << 8) | (i < name.length ? name.charCodeAt(i) : 0);
@@ -22,7 +22,7 @@ function commonLength(a: KeyName, b: KeyName): number {
 
 /**
  * A sorted run of keys. The full names are in the records, scattered in memory. So the chunk caches each name's "head":
- * the four characters after the common prefix. A search reads a full name only if its head equals the wanted one.
+ * the four characters after the common prefix. A search compares heads, and reads a full name only on a tie.
  *
  *     prefix   /pods/a/nginx-
  *     names    …-1  …-11 …-12 …-7c4f9
@@ -38,7 +38,7 @@ export class KeyChunk {
   #count = 0;
   /** the number of keys whose newest record is not a tombstone */
   live = 0;
-  /** a lower bound of the names here, and an upper bound of all names in earlier chunks */
+  /** no name in this chunk is less than `start`, and all names in earlier chunks are less */
   start: KeyName;
 
   constructor(log: RecordLog, table: KeyTable, start: KeyName) {
@@ -62,7 +62,7 @@ export class KeyChunk {
     return this.#search(name, headOf(name, prefix.length));
   }
 
-  /** `lowerBound` for a name with the common prefix */
+  /** like `lowerBound`, but `name` must start with the chunk's prefix */
   #search(name: KeyName, head: number): number {
     let high = this.#count;
     let low = high > 0 && this.#heads[high - 1]! < head ? high : 0; // fast path: after the last key

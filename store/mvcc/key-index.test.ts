@@ -28,7 +28,7 @@ class Keys {
   }
 }
 
-void t.test('the example drawn in key-index.ts has the generations that it describes', (t) => {
+void t.test('KeyIndex behaves as the diagram of generations in key-index.ts shows', (t) => {
   const keys = new Keys();
   for (const [name, version] of [
     ['x', 1],

@@ -15,7 +15,7 @@ const splitRest = 32;
  *
  *     put x (rev 2), put x (3), delete x (5), put x (8):
  *     modRevision   2  3  5  8
- *     version       1  2  0  1      at revision 4: the value of 3; at 5, 6, 7: nothing; from 8 on: the value of 8
+ *     version       1  2  0  1      a read at 4 finds record 3; at 5, 6 or 7, nothing; from 8 on, record 8
  *     created       2  2  0  8
  */
 export class KeyIndex implements PositionTracker {
@@ -29,7 +29,7 @@ export class KeyIndex implements PositionTracker {
     this.#table = new KeyTable(log);
   }
 
-  /** keys that exist now */
+  /** the number of keys that exist now */
   get liveCount(): number {
     return this.#live;
   }

@@ -1,7 +1,7 @@
 import { latin1Of } from '../../base/text/latin1.ts';
 
 /**
- * Keys are bytes. The index has them as strings with one character per byte (latin-1), which sort
+ * Keys are bytes. The index stores them as strings with one character per byte (latin-1), which sort
  * like the bytes and compare fast.
  */
 export type KeyName = string;

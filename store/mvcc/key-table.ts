@@ -3,7 +3,7 @@ import type { KeyName } from './key-name.ts';
 import { noPosition } from './record-log.ts';
 import type { Position, RecordLog } from './record-log.ts';
 
-/** The number of a key in its table. After the key is removed, the number can be reused. */
+/** An integer that identifies a key in its table. After the key is removed, its id can be reused. */
 export type KeyId = number;
 export const noKey: KeyId = -1;
 
@@ -37,7 +37,7 @@ export class KeyTable {
   /** two words for each slot: id + 1 and the hash. They are adjacent, so a search usually reads one cache line */
   #places = new Uint32Array(wordsPerKey * sizeMin);
   #newest = new Uint32Array(sizeMin);
-  /** the number of ids so far, including free ones */
+  /** the number of ids allocated so far, including those that are free again */
   #allocated = 0;
   readonly #free: KeyId[] = [];
 

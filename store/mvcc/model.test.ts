@@ -5,7 +5,7 @@ import { keyBytes, keyName } from './key-name.ts';
 import { MvccStore } from './mvcc-store.ts';
 import { MvccError } from './types.ts';
 
-/** The naive model: a whole map for each revision. */
+/** A naive model of the store, which keeps a full copy of all keys for each revision. */
 type Value = { value: string; create: number; mod: number; version: number; lease: bigint };
 class Model {
   states: Map<string, Value>[] = [new Map(), new Map()];
@@ -77,7 +77,7 @@ function step(random: Random, store: MvccStore, model: Model): void {
 void t.test('the store agrees with a naive model at every revision that can be read', (t) => {
   for (let seed = 1; seed <= 20; seed++) {
     const random = seededRandom(seed);
-    // every second store has tiny segments, so that they constantly leave the history, become sparse and are repacked
+    // even seeds use tiny segments, so that compaction often leaves sparse segments that must be repacked
     const store = new MvccStore(noSink, seed % 2 === 0 ? tiny : undefined);
     const model = new Model();
     store.leaseGrant(1n, 9);

@@ -74,7 +74,7 @@ void t.test('a key that is put, deleted and put again can be read at each past r
   t.end();
 });
 
-void t.test('deleting a missing key makes no revision', (t) => {
+void t.test('deleting a missing key creates no revision', (t) => {
   const { store } = example();
   t.match(del(store, 'nothing'), { deleted: 0, header: { revision: 8 } });
   t.match(del(store, 'a', 'zz'), { deleted: 3, header: { revision: 9 } });
@@ -82,7 +82,7 @@ void t.test('deleting a missing key makes no revision', (t) => {
   t.end();
 });
 
-void t.test('range: bounds, limit, sort, filters, count and more', (t) => {
+void t.test('range: bounds, limit, sort, filters, and the fields `count` and `more`', (t) => {
   const { store } = make();
   for (const [key, value] of [
     ['a', '3'],
@@ -120,7 +120,7 @@ void t.test('range: bounds, limit, sort, filters, count and more', (t) => {
   t.end();
 });
 
-void t.test('put: previous value, ignored value, ignored lease', (t) => {
+void t.test('put: the options prevKv, ignoreValue and ignoreLease', (t) => {
   const { store } = make();
   store.leaseGrant(7n, 10);
   put(store, 'k', 'v', 7n);
@@ -278,7 +278,7 @@ function reload(store: MvccStore, kept: Kept): MvccStore {
   return loaded;
 }
 
-void t.test('compacting at a delete event keeps it for watches from that revision (etcd 19179)', (t) => {
+void t.test('a delete event at the compaction revision is kept for watches from there (etcd 19179)', (t) => {
   const { store, kept } = example();
   store.compact(5);
   settle(store);
@@ -307,7 +307,7 @@ void t.test('the revision does not go down when the newest records are compacted
 });
 
 void t.test(
-  'loading accepts a compaction revision that has no records, which etcd leaves after compacting at a deletion',
+  'loading accepts data with no record at the compaction revision, as when etcd has compacted at a deletion',
   (t) => {
     const compacted = (revision: number, records: readonly LoadedRecord[]): MvccStore => {
       const { store } = make();
@@ -334,7 +334,7 @@ void t.test(
   },
 );
 
-void t.test('leases: keys disappear with their lease in one revision, and each put can change the lease', (t) => {
+void t.test('revoking a lease deletes its keys in one revision, and a put can change a key’s lease', (t) => {
   const { store, kept } = make();
   store.leaseGrant(1n, 60);
   store.leaseGrant(2n, 60);

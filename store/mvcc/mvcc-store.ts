@@ -30,7 +30,7 @@ import type {
 /** seconds; etcd's limit */
 const leaseTtlMax = 9_000_000_000;
 
-/** a record's bytes besides key and value, for quotas */
+/** the bytes that each record counts toward the quota in addition to its key and value */
 const recordOverheadBytes = 40;
 
 export interface StoreHash {
@@ -61,7 +61,7 @@ export class MvccStore {
   #compactRevision = -1;
   /** the next revision to clean up after a compaction; see `compactStep` */
   #sweepNext = 1;
-  /** tombstones that the clean-up drops last: they are below the compaction revision, but their key was put again */
+  /** tombstones below the compaction revision whose key was created again; the clean-up drops them at its end */
   readonly #ended = new Set<Position>();
   /** true if the loaded records include some that a compaction has made unreadable */
   #loadedUnswept = false;
@@ -145,7 +145,7 @@ export class MvccStore {
   compact(revision: number): void {
     if (revision <= this.#compactRevision) throw new MvccError('compacted');
     if (revision > this.#revision) throw new MvccError('future-revision');
-    // restart the clean-up at the previous compaction revision, because that compaction kept this revision's tombstones
+    // go back to the previous compaction revision, because its clean-up kept the tombstones at exactly that revision
     this.#sweepNext = Math.min(this.#sweepNext, Math.max(1, this.#compactRevision));
     this.#compactRevision = revision;
     this.#history.forgetPrevious(revision);
@@ -161,7 +161,7 @@ export class MvccStore {
 
   /**
    * Cleans up after a compaction, about `budget` changes at a time, so that it blocks other work only briefly.
-   * Only keys that changed up to the compaction revision can have old records, and the history names these keys.
+   * It visits only the changes up to the compaction revision, because only they can have made a record obsolete.
    */
   compactStep(budget: number): void {
     let left = budget;
@@ -189,7 +189,7 @@ export class MvccStore {
    */
   #sweep(position: Position): void {
     const log = this.#log;
-    // an earlier compaction has already dropped it
+    // an earlier compaction has already dropped this record
     if (log.isDropped(position)) return;
     const before = log.previous(position);
     if (before !== noPosition) {
@@ -331,8 +331,8 @@ export class MvccStore {
   }
 
   /**
-   * Drops the records that the compaction made unreadable. Of each key's records up to the compaction revision only the
-   * newest stays, unless it is a tombstone below that revision.
+   * Drops the records that the compaction made unreadable. Each key keeps only its newest record at or below the
+   * compaction revision, and loses that too if it is a tombstone below that revision.
    */
   #finishCompaction(): void {
     const log = this.#log;

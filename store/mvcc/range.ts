@@ -48,7 +48,7 @@ function passes(r: RangeRequest, kv: KeyValue): boolean {
   return !(r.minCreateRevision && kv.createRevision < r.minCreateRevision);
 }
 
-/** `current` is true if `revision` is the newest one; then counting does not need to visit each key */
+/** The revision to read at. `current` is true if it is the newest, where keys can be counted without visiting each. */
 export interface ReadPoint {
   readonly revision: number;
   readonly current: boolean;

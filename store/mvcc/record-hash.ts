@@ -13,7 +13,7 @@ function overNumber(hash: number, value: number): number {
 
 /**
  * A 32-bit hash of a record. The hash of a store is the sum of its records' hashes, so it is easy to update
- * with each change. For the hash at an earlier revision, subtract the later records.
+ * with each change. To get the store's hash at an earlier revision, subtract the hashes of later records.
  */
 export function recordHash(
   key: Uint8Array,

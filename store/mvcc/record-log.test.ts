@@ -81,7 +81,7 @@ class Held {
   }
 }
 
-/** The example of record-log.ts. */
+/** Builds the example from the comment in record-log.ts. */
 function example(): { log: RecordLog; x: Held; y: Held } {
   const log = new RecordLog(pairs);
   const x = new Held(log, 'x');
@@ -116,7 +116,7 @@ void t.test(
     log.settleBefore(8);
     t.strictSame([historyOf(log, 8), layout(log).sort()], ['8z', ['1/1', '1/2 settled']]);
     t.equal(shown(log.read(x.positions[0]!)), '6x');
-    t.equal(log.repackPending, false, 'half of it is live');
+    t.equal(log.repackPending, false, 'a settled segment that is half live needs no repacking');
     t.end();
   },
 );

@@ -29,7 +29,7 @@ export interface SegmentLimits {
 }
 const defaults: SegmentLimits = { slotsMin: 16, slotsMax: slotMask + 1, bytesMin: 1024, bytesMax: 1024 * 1024 };
 
-/** a settled segment (one that has left the history) is emptied if its fraction of live records is below this */
+/** a settled segment (one that has left the history) is repacked if its fraction of live records is below this */
 const liveShareMin = 1 / 4;
 
 /** An object that stores positions of records. The log notifies it when a record moves. */
@@ -39,8 +39,8 @@ export interface PositionTracker {
 }
 
 /**
- * All records in the order of their creation. The history is the tail of the log, from some revision on. Each record
- * has a link to the previous record with the same key, until that record is dropped.
+ * All records in the order of their creation. The "history" is the tail of the log that is not compacted yet. Each
+ * record links to the previous record with the same key, until the previous one is dropped.
  *
  *     two records per segment; x is put in the revisions 2, 4 and 6, y is put in 3 and deleted in 5:
  *
@@ -63,7 +63,7 @@ export class RecordLog {
   readonly #history: RecordSegment[] = [];
   /** the open segment outside the history, to which `repack` moves records */
   #settling: RecordSegment | undefined;
-  /** settled segments that should be emptied */
+  /** settled segments with few live records, which `repack` will move out */
   readonly #sparse = new Set<RecordSegment>();
 
   constructor(limits: SegmentLimits = defaults) {
@@ -91,12 +91,12 @@ export class RecordLog {
     return Math.max(noPosition, this.#at(position).previous(position & slotMask));
   }
 
-  /** Call it after the previous record was dropped. */
+  /** Clears the record's link to its previous record. Call it after the previous record was dropped. */
   forgetPrevious(position: Position): void {
     this.#at(position).setPrevious(position & slotMask, noPosition);
   }
 
-  /** Call it after the previous record has moved. */
+  /** Updates the record's link to its previous record. Call it after the previous record has moved. */
   setPrevious(position: Position, previous: Position): void {
     this.#at(position).setPrevious(position & slotMask, previous);
   }
@@ -260,7 +260,7 @@ export class RecordLog {
     this.#freeIds.push(segment.id);
   }
 
-  /** the last segment of the history that starts before `revision`, because a revision can span segments */
+  /** the index in `#history` of the last segment that starts before `revision`, whose first records it may hold */
   #segmentOf(revision: number): number {
     const history = this.#history;
     let low = 0;

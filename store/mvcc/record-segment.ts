@@ -15,12 +15,12 @@ const valueAt = 4;
 const valueLengthAt = 5;
 const previousAt = 6;
 
-/** a sealed segment frees its unused memory if that is more than this fraction of its capacity */
+/** `seal` shrinks a segment if more than this fraction of its capacity is unused */
 const slackMax = 1 / 4;
 
 /**
- * Records in memory outside the JavaScript heap: their numbers in two typed arrays, their keys and values in one
- * buffer. The bytes never change, so readers get views of them.
+ * Stores records outside the JavaScript heap: numeric fields in two typed arrays (`numbers` and `words`), keys and
+ * values in one buffer (`bytes`). Written bytes never change, so readers get views instead of copies.
  *
  *     put x=a (rev 2), put y=bb (3), put x=c (4):
  *
@@ -34,13 +34,13 @@ const slackMax = 1 / 4;
  * A key is stored once, before the value of its first record.
  */
 export class RecordSegment {
-  /** the index in the log's table of segments */
+  /** this segment's index in the RecordLog's array of segments */
   readonly id: number;
   /** the number of records that are still in use, as a key's current value or history */
   live = 0;
-  /** full, and older than the last compaction; it may still hold the current values of keys */
+  /** true if the segment is full and older than the last compaction; it may still hold keys' current values */
   settled = false;
-  /** the records in all slots before this one have been moved to another segment */
+  /** the number of leading slots whose records have been moved to another segment */
   moved = 0;
   #count = 0;
   #used = 0;
@@ -82,8 +82,8 @@ export class RecordSegment {
   }
 
   /**
-   * Copies a record; call `fits` first. `beside` is a slot of this segment with the same key, or -1. `previous` is the
-   * log position of the key's previous record. Returns the new slot.
+   * Copies a record into this segment; call `fits` first. `beside` is a slot of this segment with the same key, or -1.
+   * `previous` is the log position of the key's previous record. Returns the new slot.
    */
   append(record: StoredValue, beside: number, previous: number): number {
     const slot = this.#count++;
@@ -163,7 +163,7 @@ export class RecordSegment {
     return length - name.length;
   }
 
-  /** four bytes of the key, starting at `from` and padded with zeros, as a number with the same sort order */
+  /** Returns four key bytes from offset `from`, zero-padded, as a number that sorts like those bytes. */
   keyHead(slot: number, from: number): number {
     const length = this.#words[slot * wordsPerSlot + keyLengthAt]!;
     const at = this.#keyAt(slot);

@@ -27,7 +27,7 @@ export interface StoreEvent {
   /** 0 is a put; 1 is a delete, whose `kv` has only key and modRevision */
   readonly type: 0 | 1;
   readonly kv: StoredValue;
-  /** the previous value; undefined after a creation, or if it is compacted */
+  /** the previous value; undefined if this event created the key, or if that value is compacted */
   readonly prevKv: StoredValue | undefined;
 }
 
@@ -41,9 +41,9 @@ export interface RangeRequest {
   readonly key: Uint8Array;
   /** empty: only `key`; a single zero byte: all keys from `key` on; otherwise the range [key, rangeEnd) */
   readonly rangeEnd?: Uint8Array;
-  /** 0 means all */
+  /** 0 means no limit */
   readonly limit?: number;
-  /** 0 means the current one */
+  /** 0 means the current revision */
   readonly revision?: number;
   readonly sortOrder?: number;
   readonly sortTarget?: number;
@@ -53,7 +53,7 @@ export interface RangeRequest {
   readonly maxModRevision?: number;
   readonly minCreateRevision?: number;
   readonly maxCreateRevision?: number;
-  /** the caller does not need `count`, so the store stops after the limit and one more key */
+  /** true if the caller does not need `count`, so the store can stop after `limit` + 1 keys */
   readonly uncounted?: boolean;
 }
 /** the part of etcd's response header that the store knows */
@@ -134,7 +134,7 @@ export interface Lease {
   readonly id: bigint;
   /** seconds */
   readonly ttl: number;
-  /** the number of renewals. A command to revoke an expired lease carries this number, and fails if it has changed */
+  /** the number of renewals. A command to expire the lease carries this number, so it fails after a later renewal */
   readonly renewals: number;
   /** the names (see key-name.ts) of the lease's keys */
   readonly keys: Set<string>;
@@ -143,7 +143,7 @@ export interface Lease {
 /** Identifies a record. */
 export type RecordId = Pick<StoredValue, 'modRevision' | 'sub'>;
 
-/** Receives the data that must become durable. The store calls it in order while it applies a change. */
+/** Receives the data that must become durable. The store calls it for each write, in order, as it applies a change. */
 export interface StoreSink {
   /** The key and value buffers belong to the request. Copy them if you need them after this call. */
   putRecord(record: StoredValue): void;
@@ -161,7 +161,7 @@ export type MvccErrorKind =
   | 'lease-ttl-too-large'
   | 'key-not-found';
 
-/** The store refuses a request and has changed nothing. */
+/** Thrown when the store refuses a request. The request has changed nothing. */
 export class MvccError extends Error {
   override name = 'MvccError';
   readonly kind: MvccErrorKind;

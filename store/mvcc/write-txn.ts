@@ -156,8 +156,7 @@ interface TxnPlan {
 }
 
 /**
- * Throws if the revision is compacted or in the future. 0 is the current one; the compaction revision itself is
- * readable.
+ * Throws if the revision is compacted or in the future. 0 means the latest. The compaction revision is readable.
  */
 export function checkRevision(base: Pick<TxnBase, 'revision' | 'compactRevision'>, revision: number): void {
   if (revision <= 0) return;

@@ -5,7 +5,7 @@ interface Subject {
   readonly CN?: string | string[];
 }
 
-/** Returns the last common name, like Go; '' if the certificate has none; undefined without a certificate. */
+/** Returns the subject's CN (the last of several, as in Go); '' if it has none; undefined without a certificate. */
 export const commonNameIn = (subject: Subject | undefined): string | undefined =>
   subject && ([subject.CN].flat().at(-1) ?? '');
 

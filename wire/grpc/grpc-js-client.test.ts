@@ -74,7 +74,7 @@ void t.test(
   },
 );
 
-void t.test('with TLS, the server needs a certificate for its address from a CA that the client trusts', async (t) => {
+void t.test('with TLS, the client checks the CA and the address in the server’s certificate', async (t) => {
   const authority = await TestCa.make('CN=ours');
   const other = await TestCa.make('CN=other');
   const server = await serveGrpc({ urls: ['https://0.0.0.0:0'], methods, tls: await authority.tlsFor('server') });

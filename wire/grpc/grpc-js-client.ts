@@ -32,8 +32,8 @@ const errorOf = ({ code, details }: StatusObject): GrpcError =>
 
 async function connect(url: string, tls: ClientTls | undefined) {
   const loaded = await import('@grpc/grpc-js');
-  // tsx exposes only the named exports of this CommonJS module, and a bundle with several chunks exposes
-  // only the default export
+  // grpc-js is a CommonJS module. Under tsx, the import has only the named exports; in a bundle with several chunks, it
+  // has only the default export
   const grpc = 'Client' in (loaded as object) ? loaded : loaded.default;
   const path = unixPathOf(url);
   if (path !== undefined) {

@@ -115,8 +115,8 @@ async function* single(value: unknown): AsyncIterable<unknown> {
 }
 
 /**
- * Yields the client's messages; ends without an error when the call is cancelled. The plain iterator would destroy the
- * stream when the client half-closes or the handler stops reading, before all answers are sent.
+ * Yields the client's messages; ends without an error when the call is cancelled. Node's default iterator would destroy
+ * the stream, with unsent responses, once the client half-closes or the handler stops reading.
  */
 async function* received(call: grpc.ServerDuplexStream<unknown, unknown>): AsyncIterable<unknown> {
   try {
@@ -170,7 +170,7 @@ export async function serveGrpcJs(options: GrpcServerOptions): Promise<GrpcServe
   });
   for (const method of options.methods) register(server, method);
   const injector = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
-  // prefer HTTP/1.1 for clients like curl that support both, because grpc-js answers only gRPC
+  // prefer HTTP/1.1 if a client such as curl offers both, because HTTP/2 goes to grpc-js, which serves only gRPC
   const mux = new PortMux(options, ['http/1.1', 'h2'], (socket, first) => {
     socket.unshift(first); // put the bytes back; Node.js' HTTP/2 reads buffered data first
     injector.injectConnection(socket);

@@ -56,7 +56,7 @@ function call(client: grpc.Client, path: string, request: string, metadata = new
 const bidi = (client: grpc.Client, path: string): grpc.ClientDuplexStream<string, string> =>
   client.makeBidiStreamRequest(path, encode, decode, new grpc.Metadata(), {});
 
-/** Everything a call receives until it ends. */
+/** Resolves with a call's messages and final status once the call ends. */
 function outcome(stream: grpc.ClientDuplexStream<string, string> | grpc.ClientReadableStream<string>) {
   const messages: string[] = [];
   return new Promise<{ messages: string[]; code: number; details: string }>((resolve) => {
@@ -229,7 +229,7 @@ each(
   },
 );
 
-each('a deadline of the client aborts a unary call', async (t, kind) => {
+each('a unary call is aborted when the deadline that the client set passes', async (t, kind) => {
   let aborted: () => void = () => {};
   const wasAborted = new Promise<void>((resolve) => (aborted = resolve));
   const seen = { calls: 0 };
@@ -309,7 +309,7 @@ each(
     t.equal(
       protocol,
       kind === 'lean' ? 'h2' : 'http/1.1',
-      'a client that offers h2 and http/1.1 gets the protocol over which this server serves plain HTTP',
+      'if a client offers h2 and http/1.1, the server picks the one that it uses for non-gRPC requests',
     );
   },
 );
@@ -362,7 +362,7 @@ each('close lets a call in flight finish within the grace period', async (t, kin
   await closed;
 });
 
-each('a stream that ends because of an oversized request aborts its handler', async (t, kind) => {
+each('an oversized request ends its stream and aborts the signal of the handler', async (t, kind) => {
   let signal: AbortSignal | undefined;
   const watch = stream('/t.T/Watch', async (s) => {
     signal = s.signal;

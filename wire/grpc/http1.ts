@@ -60,7 +60,7 @@ async function serve(handler: HttpHandler, request: IncomingMessage, response: S
   request.on('error', () => {}); // 'close' follows
   const { status, headers, body } = await answerOf(handler, requestOf(request, gone.signal));
   if (body instanceof Uint8Array) {
-    // close the connection if the request is incomplete, because the client would continue to send it
+    // if we answer before the whole request has arrived, close the connection, or the client would keep sending
     const connection = request.complete ? {} : { connection: 'close' };
     response.writeHead(status, { ...headers, ...connection, 'content-length': body.length });
     response.end(body);

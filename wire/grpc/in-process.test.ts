@@ -99,7 +99,7 @@ void t.test('a stream answers in order, and ends when its handler ends', async (
   t.strictSame(second.heard, ['end: no!']);
 });
 
-void t.test('a handler with much output does not block others', async (t) => {
+void t.test('a handler with much output does not block the event loop', async (t) => {
   const { port } = await opened();
   const all = listener();
   port.connect(caller).stream('/Flood', {}, all);

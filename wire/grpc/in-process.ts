@@ -18,7 +18,7 @@ export interface Caller {
 /** Receives the events of a stream. No event arrives before the call that opens the stream has returned. */
 export interface StreamListener {
   message(bytes: Uint8Array): void;
-  /** called once; without an error, the server has sent everything */
+  /** called once. If `error` is undefined, the stream completed and all its messages were delivered */
   ended(error: GrpcError | undefined): void;
 }
 
@@ -252,7 +252,7 @@ export class InProcessPort {
     this.#serve = serve;
   }
 
-  /** true while methods are served */
+  /** true while a server that was started through `serve` is running */
   get isOpen(): boolean {
     return this.#methods !== undefined;
   }

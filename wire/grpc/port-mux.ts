@@ -21,7 +21,7 @@ export const handshakeMs = 10_000;
 export type TakeHttp2 = (socket: Socket, first: Buffer) => void;
 
 /**
- * Serves gRPC and plain HTTP/1.1 on the same ports. It listens on the URLs, terminates TLS with renewable
+ * Serves gRPC and plain HTTP/1.1 on the same ports. It listens on the URLs, terminates TLS with reloadable
  * certificates, checks clients' certificates, and detects the protocol by the first bytes.
  *
  *     socket ── TLS? ──┬── "GET /health"  → Http1
@@ -37,7 +37,7 @@ export class PortMux {
   #isCut = false;
   /** sockets whose protocol is not known yet */
   readonly #undecided = new Set<Socket>();
-  /** the traffic of closed sockets */
+  /** the total bytes sent and received by sockets that have since closed */
   #past: Traffic = { receivedBytes: 0, sentBytes: 0 };
 
   /** @param protocols the ALPN protocols for TLS, in order of preference */
@@ -189,7 +189,7 @@ const added = ({ receivedBytes, sentBytes }: Traffic, { bytesRead, bytesWritten 
 
 const http1Request = /^[A-Z]{3,7} \//;
 const methodBytesMax = 10;
-/** RFC 9113, section 3.4: a client starts with the preface and a SETTINGS frame, without waiting */
+/** RFC 9113, section 3.4: a client sends the preface and a SETTINGS frame without waiting for the server */
 const http2GreetingBytes = preface.length + 9;
 
 const isPartialPreface = (bytes: Buffer): boolean =>

@@ -1,6 +1,6 @@
 /**
- * The interface for handlers of gRPC services. It does not depend on the HTTP/2 implementation, which
- * the creator of a server chooses; see grpc-js-server.ts.
+ * The interface for handlers of gRPC services. It is independent of the HTTP/2 implementation. The code that creates a
+ * server chooses one, such as grpc-js-server.ts.
  */
 
 import type { TlsSettings } from './tls.ts';
@@ -89,7 +89,7 @@ export interface HttpRequest {
   readonly path: string;
   /** returns the first value of a header; `name` must be in lower case */
   header(name: string): string | undefined;
-  /** the parts of the body as they arrive. The client can send more only when you read them */
+  /** the chunks of the body as they arrive, with backpressure: the client is blocked until you read them */
   readonly parts: AsyncIterable<Uint8Array>;
   /** aborted when the client disconnects */
   readonly signal: AbortSignal;
@@ -113,7 +113,7 @@ export type HttpHandler = (request: HttpRequest) => HttpAnswer | Promise<HttpAns
 export interface ConnectionLimits {
   /** the maximum number of concurrent calls on one connection */
   readonly maxConcurrentCalls?: number;
-  /** the server pings a client after this time of silence; 0 for never; default 2 h */
+  /** the server pings a client that has been silent for this long; 0 for never; default 2 h */
   readonly keepAliveMs?: number;
   /** the server disconnects a client that does not answer a ping within this time; default 20 s */
   readonly keepAliveAnswerMs?: number;

@@ -3,7 +3,7 @@ import { createConnection } from 'node:net';
 
 /**
  * Deletes a socket file that a killed process has left, because it would prevent us from listening.
- * Keeps it if a process answers on it.
+ * Keeps the file if a process still listens on it.
  */
 export async function removeStaleSocket(path: string): Promise<void> {
   const code = await new Promise<string | undefined>((resolve) => {

@@ -120,7 +120,7 @@ for (const [name, serve] of [
     return { authority, files, errors, refused, port: server.ports[0]! };
   };
 
-  void t.test(`${name}: after a certificate rotation, new connections get the new one without errors`, async (t) => {
+  void t.test(`${name}: after a rotation, new connections get the new certificate without errors`, async (t) => {
     const { authority, files, errors, port } = await setUp(t);
     const own = await authority.tlsFor('client');
     t.equal(await shown(port, own), 'first');
@@ -233,7 +233,7 @@ void t.test('files from openssl are readable: an RSA certificate and a CRL in DE
   }
 });
 
-void t.test('unusable files are refused at the start, and the error names them', async (t) => {
+void t.test('unusable files are refused at startup, and the error names them', async (t) => {
   const files = new Files(t);
   const one = await (await TestCa.make('CN=a')).tlsFor('a');
   const two = await (await TestCa.make('CN=b')).tlsFor('b');

@@ -17,7 +17,7 @@ export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface TlsSettings extends TlsPem {
   /**
-   * is called for each new connection, and must return the same object until the PEM strings change; default: the
+   * returns the PEM strings for each new connection. It must return the same object until they change; default: the
    * inherited `TlsPem` fields
    */
   readonly current?: (() => TlsPem) | undefined;
@@ -27,7 +27,7 @@ export interface TlsSettings extends TlsPem {
   readonly ciphers?: string | undefined;
   /** an extra check of a validly signed certificate; returns the reason to refuse it, or undefined to accept it */
   readonly refuses?: ((certificate: PeerCertificate) => string | undefined) | undefined;
-  /** a server refuses clients without a certificate from `ca`; default: true if there is a `ca` */
+  /** if true, a server refuses clients without a certificate from `ca`; default: true if there is a `ca` */
   readonly requireClientCert?: boolean | undefined;
   /** skips the verification of the server's certificate; meant only for self-signed certificates */
   readonly trustsAnybody?: boolean | undefined;

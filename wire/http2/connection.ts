@@ -23,7 +23,7 @@ import type { SendingStream } from './sending-stream.ts';
 import { announced, checkedSettings, connectionWindow } from './settings.ts';
 import type { Announced } from './settings.ts';
 
-/** above this amount of unwritten data, we stop reading from the socket */
+/** if more output than this waits to be sent, a server stops reading from the socket */
 const unwrittenBytesMax = 4 * 1024 * 1024;
 const noBytes = Buffer.alloc(0);
 /** Stream ids run out after days of load. A client opens a new connection once it has used half of them. */
@@ -48,7 +48,7 @@ export interface StreamTable<Stream, Head> {
   get(streamId: number): Stream | undefined;
   values(): Iterable<Stream>;
   open(streamId: number, head: Head, fields: HeaderFields, endStream: boolean): void;
-  /** `frameBytes` is the size for the flow-control window, including padding */
+  /** `frameBytes` is the size that counts against the flow-control window; it includes padding */
   receive(stream: Stream, data: Buffer, frameBytes: number, endStream: boolean): void;
   /** receives a header block on an open stream: the trailers of a request, or any headers of a response */
   headers(stream: Stream, block: DecodedBlock<Head>, endStream: boolean): void;
@@ -64,7 +64,7 @@ export interface ConnectionOptions<Stream extends ServedStream, Head> extends An
   readonly readHead: ReadHead<Head>;
   readonly nowMs: () => number;
   /**
-   * called when the server accepts no new streams. Only clients set it; they open streams with `nextStreamId`
+   * called when the server sends GOAWAY. Setting this option makes the connection act as a client
    */
   readonly onGoAway?: (lastStreamId: number) => void;
 }
@@ -295,8 +295,8 @@ export class Connection<Stream extends ServedStream, Head> {
     if (this.#received > connectionWindow) {
       throw new ConnectionError(errorCode.flowControlError, 'DATA exceeds the flow-control window of the connection');
     }
-    // Replenish the connection's window without waiting for readers, because other limits bound the buffered data,
-    // per stream and in total.
+    // Replenish the connection's window even if the data has not been consumed yet. This is safe because separate
+    // limits bound the buffered data, per stream and in total.
     if (this.#received >= connectionWindow / 2) {
       this.#writer.giveWindow(0, this.#received);
       this.#received = 0;
@@ -304,7 +304,7 @@ export class Connection<Stream extends ServedStream, Head> {
     const stream = this.#streams.get(streamId);
     if (stream === undefined || stream.halfClosed) {
       if (streamId > this.#lastStreamId) throw protocolError('DATA on a stream that was not opened');
-      if (this.#isClient || this.#writer.hasReset(streamId)) return; // it may have been sent before our reset
+      if (this.#isClient || this.#writer.hasReset(streamId)) return; // sent before the peer saw our RST_STREAM
       throw new StreamError(streamId, errorCode.streamClosed, 'the stream is closed');
     }
     this.#streams.receive(stream, data, payload.length, end);

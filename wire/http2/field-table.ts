@@ -1,7 +1,7 @@
 import { entryOverheadBytes, headerTableBytes, indexedLiteralField, requestBlock, staticTableLength } from './hpack.ts';
 import type { HeaderField } from './hpack.ts';
 
-/** with more entries, an index would take two bytes */
+/** the most entries that we add to the dynamic table; with more, an index would need two bytes */
 const entriesMax = 0x7e - staticTableLength;
 /** fields that most requests of a connection share */
 const shared: ReadonlySet<string> = new Set([':authority', 'accept', 'authorization', 'content-type', 'user-agent']);

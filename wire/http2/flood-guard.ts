@@ -4,10 +4,10 @@ const windowMs = 1000;
 
 /** Frames that are cheap to send but expensive to handle, with their limits per second. */
 const perSecondMax = {
-  /** each needs a response */
+  /** each PING and SETTINGS frame needs an acknowledgement */
   ping: 1000,
   settings: 200,
-  /** calls that the client starts and cancels (CVE-2023-44487) */
+  /** streams that the client opens and then resets (Rapid Reset, CVE-2023-44487) */
   reset: 1000,
   /** frames without content: empty DATA, PRIORITY, unknown types */
   empty: 20_000,

@@ -72,7 +72,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     return hasAnswers;
   }
 
-  /** the amount of unwritten data */
+  /** the bytes that still wait in our buffer and in the socket's buffer */
   get unwrittenBytes(): number {
     return this.#socket.writableLength + this.out.bytes;
   }
@@ -124,7 +124,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     this.frame(frameType.windowUpdate, 0, streamId, payload);
   }
 
-  /** Replenishes a stream's window once a quarter is used, unless its reader lags behind. Returns the increment. */
+  /** Sends a WINDOW_UPDATE once a quarter of the window is used, unless the reader lags. Returns the increment. */
   giveBack(stream: ReceivingStream, windowBytes: number): number {
     const { id, owedBytes, backlogBytes } = stream;
     if (owedBytes < windowBytes / 4 || backlogBytes > windowBytes / 2) return 0;
@@ -158,7 +158,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     if (!this.#socketIsFull) this.windows.resume();
   }
 
-  /** call it when the socket has written everything */
+  /** Call this on the socket's `drain` event. */
   drained(): void {
     this.#socketIsFull = false;
     this.windows.resume();
@@ -174,7 +174,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     });
   }
 
-  /** Writes a header block, split into several frames if it is long. `flags` can end the stream. */
+  /** Writes a header block, split into several frames if it is long. `flags` may contain END_STREAM. */
   protected head(streamId: number, fields: Buffer, flags = 0): void {
     let block = fields;
     if (this.#needsTableSizeUpdate) {

@@ -24,7 +24,7 @@ export class DecodedBlock<Head> {
 }
 
 /**
- * Caches header blocks, because most requests of a connection use the same few.
+ * Caches decoded header blocks, because a connection's requests mostly repeat a few blocks.
  * A block decodes to the same fields until the dynamic table changes.
  */
 export class HeadCache<Head> {

@@ -32,7 +32,7 @@ interface TableEntry {
   readonly size: number;
 }
 
-/** name, value, name, value, ... in the order of the block */
+/** A flat list (name, value, name, value, ...), in the order of the header block. */
 export type HeaderFields = readonly string[];
 
 /**
@@ -166,7 +166,7 @@ export type HeaderField = readonly [name: string, value: string];
  */
 export const literalField = (name: string, value: string): Buffer => Buffer.from(literalText(name, value), 'latin1');
 
-/** Encodes a field as a literal that is added to the peer's table. */
+/** Encodes a field as a literal that the peer adds to its dynamic table. */
 export const indexedLiteralField = (name: string, value: string): Buffer =>
   Buffer.from(`\x40${stringText(name)}${stringText(value)}`, 'latin1');
 
@@ -177,7 +177,7 @@ export function answerBlock(status: number, fields: Iterable<HeaderField>): Buff
   return Buffer.from(text, 'latin1');
 }
 
-/** Encodes the headers of a request. A field in the static table takes one byte; a name from it takes one or two. */
+/** Encodes request headers. A field from the static table takes one byte. A name from that table takes one or two. */
 export function requestBlock(fields: Iterable<HeaderField>): Buffer {
   let text = '';
   for (const [name, value] of fields) {
@@ -187,7 +187,7 @@ export function requestBlock(fields: Iterable<HeaderField>): Buffer {
   return Buffer.from(text, 'latin1');
 }
 
-/** Encodes the name of a literal that is not added to the table. */
+/** Encodes the name of a literal field without indexing, which the peer does not add to its dynamic table. */
 function nameText(name: string): string {
   const index = staticTable.findIndex((entry) => entry[0] === name) + 1;
   if (index === 0) return `\0${stringText(name)}`;

@@ -1,6 +1,6 @@
 /**
  * The Huffman code of HPACK (RFC 7541, appendix B). It is canonical: shorter codes come first, and codes of the same
- * length are in the order of their symbols. So the lengths define all codes.
+ * length are in the order of their symbols. So the codes can be derived from their lengths alone.
  */
 const eos = 256;
 

@@ -6,9 +6,9 @@ const keptMax = 4;
 const free: Buffer[] = [];
 
 /**
- * Joins the parts in a reusable buffer, and writes it to an encrypted connection. Otherwise Node.js would copy them
- * into new memory each time, and garbage collection would take a third of the time of a large list response. Returns
- * false without writing if the total size is too small or too large, or if the connection still has unwritten data.
+ * Joins the parts in a reusable buffer, and writes it to a TLS socket. Otherwise Node.js would allocate a new buffer
+ * for each write, and a large list response would spend a third of its time in garbage collection. Returns false
+ * without writing if the total size is too small or too large, or if the connection still has unwritten data.
  */
 export function writeMerged(socket: Socket, parts: readonly Buffer[], bytes: number): boolean {
   // skip sockets with unwritten data, so that a slow reader occupies at most one buffer

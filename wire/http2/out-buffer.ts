@@ -38,7 +38,7 @@ export class OutBuffer {
     this.#bytes += frameHeaderBytes;
   }
 
-  /** adds the five bytes before each gRPC message: no compression, and the length */
+  /** adds the five-byte prefix of a gRPC message: the compression flag (0) and the length */
   messagePrefix(length: number): void {
     this.#reserve(5);
     this.#chunk[this.#to] = 0;

@@ -31,7 +31,7 @@ export class SendWindows<Stream extends SendingStream> {
     this.#options = options;
   }
 
-  /** the window of a new stream */
+  /** the initial window size of a new stream */
   get initial(): number {
     return this.#initial;
   }

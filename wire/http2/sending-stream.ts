@@ -1,6 +1,6 @@
 import { WaitingWriters } from './waiting-writers.ts';
 
-/** writers must wait while more than this is unsent */
+/** writers must wait while this many bytes or more are queued */
 const highBytes = 256 * 1024;
 
 /**
@@ -11,7 +11,7 @@ export class SendingStream {
   readonly id: number;
   /** the flow-control window of the stream */
   sendWindow: number;
-  /** waiting data, and its size in `outboundBytes` */
+  /** the queue of unsent data; `outboundBytes` is its size */
   outbound: Buffer[] = [];
   outboundBytes = 0;
   /** made on first use, because most streams need none */

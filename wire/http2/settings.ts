@@ -18,7 +18,7 @@ export const announced = (server: Announced): readonly (readonly [id: number, va
 ];
 
 /**
- * Reads the settings that affect how we send to a peer; undefined for an acknowledgement. Throws if they are invalid.
+ * Returns the values in a SETTINGS frame that affect our sending; undefined for an ACK. Throws on an invalid frame.
  */
 export function checkedSettings(streamId: number, flags: number, payload: Buffer) {
   if (streamId !== 0) throw protocolError('SETTINGS must use stream 0');

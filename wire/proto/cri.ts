@@ -3,8 +3,8 @@ import { criStats } from './cri-stats.ts';
 
 /**
  * The Container Runtime Interface, runtime.v1, limited to what the kubelet and the embedded runtime use. Fields that
- * neither uses, such as those for Windows, are left out: proto3 lets a peer send or omit them. 64-bit integers are read
- * as numbers. So timestamps are rounded by a few hundred nanoseconds, which does not matter here.
+ * neither uses, such as those for Windows, are left out: proto3 lets a peer send or omit them. 64-bit integers become
+ * JavaScript numbers, so timestamps may be off by a few hundred nanoseconds, which is harmless.
  */
 export const criProto = `
 syntax = "proto3";

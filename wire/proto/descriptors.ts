@@ -7,7 +7,7 @@ import descriptor from 'protobufjs/ext/descriptor.js';
 
 export interface ProtoFile {
   readonly name: string;
-  /** files whose types it uses */
+  /** the files that declare the types that this file uses */
   readonly dependencies: readonly string[];
   /** a FileDescriptorProto */
   readonly bytes: Uint8Array;
@@ -37,7 +37,7 @@ interface FileDescriptor {
   messageType: MessageDescriptor[];
 }
 
-/** Names the type of a map field by protobuf's rule, which clients check: `key_values` → `KeyValuesEntry`. */
+/** Renames map entry types as protobuf requires, because clients check the name: `key_values` → `KeyValuesEntry`. */
 function nameMapEntries(message: MessageDescriptor): void {
   for (const nested of message.nestedType) {
     nameMapEntries(nested);
@@ -52,7 +52,7 @@ function nameMapEntries(message: MessageDescriptor): void {
 const fileOf = (packageName: string): string => `${packageName}.proto`;
 const fullNameOf = (object: protobuf.ReflectionObject): string => object.fullName.slice(1);
 
-/** Returns the innermost namespace that is a package. */
+/** Returns the full name of the protobuf package that contains the object. */
 function packageOf(object: protobuf.ReflectionObject): string {
   let found: protobuf.ReflectionObject | null = object;
   while (found instanceof protobuf.Type || found instanceof protobuf.Enum || found instanceof protobuf.Service) {

@@ -58,7 +58,7 @@ export interface HealthListResponse {
   statuses: Record<string, HealthCheckResponse>;
 }
 
-/** has one of these fields besides `host` */
+/** Besides `host`, exactly one field is set. */
 export interface ServerReflectionRequest {
   host: string;
   fileByFilename: string | undefined;

@@ -122,7 +122,7 @@ export interface WatchCreateRequest {
   rangeEnd: Uint8Array;
   startRevision: number;
   progressNotify: boolean;
-  /** 0 no puts, 1 no deletes */
+  /** 0 filters out puts, 1 filters out deletes */
   filters: number[];
   prevKv: boolean;
   watchId: number;

@@ -1,7 +1,7 @@
 /**
  * Reads a message in protobuf's JSON mapping (https://protobuf.dev/programming-guides/json/): fields by their proto
  * name or in lowerCamel, bytes in base64, 64-bit integers as strings or numbers, enums by name or number.
- * Unknown fields are ignored. Errors have the messages of Go's protojson, like those of etcd's gateway.
+ * Unknown fields are ignored. Error messages match those of Go's protojson, which etcd's gateway uses.
  */
 import protobuf from 'protobufjs';
 import { JsonCursor } from '../../base/text/json-cursor.ts';

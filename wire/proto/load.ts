@@ -167,7 +167,7 @@ function scalarSource(field: protobuf.Field, scalar: Scalar): { write: string; r
   };
 }
 
-/** Returns the tags that the decoder accepts for a field. With another wire type, the field is skipped as unknown. */
+/** Returns the tags that the decoder accepts for a field. It skips a field that has any other wire type. */
 function tagsOf(field: protobuf.Field): number[] {
   const scalar = field instanceof protobuf.MapField ? undefined : scalarOf(field, field.type);
   const wires = new Set([scalar?.wire ?? 2, ...(field.repeated ? [2] : [])]);

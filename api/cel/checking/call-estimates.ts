@@ -21,7 +21,7 @@ export interface CallSite {
   readonly args: readonly Operand[];
 }
 
-/** `cost` excludes the arguments. `size` is the result's size, if the argument sizes determine it. */
+/** `cost` excludes evaluating the arguments. `size` is the result's size, if the argument sizes determine it. */
 export interface CallEstimate {
   readonly cost: Range;
   readonly size?: Range;
@@ -76,7 +76,7 @@ const selector: Estimator = ({ args: [first] }) => {
   return { cost: sumOf(exactly(listCost), scaled(first.size, traversalFactor), requirements) };
 };
 
-/** Estimates the size after replacing `old`, from its lowest and highest number of occurrences. */
+/** Estimates the result size of `replace`, from the fewest and the most possible occurrences of `old`. */
 const replacedSize = (text: Range, old: Range, by: Range): Range => {
   const bound = (length: number, oldLength: number, keepsLength: boolean): readonly [count: number, left: number] => {
     if (oldLength === 0) return [Math.min(length + 1, uint64Limit), length];
@@ -204,7 +204,7 @@ const toText: Estimator = ({ overload, args: [bytes] }) =>
       }
     : undefined;
 
-/** Each character may need escaping. For an unbounded string, the size overflows to zero in cel-go. */
+/** Escaping can double the size. For an unbounded string, cel-go's estimate overflows to zero, and we do the same. */
 const quote: Estimator = ({ args: [text] }) => {
   const { min, max } = text!.size;
   return {

@@ -19,21 +19,19 @@ import {
 import { assignable, instantiate, mostGeneral, substitute, type Bindings } from './unify.ts';
 import { runtimeType } from '../values.ts';
 
-/** The checker's results for the interpreter. */
+/** The type checker's results, which the interpreter uses. */
 export interface Checked {
   readonly types: ReadonlyMap<Expr, CelType>;
   /** the possible overloads of each call */
   readonly overloads: ReadonlyMap<Expr, readonly Overload[]>;
-  /** identifiers and selections that are the name of a variable (such as `a.b`) or of a type */
+  /** the variable or type that an identifier or a dotted name (such as `a.b`) resolves to */
   readonly names: ReadonlyMap<Expr, Name>;
   readonly type: CelType;
 }
 
 export type Name = { readonly variable: string } | { readonly typeValue: CelType };
 
-/**
- * Returns a chain of selections as a dotted name, such as `a.b.c`; undefined if it does not start with an identifier.
- */
+/** Returns a chain of field accesses as a dotted name (`a.b.c`); undefined unless it starts with an identifier. */
 const qualifiedName = (expr: Expr): string | undefined => {
   if (expr.kind === 'ident') return expr.name;
   if (expr.kind !== 'select' || expr.testOnly) return undefined;
@@ -120,7 +118,7 @@ class Checker {
     const plain = name.startsWith('.') ? name.slice(1) : name;
     const variable = this.#env.variable(plain);
     if (variable !== undefined) {
-      // A name with a leading dot bypasses loop variables.
+      // Keep a leading dot in the name: it makes the interpreter skip loop variables, too.
       this.names.set(expr, { variable: name });
       return variable;
     }
@@ -332,7 +330,7 @@ class Checker {
   }
 }
 
-/** Returns the types of all nodes; undefined if it has added errors to `issues`. */
+/** Returns the types of all nodes; undefined if there are type errors, which are added to `issues`. */
 export const check = (expr: Expr, env: Environment, issues: Issue[]): Checked | undefined => {
   const checker = new Checker(env, issues);
   checker.check(expr);

@@ -19,7 +19,7 @@ const structCost = exactly(40);
 /** A value's location in the schema; undefined if the schema does not describe the value. */
 type SchemaLocation = { readonly shape: Shape | undefined } | undefined;
 
-/** The sizes of the items of literal lists and maps. */
+/** The size ranges of the keys and values in a list literal or map literal. */
 interface Entries {
   readonly kind: 'list' | 'map';
   readonly key: Range;

@@ -63,7 +63,7 @@ const assign = (bindings: Bindings, a: CelType, b: CelType): boolean => {
   return a.parameters.every((parameter, index) => assign(bindings, parameter, b.parameters[index]!));
 };
 
-/** Returns the bindings with which all types in `from` match `to`; undefined if there are none. */
+/** Returns `bindings`, extended so that `from[i]` matches `to[i]` for each i; undefined if that is impossible. */
 export const assignable = (
   bindings: Bindings,
   from: readonly CelType[],

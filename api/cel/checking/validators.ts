@@ -93,7 +93,7 @@ class Validator {
     return optional && isOptional(type) ? type.parameters[0]! : type;
   }
 
-  /** Reports an error and returns true if `type` differs from `expected`. */
+  /** If `type` differs from `expected`, reports an error and returns true. */
   #differs(expr: Expr, expected: CelType, type: CelType): boolean {
     if (expected.equals(type)) return false;
     this.#report(expr, `expected type '${expected.toString()}' but found '${type.toString()}'`);
@@ -143,7 +143,7 @@ class Validator {
     }
   }
 
-  /** Returns the argument, or the part of it, that a clause cannot format. */
+  /** Returns the argument, or the part of it, that a format clause such as `%s` cannot format. */
   #unfitFor(verb: string, arg: Expr): Expr | undefined {
     if (clauseTypeError(verb, this.#types.get(arg)!) !== undefined) return arg;
     if (verb !== 's' || (arg.kind !== 'list' && arg.kind !== 'map')) return undefined;

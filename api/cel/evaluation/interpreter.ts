@@ -20,7 +20,7 @@ const structCost = 40;
 
 type Scope = ReadonlyMap<string, number>;
 
-/** Conversions that we apply to literals once, before the first run. */
+/** Conversion functions that are evaluated at compile time if their argument is constant. */
 const conversions: ReadonlySet<string> = new Set(
   'bool bytes double duration dyn int string timestamp type uint'.split(' '),
 );
@@ -42,7 +42,7 @@ const knownMap = (fill: Step): Plan => {
   }
 };
 
-/** `x in ['a', 'b']`: a literal list becomes a lookup table, which has no cost. */
+/** `x in ['a', 'b']`: a literal list becomes a set, and the lookup adds nothing to the CEL cost. */
 const planMembership = (item: Plan, list: Plan): Plan | undefined => {
   const { constant } = list;
   if (!(constant instanceof CelList)) return undefined;
@@ -176,8 +176,8 @@ class Planner {
     const parts = elements.map(({ value, optional }) => ({ plan: this.plan(value, scope), optional }));
     if (parts.every(({ plan, optional }) => plan.constant !== undefined && !optional)) {
       const values = parts.map(({ plan }) => plan.constant!);
-      // The backing array has an extra element, so that appending copies the list instead of changing the one that all
-      // runs share.
+      // All runs share this list. The extra element in its backing array forces an append to copy the array instead of
+      // extending it in place.
       return constantPlan(new ArrayList([...values, null], values.length));
     }
     const steps = parts.map(({ plan, optional }) => ({ step: plan.step, optional }));

@@ -19,7 +19,7 @@ export const bothOf: CallCost = ([a, b]) => Math.ceil((sizeOf(a!) + sizeOf(b!)) 
 
 export const productOf: CallCost = ([a, b]) => traversalOf(a!) * traversalOf(b!);
 
-/** The cost of matching: the text's length times the number of regex states, about one per four pattern characters. */
+/** The cost of a regex match: the string's length times the number of regex states (one per 4 pattern characters). */
 export const patternMatch: CallCost = ([text, pattern]) =>
   Math.ceil((1 + sizeOf(text!)) * traversalFactor) * Math.ceil(sizeOf(pattern!) * regexFactor);
 

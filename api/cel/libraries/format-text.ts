@@ -169,8 +169,8 @@ const clauses: Readonly<Record<string, (value: CelValue, precision?: number) => 
 const clausePattern = /%(?:%|(?:\.(\d*))?(.?))/gsu;
 
 /**
- * Replaces each clause of a format string (`%s`) by the result of `show`. Throws if the string has more than `size`
- * clauses.
+ * Replaces each clause (such as `%s`) of a format string with the result of `show`. Throws if the string has more than
+ * `size` clauses.
  */
 export const replaceClauses = (
   pattern: string,

@@ -6,7 +6,7 @@ import { ArrayList, CelDuration, CelList, CelOptional, CelUint, mapKey, type Cel
 import { compareValues } from './operators.ts';
 import { comparisons, newList, resultList, whole } from './costs.ts';
 
-/** cel-go's limit */
+/** the largest size of `lists.range(n)`, as in cel-go */
 const rangeMax = 1_000_000n;
 
 const list = (value: CelValue): CelList => value as CelList;

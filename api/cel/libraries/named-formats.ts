@@ -15,7 +15,7 @@ const formatType = opaqueType('kubernetes.NamedFormat');
 
 class NamedFormat extends CelOpaque {
   readonly type = formatType;
-  /** returns the errors of a string; none if it has the format */
+  /** validates a string; returns the error messages, or an empty list if it is valid */
   readonly check: (text: string) => readonly string[];
   /** the length of the format's regular expression, from which the CEL cost is computed */
   readonly patternLength: number;

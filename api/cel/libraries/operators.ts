@@ -80,7 +80,7 @@ const joinBytes = (a: Uint8Array, b: Uint8Array): Uint8Array => {
   return joined;
 };
 
-/** Arithmetic, comparison and membership. The interpreter handles `&&`, `||`, `?:` and selections. */
+/** Arithmetic, comparison and membership. The interpreter handles `&&`, `||`, `?:` and indexing. */
 export const operators: Library = {
   functions: [
     ...numeric(

@@ -78,7 +78,7 @@ export const quantity: Library = {
     [`quantity(string): ${name}`, (text) => new QuantityValue(parse(text as string)), traversal()],
     ['isQuantity(string): bool', (text) => isQuantity(text as string), traversal()],
     [`sign(${name}): int`, (value) => sign(q(value))],
-    // not in Kubernetes, but rules stored under earlier Kuorum releases may use it
+    // Kubernetes has no method form of `sign`, but rules stored under earlier Kuorum releases may use it
     [`${name}.sign(): int`, (value) => sign(q(value))],
     [`${name}.isGreaterThan(${name}): bool`, (a, b) => compareQuantities(q(a), q(b)) > 0],
     [`${name}.isLessThan(${name}): bool`, (a, b) => compareQuantities(q(a), q(b)) < 0],

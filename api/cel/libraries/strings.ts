@@ -101,7 +101,7 @@ const quoteEscapes: Readonly<Record<string, string>> = {
 
 const quote = (text: string): string => `"${Array.from(text, (point) => quoteEscapes[point] ?? point).join('')}"`;
 
-// Only ASCII letters change.
+// Unlike a plain toLowerCase() or toUpperCase(), these leave non-ASCII letters unchanged.
 const lowerAscii = (text: string): string => text.replaceAll(/[A-Z]+/g, (letters) => letters.toLowerCase());
 const upperAscii = (text: string): string => text.replaceAll(/[a-z]+/g, (letters) => letters.toUpperCase());
 /** White space as Go defines it. */

@@ -20,7 +20,7 @@ export interface SelectNode extends Node {
   readonly kind: 'select';
   readonly operand: Expr;
   readonly field: string;
-  /** `has(a.b)` */
+  /** true for `has(a.b)`, which only tests whether the field is present */
   readonly testOnly: boolean;
 }
 export interface CallNode extends Node {

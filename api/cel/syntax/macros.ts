@@ -96,7 +96,7 @@ const existsOne = (macro: CallNode): Expansion =>
     };
   });
 
-/** Guards a step with the filter, if there is one. */
+/** Wraps a loop step so that it runs only for elements that pass `filter`, if there is one. */
 const guarded = (macro: CallNode, filter: Expr | undefined, step: Expr): Expr => {
   const { call, accu } = maker(macro.offset);
   return filter === undefined ? step : call('_?_:_', filter, step, accu);
@@ -152,7 +152,7 @@ const has = ({ args, offset }: CallNode): Expansion => {
   return { expr: { ...arg, offset, testOnly: true } };
 };
 
-/** Binds `value` to the variable `name` within `body`. It uses the accumulator of a loop that never iterates. */
+/** Binds `value` to the variable `name` within `body`. The variable is the accumulator of a loop over an empty list. */
 const bound = (offset: number, name: string, value: Expr, body: Expr): Expr => {
   const { list, literal } = maker(offset);
   return {

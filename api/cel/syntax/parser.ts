@@ -93,7 +93,7 @@ class Parser {
     return { kind: 'call', offset: at.offset, name, target: undefined, args };
   }
 
-  /** Parses a chain of `&&` or `||` into a balanced tree, so that a long chain is not deep. */
+  /** Parses a chain of `&&` or `||` into a balanced tree, so that a long chain does not nest deeply. */
   #logical(symbol: string, name: string, next: () => Expr): Expr {
     const terms = [next()];
     const ops: Token[] = [];

@@ -1,7 +1,7 @@
 import type { Token, TokenKind } from './lexer.ts';
 import type { Issue, Source } from './source.ts';
 
-/** Thrown to abandon an invalid subexpression, after its error was added to the issues. */
+/** Thrown to abandon an invalid subexpression. Its syntax error has already been recorded. */
 export class RecoverableSyntaxError extends Error {}
 /** Thrown to stop parsing: the expression is too deep, or has too many errors. */
 export class SyntaxAbort extends Error {}
@@ -90,8 +90,8 @@ export class TokenStream {
   }
 
   /**
-   * Reports the text from `first` to the next token as invalid. As in ANTLR, the message omits characters that the
-   * lexer skipped.
+   * Reports the source text from `first` through the next unread token as invalid. As in ANTLR, the message omits
+   * characters that the lexer skipped.
    */
   failFrom(first: Token): never {
     let text = '';

@@ -58,7 +58,7 @@ const validateParamKind = ({ apiVersion = '', kind = '' }: ParamKind, path: stri
   ];
 };
 
-/** Validates the variables, and returns their types for the expressions that follow. */
+/** Validates the variables, and returns their types, which are needed to check the policy's other expressions. */
 export const validateVariables = (
   variables: readonly Variable[] | undefined,
   params: boolean,

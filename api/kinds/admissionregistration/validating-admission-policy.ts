@@ -20,7 +20,7 @@ const auditExpressionBytesMax = 5 * 1024;
 const reasons = ['Forbidden', 'Invalid', 'RequestEntityTooLarge'];
 
 interface Environments {
-  /** `full` includes the authorizer; `plain` does not */
+  /** `full` declares the CEL variable `authorizer`; `plain` does not */
   readonly full: Environment;
   readonly plain: Environment;
 }

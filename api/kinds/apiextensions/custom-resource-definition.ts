@@ -73,7 +73,7 @@ export const customResourceDefinition = kind<CustomResourceDefinition>({
     if (!finalizers.includes(cleanupFinalizer)) {
       object.metadata = { ...object.metadata, finalizers: [...finalizers, cleanupFinalizer] };
     }
-    // The caller has raised the generation and set a grace period, as for other kinds. Undo both for a CRD.
+    // The caller has incremented the generation and set a grace period, as for other kinds. Undo both for a CRD.
     const { deletionGracePeriodSeconds: _, ...metadata } = object.metadata ?? {};
     object.metadata = { ...metadata, generation: (metadata.generation ?? 1) - 1 };
     const { status } = definitionOf(object);

@@ -111,7 +111,7 @@ const templateOf = (object: DaemonSet): unknown => object.spec?.template;
 const templateGeneration = 'deprecated.daemonset.template.generation';
 
 function daemonSetDefaults(set: DaemonSet): void {
-  // set as a default, so that managedFields lists the creating client as the annotation's manager
+  // add the annotation during defaulting, so that managedFields lists the creating client as its manager
   set.metadata = { ...set.metadata, annotations: { [templateGeneration]: '0', ...set.metadata?.annotations } };
   const spec = set.spec;
   if (spec === undefined) return;

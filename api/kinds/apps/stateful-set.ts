@@ -69,7 +69,7 @@ function validatePolicies(spec: StatefulSetSpec): FieldError[] {
   return errors;
 }
 
-/** The template to validate: with the claims' volumes, and without the host names that the controller overwrites. */
+/** The pod template to validate: adds the claims' volumes, and drops `hostname` and `subdomain` (set per pod later). */
 function templateOf(spec: StatefulSetSpec): PodTemplateSpec {
   const claims = (spec.volumeClaimTemplates ?? []).map((claim) => claim.metadata?.name ?? '');
   const template = spec.template ?? {};

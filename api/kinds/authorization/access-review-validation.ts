@@ -55,7 +55,7 @@ function validateAttributes(attributes: ResourceAttributes | undefined): FieldEr
   ];
 }
 
-/** A review asks about either a resource or a path. */
+/** A review must ask about either a resource or a non-resource URL, not both. */
 function validateEither(spec: SelfSubjectAccessReviewSpec): FieldError[] {
   const { resourceAttributes, nonResourceAttributes } = spec;
   if (!resourceAttributes !== !nonResourceAttributes) return [];

@@ -22,7 +22,7 @@ const defaultScaleUp = (): HPAScalingRules => ({
   selectPolicy: 'Max',
   policies: [{ type: 'Pods', value: 4, periodSeconds: 15 }, { ...byPercent }],
 });
-/** Sets no stabilization window, because the default window is a setting of the controller. */
+/** The default scale-down rules. They have no stabilization window, because a controller flag sets its default. */
 const defaultScaleDown = (): HPAScalingRules => ({ selectPolicy: 'Max', policies: [{ ...byPercent }] });
 
 function autoscalerDefaults(object: HorizontalPodAutoscaler): void {

@@ -19,7 +19,7 @@ const targetTypes = ['Utilization', 'Value', 'AverageValue'];
 /** A metric's source fields. If several are set, only the first in this order is validated. */
 const sources = ['object', 'external', 'pods', 'resource', 'containerResource'] as const;
 
-/** Returns the error message; undefined if the apiVersion is valid. */
+/** Returns why the apiVersion is invalid; undefined if it is valid. */
 function versionProblem(apiVersion: string, mayBeCore: boolean): string | undefined {
   if (apiVersion.split('/').length > 2) return `unexpected GroupVersion string: ${apiVersion}`;
   const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] as string) : '';

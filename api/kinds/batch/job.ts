@@ -44,7 +44,7 @@ function jobDuration(job: Job, nowMs: number): string {
   return humanDuration((completionTime ? Date.parse(completionTime) : nowMs) - Date.parse(startTime));
 }
 
-/** Returns the Status column: the first true condition, by priority. A deleted, unfinished Job is `Terminating`. */
+/** Returns the Status column: the most important true condition, or `Terminating` for a deleted, unfinished Job. */
 function jobStatus(job: Job): string {
   const holds = (type: string): boolean => isConditionTrue(job, type);
   const final = ['Complete', 'Failed'].find(holds);

@@ -13,7 +13,7 @@ import { validateSignerName } from '../../validation/signer-name.ts';
 
 const legacySigner = 'kubernetes.io/legacy-unknown';
 const expirationSecondsMin = 600;
-/** the supported key usages, sorted as error messages list them */
+/** the supported key usages, in the order in which error messages list them */
 const usages = [
   'any',
   'cert sign',

@@ -34,7 +34,7 @@ void t.test('requestProblem accepts PEM requests with a valid self-signature', a
   t.match(await requestProblem(utf8ToBase64(broken.join('\n'))), /^x509: invalid signature/);
 });
 
-void t.test('the server sets the requester; subresources set approval and certificate', async (t) => {
+void t.test('the server sets the requester, and only subresources change approval and certificate', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const send = (method: string, at: string, body?: unknown) => server.admin.request(method, path + at, { body });

@@ -38,8 +38,8 @@ function fillTimes(object: CertificateSigningRequest, old: CertificateSigningReq
 }
 
 /**
- * Undoes edits of Approved and Denied conditions through `/status`. If the request adds or removes such a condition,
- * validation refuses it later.
+ * Reverts any edits that a `/status` request makes to Approved and Denied conditions. If the request adds or removes
+ * such a condition, validation refuses it later.
  */
 function keepApprovals(object: CertificateSigningRequest, old: CertificateSigningRequest): void {
   const conditions = conditionsOf(object);

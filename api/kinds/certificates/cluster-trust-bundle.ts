@@ -10,7 +10,7 @@ import { trustBundleErrors } from './trust-bundle-errors.ts';
 
 /**
  * Bundles of the signer `example.com/s` have names like `example.com:s:name`.
- * Names of bundles without a signer have no colon.
+ * If a bundle has no signer, its name must not contain a colon.
  */
 const nameCheck =
   (signerName: string) =>

@@ -63,8 +63,8 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
 }
 
 /**
- * The spec is immutable. v1 lacks the field `pkixPublicKey`, so in v1 `old` may have no key at all. Updating such a
- * request through v1 would lose the key, and is always refused.
+ * The spec is immutable. v1 lacks the field `pkixPublicKey`, so a request that uses it appears to have no key when read
+ * as v1. An update through v1 would lose that key, so it is always refused.
  */
 export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] => [
   ...(hasStub(old.spec) || hasOlderKey(old.spec)
@@ -74,7 +74,7 @@ export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCe
 
 function validateOutcome({ status }: PodCertificateRequest): FieldError[] {
   let known = 0;
-  // a real server writes these paths with a dot before the index
+  // kube-apiserver writes these paths with a dot before the index: `status.conditions.[0]`
   const errors = each(status?.conditions, 'status.conditions.', ({ type, status: holds }, at) => {
     if (!isOutcome(type)) return [notSupported(`${at}.type`, type, outcomes)];
     known++;
@@ -87,7 +87,7 @@ function validateOutcome({ status }: PodCertificateRequest): FieldError[] {
   return [...errors, ...validateConditions(status?.conditions, 'status.conditions')];
 }
 
-/** A request gets exactly one outcome, which is final. `issuedErrors` checks the certificates. */
+/** A request gets exactly one outcome, which is final. The certificates are checked separately, by `issuedErrors`. */
 export function validateStatusUpdate(request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] {
   const errors = validateOutcome(request);
   if (errors.length > 0) return errors;

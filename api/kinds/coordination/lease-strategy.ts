@@ -2,13 +2,13 @@ import { invalid, notSupported, type FieldError } from '../../meta/field-error.t
 import { isQualifiedName } from '../../meta/names.ts';
 
 /**
- * This strategy elects the candidate with the oldest emulated version, so that all candidates can read its writes.
+ * Elects the candidate with the oldest emulated version, so that all other candidates can read the leader's writes.
  */
 export const oldestEmulationVersion = 'OldestEmulationVersion';
 
 /**
  * Validates a strategy name.
- * It is either built into Kubernetes, or domain-prefixed for a third-party program that picks the leader.
+ * It must be a built-in name, or have a domain prefix if a third-party program picks the leader.
  */
 export function validateStrategy(strategy: string): FieldError[] {
   // kube-apiserver's errors have `strategy` twice in the path

@@ -101,7 +101,7 @@ export function validateEvent(event: Event): FieldError[] {
   return errors;
 }
 
-/** Immutable fields, each with the name that a real server uses in errors. */
+/** Immutable fields, each with the name that kube-apiserver uses for it in errors. */
 const fixed: [keyof Event, string][] = [
   ['regarding', 'involvedObject'],
   ['reason', 'reason'],

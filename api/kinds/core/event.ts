@@ -10,7 +10,7 @@ export const eventTtlSeconds = 3600;
 
 const subjectParts = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath'];
 
-/** Field selector labels for the object that an event is about. `name` is its field, which differs by API version. */
+/** Field selector labels for the object that an event is about. `name` is the event's field that refers to it. */
 export const subjectLabels = (name: 'involvedObject' | 'regarding'): FieldLabels =>
   Object.fromEntries(
     subjectParts.map((part) => [`${name}.${part}`, fieldAt(`involvedObject.${part}`, `regarding.${part}`)]),

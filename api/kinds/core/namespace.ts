@@ -55,7 +55,7 @@ export const namespace = kind<Namespace>({
   defaults: namespaceDefaults,
   partDefaults: { NamespaceStatus: namespaceStatusDefaults },
   prepareForCreate(object) {
-    // defaulting ran before the name was generated from `generateName`
+    // apply the defaults again: with `generateName`, the namespace had no name yet when they first ran
     namespaceDefaults(object);
     object.status = { phase: 'Active' };
     const finalizers = object.spec?.finalizers ?? [];

@@ -20,10 +20,10 @@ type SourceName =
 type Source<K extends SourceName> = NonNullable<PersistentVolumeSpec[K]>;
 type SourceChecks = { [K in SourceName]: (source: Source<K>, path: string, name: string) => FieldError[] };
 
-/** The check for each volume source, in the order in which a real server runs them. */
+/** The check for each volume source, in the order in which kube-apiserver runs them. */
 const sourceChecks: SourceChecks = {
   hostPath: sources.validateHostPath,
-  // a real server uses a different field name in errors
+  // kube-apiserver's errors call this field `persistentDisk`
   gcePersistentDisk: (source) => sources.validateGcePersistentDisk(source, 'spec.persistentDisk'),
   awsElasticBlockStore: sources.validateAwsElasticBlockStore,
   glusterfs: (source, path) => {

@@ -33,7 +33,7 @@ function validateRemoved(now: Container | undefined, before: Container, path: st
     .map((key) => forbidden(`${path}.${key}`, `resource ${key} cannot be removed`));
 }
 
-/** Returns `now` with the CPU and memory values of `before`. If it still differs, the change is forbidden. */
+/** Returns `now` with CPU and memory reset to `before`. Any remaining difference is a forbidden change. */
 function withoutAllowed(
   now: ResourceRequirements | undefined,
   before: ResourceRequirements | undefined,

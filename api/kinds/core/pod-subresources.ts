@@ -5,7 +5,7 @@ import type { WriteContext } from '../write-context.ts';
 
 const specOf = ({ spec }: Pod): PodSpec => spec ?? ({} as PodSpec);
 
-/** `/ephemeralcontainers` takes only the ephemeral containers from the body. */
+/** For `/ephemeralcontainers`: takes the ephemeral containers from the request, and the rest of the spec from `old`. */
 export function takeEphemeralContainers(object: Pod, old: Pod): void {
   const { ephemeralContainers } = specOf(object);
   const { ephemeralContainers: _, ...others } = specOf(old);
@@ -27,7 +27,7 @@ function withResources(now: Container[] | undefined, before: Container[] | undef
   });
 }
 
-/** `/resize` takes the resources of containers and of the pod from the body. */
+/** For `/resize`: takes the container and pod resources from the request, and the rest of the spec from `old`. */
 export function takeResources(object: Pod, old: Pod, { features }: WriteContext): void {
   const spec = specOf(object);
   const before = specOf(old);

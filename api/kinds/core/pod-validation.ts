@@ -30,7 +30,7 @@ export function validatePod(pod: Pod): FieldError[] {
   ];
 }
 
-/** Refuses token projections in a pod without a service account. Admission runs earlier, and sets the default one. */
+/** Refuses token projections in a pod without a service account. Normally admission has set the default account. */
 const tokensWithoutAccount = (spec: PodSpec): FieldError[] =>
   each(spec.volumes, 'spec.volumes', (volume, at) =>
     each(volume.projected?.sources, `${at}.projected.sources`, (source, sourceAt) =>
@@ -106,7 +106,7 @@ function validateRemovedGates(spec: PodSpec, old: PodSpec): FieldError[] {
   );
 }
 
-/** An update may append requirements, but not change existing ones. */
+/** True if `now` at most appends requirements to the node selector term `before`, and changes no existing one. */
 function onlyAdds(now: NodeSelectorTerm | undefined, before: NodeSelectorTerm): boolean {
   const lists = ['matchExpressions', 'matchFields'] as const;
   if (lists.every((key) => !before[key]?.length)) return lists.every((key) => !now?.[key]?.length);
@@ -163,7 +163,7 @@ function withoutAllowedChanges(spec: PodSpec, old: PodSpec): PodSpec {
   return same;
 }
 
-/** Returns the path of the first field that differs, as a hint. A real server prints a diff of the whole spec here. */
+/** Returns the path of the first differing field, for the error message. (kube-apiserver shows a diff of the spec.) */
 function firstDifference(a: unknown, b: unknown, path = 'spec'): string {
   if (a === null || b === null || typeof a !== 'object' || typeof b !== 'object') return path;
   const left = a as Record<string, unknown>;

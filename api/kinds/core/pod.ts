@@ -50,8 +50,8 @@ function settleAppArmor({ spec, metadata }: Pod, { warn }: WriteContext): void {
 }
 
 /**
- * Merges `matchLabelKeys` and `mismatchLabelKeys`, with the pod's own label values, into the selectors of its affinity
- * terms. So schedulers can ignore these two fields.
+ * For each key in an affinity term's `matchLabelKeys` and `mismatchLabelKeys`, adds a requirement with the pod's own
+ * label value to the term's selector. Schedulers can therefore ignore these two fields.
  */
 function mergeLabelKeys({ spec, metadata }: Pod): void {
   const labels = metadata?.labels ?? {};

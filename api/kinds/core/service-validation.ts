@@ -20,7 +20,7 @@ import { validateClusterIps, validateClusterIpsUpdate } from './service-ips.ts';
 
 const affinityTimeoutMax = 86_400;
 const policies = ['Cluster', 'Local'];
-/** types with a cluster IP */
+/** the Service types that have a cluster IP */
 const clusterIpTypes = ['ClusterIP', 'NodePort', 'LoadBalancer'];
 
 const isHeadless = (spec: ServiceSpec): boolean => spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
@@ -184,7 +184,7 @@ function validateSpec(spec: ServiceSpec, old?: ServiceSpec): FieldError[] {
 
 const specOf = (service: Service): ServiceSpec => service.spec ?? {};
 
-/** Runs after the server has allocated the Service's IPs and ports. */
+/** Validates a new Service. The server calls it after allocating the Service's IPs and ports. */
 export const validateService = (service: Service): FieldError[] => [
   ...validateObjectMeta(service.metadata, true, nameIsDnsLabel),
   ...validateSpec(specOf(service)),

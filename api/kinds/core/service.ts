@@ -49,7 +49,7 @@ function keepAllocated(service: Service, old: Service): void {
 const same = (a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): boolean =>
   (a ?? []).join() === (b ?? []).join();
 
-/** Removes fields that the new Service type does not use. If the request changed one, it stays and fails validation. */
+/** Removes fields that the new Service type does not use. Fields that the update changed stay, and fail validation. */
 function dropUnused(service: Service, old: Service): void {
   const { spec } = service;
   const before = old.spec;

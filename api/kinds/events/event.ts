@@ -45,7 +45,7 @@ export const event = kind<Event>({
     group: '',
     version: 'v1',
     kind: 'Event',
-    // core/v1 always writes some fields, even if they are empty
+    // normalize, because some core/v1 fields are serialized even when they are empty
     toStored: (object) => normalizeObject(renamed(object, toOlder, 'v1'), { group: '', version: 'v1', kind: 'Event' }),
     fromStored: (object) => withoutEmptyReporter(renamed(object, toNewer, 'events.k8s.io/v1')),
   },

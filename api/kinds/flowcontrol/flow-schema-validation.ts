@@ -18,7 +18,7 @@ const precedenceMax = 10_000;
 const distinguishers = ['ByNamespace', 'ByUser'];
 const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
 
-/** A list is either `*` alone or a list of names. */
+/** Checks that a list is not empty, and that `*` is its only item if present. Returns 'named' for a list of names. */
 function wildcardList(
   list: readonly string[] | undefined,
   path: string,

@@ -7,7 +7,7 @@ import { isStorageVersionName, validateReports } from './storage-version-validat
 
 const shownMax = 3;
 
-/** With the feature StorageVersionAPI, each API server reports here in which version it stores a resource. */
+/** Lists the version in which each API server stores a resource. Needs the feature gate StorageVersionAPI. */
 export const storageVersion = kind<StorageVersion>({
   group: 'internal.apiserver.k8s.io',
   version: 'v1alpha1',

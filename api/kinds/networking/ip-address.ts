@@ -26,7 +26,7 @@ const validateIpAddress = (address: IPAddress): FieldError[] => [
   ...validateParent(address.spec?.parentRef),
 ];
 
-/** An empty group equals an absent one. */
+/** Normalizes the parentRef for comparison: an absent group or namespace becomes ''. */
 const parentOf = ({ spec }: IPAddress): ParentReference | undefined =>
   spec?.parentRef && { group: '', namespace: '', ...spec.parentRef };
 

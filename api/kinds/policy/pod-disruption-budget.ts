@@ -56,7 +56,7 @@ export const podDisruptionBudget = kind<PodDisruptionBudget>({
   unconditionalUpdate: false,
   validate(budget) {
     const errors = validateSpec(budget.spec ?? {});
-    // a real server checks the metadata only if the spec is valid, and accepts any name that is a path segment
+    // kube-apiserver checks the metadata only if the spec is valid, and accepts any name that is a path segment
     return errors.length > 0 ? errors : validateObjectMeta(budget.metadata, true, nameIsPathSegment);
   },
   validateUpdate: (budget) => validateSpec(budget.spec ?? {}),

@@ -16,7 +16,7 @@ function validateAggregation({ aggregationRule }: ClusterRole): FieldError[] {
   return selectors.flatMap((selector, index) => {
     const at = `${path}[${index}]`;
     const errors = validateLabelSelector(selector, at);
-    // a real server reports an invalid selector twice
+    // kube-apiserver reports an invalid selector twice: the detailed errors, and this general one
     const whole = invalid(at, null, 'invalid label selector.');
     return errors.length === 0 ? [] : [...errors, whole];
   });

@@ -49,7 +49,7 @@ export const deviceTaintRule = kind<DeviceTaintRule>({
     object.status = {};
     if (object.spec?.taint) object.spec.taint.timeAdded ??= rfc3339(nowMs);
   },
-  // a new effect resets `timeAdded`, which is the start time for the `tolerationSeconds` of pods
+  // changing the taint's effect resets `timeAdded`, from which the `tolerationSeconds` of pods are counted
   prepareForUpdate(object, old, { nowMs }) {
     const taint = object.spec?.taint;
     const before = old.spec?.taint;

@@ -9,8 +9,8 @@ const domainBytesMax = 63;
 const idBytesMax = 32;
 
 /**
- * Finds a device's attribute by its full name. The device may list it without the domain if the domain is the driver's
- * name.
+ * Finds a device's attribute by its full name. If the name's domain is the driver's name, the device may list the
+ * attribute without the domain.
  */
 export const namedAttribute = (driver: string, { attributes }: Device, name: string): DeviceAttribute | undefined =>
   attributes?.[name] ?? (name.startsWith(`${driver}/`) ? attributes?.[name.slice(driver.length + 1)] : undefined);

@@ -8,7 +8,7 @@ import type { ResourceSlice } from '../../types/resource-v1.ts';
 import { kind } from '../kind.ts';
 import { specOf, validateSpec } from './resource-slice-validation.ts';
 
-/** Sets a missing `timeAdded` of each taint to the current time. */
+/** Sets `timeAdded` to the current time on each taint that lacks it. */
 function fillTaintTimes(object: ResourceSlice, nowMs: number): void {
   const { spec } = object;
   for (const { taints } of spec?.devices ?? []) {

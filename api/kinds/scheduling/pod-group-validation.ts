@@ -1,4 +1,4 @@
-/** Rules that a PodGroup and the templates of a Workload share. */
+/** Validation that is shared by PodGroups and the PodGroup templates of a Workload. */
 import { deepEqual } from '../../meta/deep-equal.ts';
 import { invalid, required, type FieldError } from '../../meta/field-error.ts';
 import { fieldImmutable } from '../../meta/object-meta.ts';

@@ -41,7 +41,7 @@ void t.test('policies from files apply even to policy objects, and are hidden fr
   t.match(refused, { status: 422, text: /small\.static\.k8s\.io.*not here/ });
 
   const policies = `${registration}/validatingadmissionpolicies`;
-  t.strictSame((await admin.request('GET', policies)).json['items'], [], 'the API does not show them');
+  t.strictSame((await admin.request('GET', policies)).json['items'], [], 'the API lists no static policies');
   const body = {
     metadata: { name: 'mine' },
     spec: {

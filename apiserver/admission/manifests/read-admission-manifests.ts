@@ -36,7 +36,7 @@ const bytesOf = new TextEncoder();
 
 const nameOf = ({ metadata }: ManifestObject | KubeObject): string => metadata?.name ?? '';
 
-/** Manifests must work even when the rest of the cluster does not, so they may not depend on API objects. */
+/** Refuses references to API objects, because manifests must work even when the rest of the cluster does not. */
 function problemOf(object: KubeObject): string | undefined {
   const { webhooks = [] } = object as ValidatingWebhookConfiguration;
   const byService = webhooks.find(({ clientConfig }) => clientConfig?.service !== undefined);

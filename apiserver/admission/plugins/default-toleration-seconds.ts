@@ -17,7 +17,7 @@ export const defaultTolerationSeconds = (seconds = secondsDefault): AdmissionPlu
   resources: ['pods'],
   mutate(request) {
     const { entry, operation, subresource } = request;
-    // this also runs on updates, because applying the manifest again would drop the default tolerations
+    // this also runs on updates, because reapplying a pod's manifest would otherwise drop the default tolerations
     if (entry.info.group !== '' || entry.info.resource !== 'pods' || subresource !== '' || operation === 'DELETE')
       return;
     const { spec } = request.object as unknown as Pod;

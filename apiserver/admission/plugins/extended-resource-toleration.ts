@@ -7,7 +7,7 @@ const isExtended = (name: string): boolean =>
 
 /**
  * Adds a toleration for each extended resource that a pod requests, such as `example.com/gpu`. Administrators can taint
- * nodes with the resource's name, so that only such pods run there.
+ * nodes with the resource's name, to reserve those nodes for pods that request it.
  */
 export const extendedResourceToleration: AdmissionPlugin = {
   name: 'ExtendedResourceToleration',

@@ -21,7 +21,7 @@ const quoted = (text: string): string => goQuote(text);
 const operationText = ({ operation }: AdmissionRequest): string => quoted(operation);
 const nameOf = ({ name, object }: AdmissionRequest): string => name || (object?.metadata?.name ?? '');
 
-/** Restricts kubelets to their own objects, and to changes that give them no further access. */
+/** Restricts kubelets to their own objects, and refuses changes that would give them more access. */
 class NodeRestriction implements AdmissionPlugin {
   readonly name = 'NodeRestriction';
   readonly resources = [

@@ -96,7 +96,7 @@ void t.test('PodTopologyLabels copies zone and region from the node', async (t) 
   t.equal(bound.object.metadata?.labels?.['topology.kubernetes.io/zone'], 'a');
 });
 
-void t.test('OwnerReferencesPermissionEnforcement refuses owner references without permission', async (t) => {
+void t.test('OwnerReferencesPermissionEnforcement checks that the user may set owner references', async (t) => {
   const user = { name: 'u', groups: [] };
   const may = (...verbs: string[]): Authorizer => ({
     authorize: (_, info: RequestInfo) => ({

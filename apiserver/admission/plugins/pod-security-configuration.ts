@@ -13,7 +13,7 @@ function list(value: unknown, field: string): readonly string[] {
   throw new Error(`exemptions.${field}: a list of names is expected`);
 }
 
-/** Returns a string unchanged. Values of other types become JSON, which is never a valid level or version. */
+/** Converts a value to a string. A non-string becomes JSON, so it is later rejected as an invalid level or version. */
 const text = (value: unknown, fallback: string): string =>
   typeof value === 'string' ? value : value === undefined || value === null ? fallback : JSON.stringify(value);
 

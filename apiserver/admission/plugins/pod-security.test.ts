@@ -125,7 +125,7 @@ void t.test('PodSecurity accepts pods that respect the level', async (t) => {
   await t.resolves(check({}, pod({ hostNetwork: true })), 'privileged is the default');
   const old = { [label('enforce')]: 'baseline', [label('enforce-version')]: 'v1.33' };
   const probe = { containers: [{ name: 'c', image: 'i', livenessProbe: { httpGet: { host: 'h' } } }] };
-  await t.resolves(check(old, pod(probe)), 'rules of later versions do not count');
+  await t.resolves(check(old, pod(probe)), 'rules newer than enforce-version do not apply');
   const user = { hostUsers: false, ...containers({ ...safe, runAsNonRoot: false, runAsUser: 0 }) };
   await t.resolves(check({ [label('enforce')]: 'restricted' }, pod(user)), 'root in a user namespace is allowed');
 });

@@ -80,7 +80,7 @@ function isSignificant(pod: Pod, old: Pod): boolean {
   });
 }
 
-/** Puts one pod of each owner first. An owner's pods are similar, so this covers the most within `podsCheckedMax`. */
+/** Puts one pod of each owner first, so that the first `podsCheckedMax` pods include as many pod specs as possible. */
 function byOwner(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();
   const alike: Pod[] = [];

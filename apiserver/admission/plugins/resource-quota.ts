@@ -18,15 +18,12 @@ export type ChangeStatus = (
   change: (current: KubeObject) => KubeObject,
 ) => Promise<void>;
 
-/**
- * The maximum number of writes that wait for a quota. The limit is per namespace, and further writes fail with an
- * internal error.
- */
+/** How many writes per namespace may be queued for a quota update. Further writes fail with an internal error. */
 const waitersMax = 2_000;
 
 /**
  * Refuses writes that would exceed a namespace's quotas. It charges each accepted write to the quotas before the write
- * is stored. The quota controller corrects the usage after failed writes and deletes.
+ * is stored. The quota controller corrects the usage after deletions and after failed writes.
  */
 class ResourceQuotaAdmission implements AdmissionPlugin {
   readonly name = 'ResourceQuota';

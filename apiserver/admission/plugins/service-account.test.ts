@@ -107,7 +107,7 @@ const refused: [title: string, object: object, account: object, message: string]
     'pods "p" is forbidden: a mirror pod may not reference service accounts',
   ],
   [
-    'a secret volume that the account does not name',
+    'a volume from a secret that the service account does not list',
     pod(secretVolume),
     enforced,
     'pods "p" is forbidden: volume with secret.secretName="s" is not allowed because service account default does not reference that secret',
@@ -119,7 +119,7 @@ const refused: [title: string, object: object, account: object, message: string]
     'pods "p" is forbidden: container a with envVar E referencing secret.secretName="s" is not allowed because service account default does not reference that secret',
   ],
   [
-    'a pull secret that the account does not name',
+    'a pull secret that the service account does not list',
     pod({ imagePullSecrets: [{ name: 's' }] }),
     enforced,
     'pods "p" is forbidden: imagePullSecrets[0].name="s" is not allowed because service account default does not reference that imagePullSecret',

@@ -12,8 +12,8 @@ const suffixLength = 5;
 /** the folder where client libraries expect the token, the CA and the namespace */
 const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';
 /**
- * An hour plus seven seconds. The token issuer recognizes pod tokens by this lifetime, and may extend them for old
- * clients that never reload their token.
+ * An hour plus seven seconds. The token issuer recognizes pod tokens by this exact value, and may extend their lifetime
+ * for old clients that never reload their token.
  */
 const tokenSeconds = 3607;
 const enforceAnnotation = 'kubernetes.io/enforce-mountable-secrets';
@@ -37,7 +37,7 @@ const accessVolume = (name: string): Volume => ({
   },
 });
 
-/** Mounts the account's credentials in each container, unless it already has a mount at `mountPath`. */
+/** Mounts the account's credentials in each container, unless the container has a mount at `mountPath`. */
 function mountToken({ spec }: Pod): void {
   if (spec === undefined) return;
   const existing = spec.volumes?.find((volume) => volume.name.startsWith(volumePrefix));
@@ -110,7 +110,7 @@ function secretProblem(account: ServiceAccount, { spec }: Pod): string {
   return '';
 }
 
-/** Ensures that each pod has an existing service account, its credentials, and its image pull secrets. */
+/** Ensures that each pod names an existing service account, and gets that account's token and image pull secrets. */
 class ServiceAccountAdmission implements AdmissionPlugin {
   readonly name = 'ServiceAccount';
   readonly resources = ['pods'];

@@ -30,7 +30,7 @@ export interface Binding extends KubeObject {
 export interface Invocation<P extends Policy, B extends Binding> {
   readonly policy: P;
   readonly binding: B;
-  /** the resource in the API version that the policy matched */
+  /** the request's resource, converted to the API version with which the policy matched the request */
   readonly shown: ResourceEntry;
   readonly params: readonly (KubeObject | undefined)[];
 }

@@ -11,7 +11,7 @@ import { newBadRequest } from '../../../api/meta/status.ts';
 import { parseGroupVersion, typeOf, type GroupVersionKind } from '../../../api/schema/schema.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
 
-/** The object's own kind, which differs from its resource's for subresources such as `scale`. */
+/** Returns the kind written in the object. For subresources such as `scale`, it differs from the resource's kind. */
 const kindOf = ({ apiVersion = '', kind = '' }: KubeObject): GroupVersionKind => ({
   ...parseGroupVersion(apiVersion),
   kind,
@@ -35,7 +35,7 @@ export function mergeConfiguration(object: KubeObject, configuration: KubeObject
   const refuse = (why: string): Error => newBadRequest(`error applying patch: ${why}`);
   try {
     checkObject(configuration, schema);
-    // replacing an atomic value would drop the parts that the policy does not repeat
+    // refuse atomic values: the merge would replace them as a whole, and drop the parts that the policy leaves out
     const atomic = atomicPaths(configuration, schema, '').join(', ');
     if (atomic !== '')
       throw refuse(`invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomic}`);

@@ -84,7 +84,7 @@ const invoke = async (
 
 const resource = 'mutatingadmissionpolicies';
 
-/** Runs MutatingAdmissionPolicies, whose expressions compute changes. */
+/** The admission plugin for MutatingAdmissionPolicies, which change objects with CEL expressions. */
 export const mutatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authorizer): AdmissionPlugin => ({
   name: pluginName,
   seesConnections: true,

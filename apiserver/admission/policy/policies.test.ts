@@ -137,7 +137,7 @@ void t.test('ValidatingAdmissionPolicy', async (t) => {
       t.match(bare.headers.get('warning'), /resulted in error: no such key: labels/);
     });
 
-    await t.test('a binding finds params by selector, and denies requests if none match', async (t) => {
+    await t.test('a binding finds params by selector, and denies requests if no params match', async (t) => {
       await server.admin.request('POST', configMaps, {
         body: configMap('params', { max: '3' }, { labels: { p: 'x' } }),
       });

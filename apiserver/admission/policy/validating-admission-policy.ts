@@ -30,7 +30,7 @@ const codes: Readonly<Record<string, number>> = {
   Invalid: 422,
 };
 
-/** the maximum number of failed validations in the audit log */
+/** the maximum number of failed validations that one audit event lists */
 const auditedFailuresMax = 50;
 
 /** Returns the name for error messages: the one in the request's URL, or else the object's name or generateName. */

@@ -34,7 +34,7 @@ const annotationBytesMax = 10 * 1024;
 
 const programs = new WeakMap<object, ValidatingProgram>();
 
-/** Compiles a policy. The result is cached per policy object, so an updated policy is compiled again. */
+/** Compiles a policy. The cache is keyed by object identity, so an updated policy is compiled again. */
 export const compileValidatingPolicy = (policy: ValidatingAdmissionPolicy): ValidatingProgram => {
   const known = programs.get(policy);
   if (known !== undefined) return known;

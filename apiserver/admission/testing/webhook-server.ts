@@ -59,7 +59,7 @@ class WebhookServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** `/path` responds with `{uid, ...what(review)}` */
+  /** Makes `path` return an AdmissionReview whose `response` is `{uid, ...what(review)}`. */
   at(path: string, what: Respond): void {
     this.#paths.set(path, (review) => {
       const response = { uid: review.request.uid, ...what(review) };
@@ -102,7 +102,7 @@ const rule = { apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], res
 
 type WebhookKind = 'mutating' | 'validating';
 
-/** Creates a configuration with one webhook for ConfigMaps, at `/name`. */
+/** Creates a webhook configuration that sends ConfigMap creations to the path `/<name>` of the webhook server. */
 export const install = async (
   { server, hooks, ca }: Setup,
   sort: WebhookKind,

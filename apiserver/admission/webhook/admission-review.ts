@@ -28,8 +28,8 @@ export interface ReviewAnswer {
 }
 
 /**
- * Creates a review in the first of the webhook's versions that the server supports. v1 and v1beta1 have the same
- * fields.
+ * Creates an AdmissionReview, in the first of the webhook's `accepted` versions that this server supports. v1 and
+ * v1beta1 have the same fields.
  */
 export const reviewOf = async (
   request: AdmissionRequest,

@@ -27,7 +27,7 @@ const resolveService = async (
   const servicePort = ports.find((candidate) => candidate.port === port);
   if (servicePort === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
   const slices = slicesOf(await store.list('discovery.k8s.io', 'endpointslices', namespace), name);
-  // always take the first endpoint that egress allows, so that calls reuse its connection
+  // always take the first endpoint that `egress` lets us call, so that repeated calls reuse one connection
   const endpoint = await callableEndpoint(readyEndpoints(slices, servicePort.name ?? ''), namespace, egress);
   if (endpoint !== undefined) return endpoint;
   if (slices.length > 0 || !clusterIP || clusterIP === 'None') {

@@ -18,13 +18,13 @@ import { inVersion, matchRules, selectorsMatch } from '../matching.ts';
 
 export type Webhook = MutatingWebhook | ValidatingWebhook;
 
-/** A webhook of a configuration. */
+/** A webhook, with the name of the webhook configuration that defines it. */
 export interface Hook<W extends Webhook> {
   readonly webhook: W;
   readonly configuration: string;
   /** unique among all webhooks */
   readonly key: string;
-  /** the position among all webhooks of its kind */
+  /** the position among all mutating, or all validating, webhooks */
   readonly index: number;
 }
 
@@ -85,7 +85,7 @@ const conditionsMatch = async (
 
 /**
  * Returns the resource in the API version that the webhook matches; undefined if the webhook does not match the
- * request. Throws a StatusError.
+ * request. May throw a StatusError, for example if a match condition cannot be evaluated.
  */
 export const shouldCall = async (
   webhook: Webhook,

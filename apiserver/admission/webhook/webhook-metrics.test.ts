@@ -1,7 +1,7 @@
 import t from 'tap';
 import { WebhookMetrics } from './webhook-metrics.ts';
 
-void t.test('all codes above 600 share one series in each metric', (t) => {
+void t.test('all status codes of 600 or more share one series in each metric', (t) => {
   const metrics = new WebhookMetrics();
   const call = { name: 'hook', type: 'admit', operation: 'CREATE' };
   for (let code = 600; code < 700; code++) {

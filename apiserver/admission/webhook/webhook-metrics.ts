@@ -1,9 +1,9 @@
-/** Metrics of webhook calls with kube-apiserver's names. */
+/** Metrics of webhook calls. They have the same names as in kube-apiserver. */
 import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import { Counts, histograms, metric, Series } from '../../../base/metrics/metrics-text.ts';
 
 const durationBounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
-/** Caps the code at 600, because each distinct code creates a new series. */
+/** Caps the HTTP status code at 600, because each distinct code creates a new series. */
 const codeLabel = (code: number): string => String(Math.min(code, 600));
 
 export interface WebhookCall {

@@ -35,7 +35,7 @@ const tokenOf = (client: string, seed: number): string =>
   client === 'admin' ? client : `${seed}-${client.replaceAll(':', '-')}`;
 
 /**
- * Returns a file for --token-auth-file. Uids differ by seed, because Kubernetes caches impersonation checks per user.
+ * Returns the text of --token-auth-file. Uids differ by seed, as Kubernetes caches impersonation checks per user.
  */
 export function tokenFile(seeds: readonly number[]): string {
   const linesOf = (seed: number): string[] =>
@@ -143,7 +143,7 @@ export class CasePlayer {
     const [answer] = (await once(stream, 'response')) as [IncomingHttpHeaders];
     const code = Number(answer[':status']);
     if (method !== 'GET' || code !== 200) return { code, body: await text(stream) };
-    stream.destroy(); // it may be a watch
+    stream.destroy(); // the request may be a watch, whose body never ends
     return { code, body: '' };
   }
 }

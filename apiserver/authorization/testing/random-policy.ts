@@ -110,7 +110,7 @@ function randomSubject(dice: Dice, isClusterWide: boolean): Subject {
 
 /**
  * An aggregation rule that selects no role.
- * With a match, the two servers would disagree: Kuorum aggregates rules itself, but kube-apiserver needs a controller.
+ * Otherwise the compared servers would disagree: Kuorum aggregates rules itself, but kube-apiserver needs a controller.
  */
 export const aggregationRule = { clusterRoleSelectors: [{ matchLabels: { nobody: 'has-this' } }] };
 

@@ -19,7 +19,7 @@ function checkTarget(binding: Binding): void {
   if (errors.length > 0) throw new StatusError(500, '', aggregateText(errors));
 }
 
-/** Answers a scheduler's POST to pods/binding, or to `bindings`, where only the body names the pod. */
+/** Answers a scheduler's POST to pods/binding or to `bindings`. For `bindings`, the pod's name is only in the body. */
 export async function bind(request: ResourceRequest): Promise<void> {
   const { ctx } = request;
   const form = { ...negotiateOrThrow(ctx), as: 'object' as const };

@@ -22,7 +22,7 @@ export async function apply(request: ResourceRequest): Promise<void> {
   const applier = (): Applier => applierOf(ctx, options, fieldScopeOf(entry, ctx.info.subresource), services.clock);
   const large = isLarge(write);
   const { object, created } = await applyObject(write, {
-    // `applier()` parses the body. Put that off for a large body, which `applyLarge` parses on another thread.
+    // `applier()` parses the body. Defer that call for a large body, which `applyLarge` parses on another thread.
     apply: large ? (live) => applier()(live) : applier(),
     applyLarge: (live) => buildLargeObject(request, live),
     isLarge: large,
@@ -31,7 +31,7 @@ export async function apply(request: ResourceRequest): Promise<void> {
   await sendObject(ctx, services.printer, entry, created ? 201 : 200, object, form, services.clock.nowMs());
 }
 
-/** Reads the configuration once, and returns a function that applies it to any version of the object. */
+/** Parses the request body once, and returns a function that applies it to the live object, again on each retry. */
 export function applierOf(
   ctx: Pick<BodyContext, 'body' | 'reply'>,
   { fieldManager: manager, force, fieldValidation }: WriteOptions,

@@ -10,7 +10,7 @@ import { writeOf, type ResourceRequest } from '../resource-request.ts';
 /** The maximum number of concurrent deletions for one request. */
 const parallelDeletes = 8;
 
-/** Deletes all objects that a list would show. Skips objects that are already gone. */
+/** Deletes all objects that a list request with the same query would return. Skips objects that are already gone. */
 export async function deleteCollection(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services, storage } = request;
   const form = negotiateOrThrow(ctx, entry);

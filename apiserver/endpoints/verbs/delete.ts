@@ -31,8 +31,8 @@ function sendSuccess({ ctx, entry }: ResourceRequest, form: Form, code: number, 
 }
 
 /**
- * Deletes an unreadable object, if the user is authorized.
- * It bypasses finalizers, admission, and checks for objects that depend on it.
+ * Deletes an object that cannot be decoded from storage, if the user is authorized. This bypasses finalizers,
+ * admission, and checks for objects that depend on it.
  */
 async function removeUnreadable(request: ResourceRequest, options: DeleteOptions, form: Form): Promise<void> {
   const { ctx, entry, storage, services } = request;

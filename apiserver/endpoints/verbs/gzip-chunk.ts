@@ -6,7 +6,7 @@ const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
 const flush = Buffer.from([0, 0, 0, 0xff, 0xff]);
 /**
  * An empty final block.
- * The data must not be in the final block, because Go's reader would hold it back until the next gzip file begins.
+ * The data must not be in the final block, because Go's reader would hold it back until the next gzip member begins.
  */
 const end = Buffer.from([1, 0, 0, 0xff, 0xff]);
 const trailerBytes = 8;
@@ -17,7 +17,7 @@ const compressedMin = 4 * 1024;
 export const canGzipChunks = typeof crc32 === 'function';
 
 /**
- * Turns each chunk into a separate gzip file, as kube-apiserver does. So the client can decompress the chunk at once,
+ * Compresses a chunk as a complete gzip member, as kube-apiserver does. The client can then decompress it on arrival,
  * and the server keeps no compressor state between chunks.
  */
 export function gzipChunk(chunk: Uint8Array): Buffer | Promise<Buffer> {

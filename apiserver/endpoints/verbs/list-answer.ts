@@ -1,4 +1,6 @@
-/** Encodes lists in time slices. A long list takes seconds, and the server must answer other requests in between. */
+/**
+ * Encodes lists in time slices, so that the server answers other requests during the seconds that a long list takes.
+ */
 import { encodeListItem, encodeMessage, envelopeOf, protobufMediaType } from '../../../api/codec/protobuf.ts';
 import { exactJson } from '../../../api/meta/large-integer.ts';
 import { apiVersionOf, parseGroupVersion } from '../../../api/schema/schema.ts';
@@ -38,7 +40,7 @@ async function all(parts: AsyncIterable<Buffer>): Promise<Buffer[]> {
   return found;
 }
 
-/** Returns a function that gives a list item's JSON. Only the items of custom resources include their kind. */
+/** Returns a function that gives a list item's JSON. Only the items of custom resources include the field `kind`. */
 const jsonIn =
   (entry: ResourceEntry, slim = false) =>
   (item: CachedObject): string => {

@@ -36,7 +36,7 @@ void t.test('list', async (t) => {
     t.equal(last.metadata.continue, undefined);
   });
 
-  await t.test('a compacted continue token gets 410 and a new continue token', async (t) => {
+  await t.test('a continue token for a compacted revision gets 410 and a new token', async (t) => {
     const first = await get('limit=2');
     await admin.request('POST', path, { body: { metadata: { name: 'f' } } });
     etcd.compact(etcd.revision);

@@ -63,7 +63,7 @@ export async function patch(request: ResourceRequest): Promise<void> {
   patchKindOf(ctx, entry.custom);
   const patcher = (): Patcher => patcherOf(ctx, gvkOf(entry), options.fieldValidation, entry.custom?.kind);
   const write = writeOf(request, options.dryRun);
-  // `patcher()` parses the body. Put that off for a large body, which `makeLarge` parses on another thread.
+  // Defer calling `patcher()`, which parses the body, if the body is large: `makeLarge` parses it on another thread.
   const patched: Patcher = isLarge(write) ? (current) => patcher()(current) : patcher();
   const result = await changeObject(write, patched, {
     makeLarge: (current) => buildLargeObject(request, current),

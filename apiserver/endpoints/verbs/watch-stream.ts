@@ -31,7 +31,7 @@ export class WatchStream {
   #ended = false;
   #endWhenSent = false;
 
-  /** `wrap` transforms each batch, for example compresses it. */
+  /** `wrap` transforms each batch of frames, for example by compressing it. */
   constructor(stream: ReplyStream, initial: Iterable<() => Frame>, wrap?: (chunk: Uint8Array) => Frame) {
     this.#stream = stream;
     this.#wrap = wrap;
@@ -39,7 +39,7 @@ export class WatchStream {
     this.#schedule();
   }
 
-  /** Queues a frame of about `bytes`. Returns false if the client lags too far behind, which ends the watch. */
+  /** Queues a frame of estimated size `bytes`. If the client lags too far behind, ends the watch and returns false. */
   push(frame: () => Frame, bytes = 0): boolean {
     if (this.#ended || this.#endWhenSent) return false;
     if (this.#queue.length >= watchQueueFramesMax || this.#queuedBytes + bytes > watchQueueBytesMax) {
@@ -113,7 +113,7 @@ export class WatchStream {
       const frame = next();
       if (frame instanceof Promise) {
         if (frames.length === 0) return frame;
-        frame.catch(() => {}); // the next chunk waits for it and handles the error
+        frame.catch(() => {}); // the next chunk awaits this frame and handles its error
         this.#pendingFrame = frame;
         break;
       }

@@ -139,7 +139,7 @@ void t.test('watch', async (t) => {
       const [item] = json['items'] as { metadata?: { name?: string } }[];
       const listed = item?.metadata;
       const seen = event?.object.metadata;
-      t.ok(listed?.name !== undefined && seen?.name !== undefined, 'both show an object');
+      t.ok(listed?.name !== undefined && seen?.name !== undefined, 'the list and the watch each return an object');
       return [listed, seen].map((metadata) => metadata !== undefined && 'managedFields' in metadata);
     };
     t.strictSame(await managed(''), [true, true]);

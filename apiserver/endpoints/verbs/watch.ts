@@ -31,7 +31,7 @@ const freshnessTimeoutMs = 3_000;
 
 interface Start {
   readonly initial: readonly CachedObject[];
-  /** sends a bookmark that marks the end of the initial state */
+  /** true if a bookmark must mark the end of the initial objects */
   readonly marksInitialEnd: boolean;
   readonly missed: readonly CacheEvent[];
   /** the watch sends only events after this version */
@@ -56,9 +56,9 @@ export async function watch(request: ResourceRequest): Promise<void> {
 }
 
 /**
- * Starts the watch. Returns undefined if it has ended with an error. The local variables of `watch` and the closures of
- * `run` live as long as the watch. They must not refer to the `Start` object, or all initial objects would stay in
- * memory.
+ * Starts the watch. Returns undefined if it ends at once, because of an error or because the client has left. The local
+ * variables of `watch` and the closures of `run` live as long as the watch. They must not refer to the `Start` object,
+ * or all initial objects would stay in memory.
  */
 function begin(
   request: ResourceRequest,
@@ -121,7 +121,7 @@ function startOf(cache: WatchCache, prefix: string, options: ListOptions): Start
   return { initial: [], marksInitialEnd: false, missed, after };
 }
 
-/** Returns the key of the object if the watch selects a single name. */
+/** If the watch selects a single object by name, returns that object's storage key. */
 function watchedKey({ ctx, entry, storage }: ResourceRequest): string | undefined {
   const { namespace, name } = ctx.info;
   if (name === '' || (entry.info.namespaced && namespace === '')) return undefined;
@@ -158,7 +158,7 @@ function run(
   let bookmarked = after;
 
   const bookmark = (): void => {
-    // The cache has passed on all events up to its revision, so the client gets them before this frame.
+    // All events up to the cache's revision are already queued, so the client gets them before the bookmark.
     const { revision } = cache;
     if (!options.allowWatchBookmarks || revision <= bookmarked) return;
     bookmarked = revision;

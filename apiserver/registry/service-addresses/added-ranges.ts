@@ -5,7 +5,7 @@ import { ServiceRange } from './service-ranges.ts';
 
 const isUsable = (range: ServiceCIDR): boolean => range.metadata?.deletionTimestamp === undefined && isReady(range);
 
-/** Returns a list with the CIDR's range. The list is empty if the prefix is too long or too short for Services. */
+/** Parses a CIDR into a one-item list, or an empty list if its prefix is too long or too short for Services. */
 function rangeOf(cidr: string): ServiceRange[] {
   try {
     return [new ServiceRange(cidr)];

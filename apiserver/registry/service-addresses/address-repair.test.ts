@@ -23,11 +23,11 @@ void t.test('planRepairs reserves the unreserved addresses of Services, and rele
     planRepairs(services, addresses, nowMs).map(({ ip, service }) => `${ip} ${service?.metadata?.name ?? '-'}`);
   const right = [reserved('10.96.0.7', 'web'), reserved('fd00::7', 'web')];
   t.strictSame(repairs([web, serviceOf('headless', 'None')], ...right), []);
-  t.strictSame(repairs([web], right[0]!), ['fd00::7 web'], 'one is missing');
+  t.strictSame(repairs([web], right[0]!), ['fd00::7 web'], 'one IPAddress is missing');
   t.strictSame(
     repairs([web], right[0]!, reserved('fd00::7', 'other')),
     ['fd00::7 web'],
-    'its parent Service does not exist',
+    'the IPAddress names a Service that does not exist',
   );
   t.strictSame(
     repairs([web], right[0]!, reserved('fd00::7', 'web', { labels: {} })),
@@ -39,14 +39,14 @@ void t.test('planRepairs reserves the unreserved addresses of Services, and rele
     [],
     'two Services with one address need a manual fix',
   );
-  t.strictSame(repairs([], right[0]!), ['10.96.0.7 -'], 'no Service uses it');
+  t.strictSame(repairs([], right[0]!), ['10.96.0.7 -'], 'no Service uses the address');
   const young = { creationTimestamp: '2026-01-01T00:01:00Z' };
-  t.strictSame(repairs([], reserved('10.96.0.7', 'web', young)), [], 'its Service may be about to be created');
+  t.strictSame(repairs([], reserved('10.96.0.7', 'web', young)), [], 'a new IPAddress may precede its Service');
   t.strictSame(repairs([], reserved('10.96.0.7', 'web', { labels: {} })), [], 'not managed by the API server');
   t.end();
 });
 
-void t.test('a deleted IPAddress of a Service is recreated, and a ready ServiceCIDR adds addresses', async (t) => {
+void t.test('a Service’s deleted IPAddress is recreated, and a new ServiceCIDR is used once ready', async (t) => {
   const server = await startTestServer({ serviceClusterIpRange: '10.96.0.0/29' });
   t.teardown(() => server.stop());
   const services = '/api/v1/namespaces/default/services';

@@ -4,8 +4,8 @@ import { addToGroup } from '../../../base/grouped.ts';
 import { canonical, clusterIpsOf, isManaged, isReservedFor } from './address-object.ts';
 
 /**
- * A real kube-apiserver reserves an address before it writes the Service, and abandons the write after this time. So
- * the Service of a younger reservation may still appear.
+ * A real kube-apiserver reserves an address before it writes the Service, and abandons the write after this time. So a
+ * more recent reservation is kept, because its Service may still appear.
  */
 const unfinishedMs = 60_000;
 
@@ -16,9 +16,9 @@ export interface AddressRepair {
 }
 
 /**
- * Finds reservations without a Service, and Services without a reservation (another Service could get their address).
- * Both happen if users change IPAddresses, or if another API server stops between writing the IPAddress and the
- * Service.
+ * Finds reservations (IPAddress objects) without a Service, and Services without a reservation, whose address could be
+ * allocated twice. Both happen if users change IPAddresses, or if another API server stops between writing the
+ * IPAddress and the Service.
  */
 export function planRepairs(
   services: readonly Service[],
@@ -33,7 +33,7 @@ export function planRepairs(
   for (const [ip, sharing] of owners) {
     const address = byIp.get(ip);
     const [service] = sharing;
-    // If two Services have the same address, the reservation stays with either of them.
+    // If two Services have the same address, a reservation for either of them counts as correct.
     if (!address || !sharing.some((owner) => isReservedFor(address, owner))) repairs.push({ ip, service });
   }
   for (const [ip, address] of byIp) {

@@ -30,8 +30,7 @@ export interface AddressRepairerOptions {
 }
 
 /**
- * Keeps the reserved addresses in sync with the Services, even if a user deletes an IPAddress.
- * It runs in every API server.
+ * Keeps the IPAddress objects in sync with the Services' IPs, even if a user deletes one. Runs in every API server.
  */
 export function startAddressRepairer(options: AddressRepairerOptions): () => void {
   const { client, storages, clock = systemClock, log } = options;

@@ -66,8 +66,8 @@ const keepsFamilies = (spec: ServiceSpec, before: ServiceSpec | undefined): bool
   same(spec.ipFamilies, before.ipFamilies);
 
 /**
- * Defaults `ipFamilyPolicy` and `ipFamilies`. `served` lists the families of the cluster's Service CIDRs, the default
- * first. Throws if the Service requests a family that is not served.
+ * Sets defaults for `ipFamilyPolicy` and `ipFamilies`. `served` lists the families of the cluster's Service CIDRs, the
+ * default first. Throws if the Service requests a family that is not served.
  */
 export function settleIpFamilies(service: Service, old: Service | undefined, served: readonly string[]): void {
   const { spec } = service;
@@ -89,7 +89,7 @@ export function settleIpFamilies(service: Service, old: Service | undefined, ser
   if (!isFree) refuseAny(notServed(spec, served));
   if (!spec.ipFamilies?.length) spec.ipFamilies = served.slice(0, 1);
   const [family] = spec.ipFamilies;
-  // Add the second family. A headless Service without a selector (`isFree`) gets it even if the cluster lacks it.
+  // Add the second family. A headless Service without a selector (`isFree`) gets it even on a single-stack cluster.
   if ((isFree || served.length === 2) && spec.ipFamilies.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {
     spec.ipFamilies = [family as string, family === 'IPv4' ? 'IPv6' : 'IPv4'];
   }

@@ -22,7 +22,7 @@ const serviceKind = { group: '', kind: 'Service' };
 const nodePortsDefault = { first: 30_000, last: 32_767 };
 /** How many random IPs or ports to try before scanning the whole range for a free one. */
 const randomPicksMax = 64;
-/** A transaction allows only a few guards. Above this many new ports, a single range guard covers all port keys. */
+/** etcd limits the guards per transaction. With more new ports than this, one range guard covers all port keys. */
 const portGuardsMax = 32;
 
 export interface ServiceAddressesOptions {
@@ -32,7 +32,7 @@ export interface ServiceAddressesOptions {
   readonly ranges: ServiceRanges;
   /** the inclusive range of node ports */
   readonly nodePorts?: { readonly first: number; readonly last: number };
-  /** the cache of Services, which shows the addresses that are probably free */
+  /** the watch cache of Services, used to pick addresses that are probably free */
   readonly services: WatchCache;
   readonly random?: Random;
 }
@@ -60,8 +60,8 @@ const needsHealthCheck = (service: Service | undefined): boolean =>
   service?.spec?.type === 'LoadBalancer' && service.spec.externalTrafficPolicy === 'Local';
 
 /**
- * Allocates cluster IPs and node ports. Each one in use is a key of the store. The transaction that writes or deletes
- * the Service also writes or deletes the key, so two API servers never allocate the same value, and no value leaks.
+ * Allocates cluster IPs and node ports. Each allocated value has its own key in the store. The transaction that writes
+ * or deletes the Service also writes or deletes the key, so no value leaks or is allocated by two API servers.
  *
  *     /registry/ipaddresses/10.96.0.10      an IPAddress object, as in kube-apiserver
  *     /registry/servicenodeports/30080      the name of the Service
@@ -157,7 +157,7 @@ export class ServiceAddresses implements Allocator {
     spec.clusterIPs = ips;
   }
 
-  /** Returns an address that is free according to the cache. The transaction verifies it. */
+  /** Returns an address that is free according to the cache. The transaction checks that it really is free. */
   #freeIp(family: IpFamily): string {
     const { services } = this.#options;
     const used = new Set<string>();
@@ -189,7 +189,7 @@ export class ServiceAddresses implements Allocator {
     const ports = service.spec?.ports ?? [];
     const own = new Set(nodePortsOf(before));
     if (!usesNodePorts(service)) {
-      // Drop all node ports, except those that a LoadBalancer Service sets explicitly.
+      // A LoadBalancer Service keeps the node ports that it sets explicitly. Other types lose all node ports.
       const isLoadBalancer = service.spec?.type === 'LoadBalancer';
       if (!isLoadBalancer) for (const port of ports) delete port.nodePort;
       if (!isLoadBalancer) return new Set();
@@ -241,7 +241,7 @@ export class ServiceAddresses implements Allocator {
   #freePort(used: ReadonlySet<number>): number {
     const { first, last } = this.#nodePorts;
     const count = last - first + 1;
-    // as in Kubernetes, the lowest ports are used last, so that they stay free for Services that name their port
+    // as in Kubernetes, the lowest ports are used last, to keep them free for Services that request a specific port
     const reserved = count <= 16 ? 0 : Math.min(128, Math.max(16, Math.floor(count / 32)));
     for (let i = 0; i < randomPicksMax; i++) {
       const port = first + reserved + this.#random.below(count - reserved);

@@ -38,8 +38,8 @@ export class ServiceRange {
   }
 
   /**
-   * Addresses below this offset are for Services that request them explicitly. Other Services get one only if the rest
-   * of the range is full.
+   * Addresses below this offset are reserved for Services that request a specific IP. Other Services get such an
+   * address only if the rest of the range is full.
    */
   get staticBand(): number {
     if (this.size <= 16) return 0;

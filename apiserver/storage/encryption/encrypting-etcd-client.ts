@@ -14,7 +14,7 @@ export interface EncryptingOptions {
   readonly prefix: string;
   /** returns the current transformers; the map is a new object after each configuration change */
   readonly transformers: () => Transformers;
-  /** maps a store key, given without `prefix`, to its resource; undefined if it has none, and so is not encrypted */
+  /** maps a store key, given without `prefix`, to its resource; undefined for other keys, which are not encrypted */
   readonly resourceOf: (path: string) => GroupResource | undefined;
 }
 

@@ -152,7 +152,7 @@ function providerOf(provider: unknown): Provider {
   };
 }
 
-/** Transformers by their resources: `secrets`, `deployments.apps`, `*.apps`, `*.`, `*.*`. */
+/** Transformers, keyed by the resources that they apply to: `secrets`, `deployments.apps`, `*.apps`, `*.`, `*.*`. */
 export type Transformers = ReadonlyMap<string, ValueTransformer>;
 
 const keyOf = ({ group, resource }: { group: string; resource: string }): string => `${resource}.${group}`;

@@ -87,7 +87,7 @@ const bad: readonly [what: string, document: object, message: RegExp][] = [
     configuration([['secrets'], gcm(['a', key(15, 1)])]),
     /keys\[0\]\.secret: Invalid value: "REDACTED": secret is not of the expected length, got 15, expected one of \[16 24 32\]/,
   ],
-  ['no base64', configuration([['secrets'], gcm(['a', 'hello'])]), /secrets must be base64 encoded/],
+  ['a key that is not base64', configuration([['secrets'], gcm(['a', 'hello'])]), /secrets must be base64 encoded/],
   [
     'two providers in one entry',
     configuration([['secrets'], { ...identity, ...gcm(['a', key(16, 1)]) }]),

@@ -1,4 +1,4 @@
-/** Ciphers that use exactly kube-apiserver's format, so that it and Kuorum can read each other's stored values. */
+/** Ciphers with kube-apiserver's exact format, so that Kuorum and kube-apiserver can read each other's values. */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa';
 
@@ -18,7 +18,7 @@ const cbcBlockBytes = 16;
 const boxNonceBytes = 24;
 const boxTagBytes = 16;
 
-/** AES-GCM. A sealed value is nonce, ciphertext and tag. The tag also covers the value's key in the store. */
+/** AES-GCM. A sealed value is nonce, ciphertext and tag. The tag also authenticates the value's etcd key. */
 export function aesGcm(key: Uint8Array): ValueCipher {
   const algorithm = `aes-${(key.length * 8) as 128 | 192 | 256}-gcm` as const;
   return {

@@ -17,7 +17,7 @@ export interface Provider {
 
 export interface Opened {
   readonly value: Uint8Array;
-  /** the provider and key of the value, for example `k8s:enc:aesgcm:v1:key1:` */
+  /** the prefix that names the provider and key that encrypted the value, for example `k8s:enc:aesgcm:v1:key1:` */
   readonly form: string;
 }
 
@@ -45,11 +45,11 @@ export class ValueTransformer {
       }),
     }));
     const first = this.#readers[0]?.keys[0];
-    if (first === undefined) throw new Error('no provider to write with');
+    if (first === undefined) throw new Error('no encryption provider is configured for writing');
     this.#writer = { ...first, prefix: Buffer.from(first.form) };
   }
 
-  /** the provider and key of new values */
+  /** the prefix that names the provider and key that encrypt new values */
   get form(): string {
     return this.#writer.form;
   }
@@ -72,7 +72,7 @@ export class ValueTransformer {
         try {
           return { value: key.cipher.open(inner.subarray(key.prefix.length), at), form: key.form };
         } catch (error) {
-          // `form` is empty for the identity provider, which has no key whose failure we could report
+          // do not report failures of the identity provider (empty `form`), because it has no key
           if (key.form !== '') problems.push(messageOf(error));
         }
       }

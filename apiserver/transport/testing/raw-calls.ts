@@ -40,7 +40,7 @@ export interface RawClient {
 const authorization = ({ token }: Credentials): Record<string, string> =>
   token === undefined ? {} : { authorization: `Bearer ${token}` };
 
-/** Reuses a single connection until a call disconnects it. */
+/** Returns a client that reuses one connection, and opens a new one after a call has disconnected. */
 export function http1Client(port: number, credentials: Credentials): RawClient {
   const agent = new Agent({ ...credentials, keepAlive: true, maxSockets: 1 });
   return {

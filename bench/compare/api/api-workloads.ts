@@ -11,7 +11,7 @@ const deployments = 200;
 const applying = { method: 'PATCH', contentType: 'application/apply-patch+yaml' };
 const applied = (path: string, name: string): string => `${path}/${name}?fieldManager=bench`;
 
-/** Each call changes the image of a Deployment. */
+/** A workload in which each call changes the image of a Deployment by server-side apply. */
 const applies = (target: ApiTarget): Promise<Session> =>
   session(target, (caller, number) => {
     const name = `web-${number % deployments}`;

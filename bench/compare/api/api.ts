@@ -1,7 +1,7 @@
 /**
  * Compares `kuorum apiserver` on a three-member `kuorum etcd` with kube-apiserver on a three-member etcd. Both run with
- * default settings, and are measured in turn. It uses the load generator and the workloads of `kuorum bench`, plus a
- * few others.
+ * default settings, and are measured in turn. This script uses the load generator and the workloads of `kuorum bench`,
+ * plus a few others.
  *
  *     npm run bench -- api [--rounds 3] [--seconds 2] [--only PART-OF-NAME ...]
  */
@@ -45,7 +45,7 @@ async function targetOf(plane: ControlPlane): Promise<ApiTarget> {
   return { config, namespace, image: '', throttle: { untilMs: 0, count: 0 }, usage };
 }
 
-/** Starts two more API servers at the same time on the filled store, and measures the memory of all servers. */
+/** Starts two more API servers at once on the populated store. Measures their startup time and the total memory. */
 async function measureReplicas(plane: ControlPlane): Promise<void> {
   const added = await Promise.all([plane.addServer(), plane.addServer()]);
   await sleep(settleMs);

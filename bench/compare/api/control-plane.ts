@@ -22,7 +22,7 @@ export class ControlPlane {
     this.store = store;
   }
 
-  /** Runs `use` with an empty store and one API server. */
+  /** Starts an empty store and one API server, calls `use`, and stops them. */
   static async with<T>(peer: Peer, members: number, use: (plane: ControlPlane) => Promise<T>): Promise<T> {
     const plane = new ControlPlane(
       await StoreProcesses.start(peer, members, peer === 'etcd' ? { etcd: realEtcd() } : {}),

@@ -1,7 +1,7 @@
 /**
  * Compares pod-to-pod network speed across two machines with their host-to-host speed. Also measures how long writes
- * stall when the leader's machine drops off the network. The three machines are namespaces on this machine, and share
- * its cores.
+ * stall when the leader's machine drops off the network. The three machines are simulated with Linux namespaces, so
+ * they share the host's cores.
  *
  *   npm run bench -- machines [--vxlan] [--seconds 5] [--turns 5]
  */
@@ -21,7 +21,7 @@ const { values: flags } = scriptFlags(import.meta.url, {
 });
 const durationMs = Number(flags.seconds) * 1000;
 
-/** Port 5001 echoes. Port 5002 counts bytes, and answers with their number. */
+/** Port 5001 echoes. Port 5002 answers with the number of bytes that it has received. */
 const server = `const { createServer } = require('net');
 createServer({ noDelay: true }, (socket) => socket.pipe(socket)).listen(5001);
 createServer({ allowHalfOpen: true }, (socket) => {

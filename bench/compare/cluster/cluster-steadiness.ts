@@ -4,8 +4,8 @@
  *
  *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900]
  *
- * "own lateness" is the part of the delay that the event loop's own CPU time causes, so it does not depend on other
- * work on the machine. The benchmark needs kubectl. It skips kube-scheduler if that is not installed.
+ * In the output, "own lateness" is the part of the delay caused by the event loop's own CPU time. It does not depend on
+ * other work on the machine. The benchmark needs kubectl. It skips kube-scheduler if that is not installed.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

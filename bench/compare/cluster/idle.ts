@@ -16,13 +16,13 @@ import { Results } from '../report/comparison.ts';
 const { values: flags } = scriptFlags(import.meta.url, {
   options: {
     seconds: { type: 'string', default: '60' },
-    // seconds before the measurement. Certificates, caches and initial objects are ready by then, but V8 optimizes code
-    // for some more minutes
+    // seconds to wait before measuring. By then certificates, caches and initial objects are ready, but V8 keeps
+    // optimizing code for a few more minutes
     settle: { type: 'string', default: '30' },
     replicas: { type: 'string', default: '3' },
     nodes: { type: 'string', default: '2' },
     runtime: { type: 'string', default: 'auto' },
-    // several starts give a better figure, because V8 compiles and collects garbage at different times in each
+    // several starts give a more reliable result, because V8 compiles and collects garbage at different times in each
     starts: { type: 'string', default: '1' },
   },
 });

@@ -2,12 +2,12 @@ import { delayNames } from '../../../apiserver/health/event-loop-lag.ts';
 import { RestClient } from '../../../client/rest-client.ts';
 import type { LocalCluster } from '../../../testing/local-cluster.ts';
 
-/** The distance between the ports of the replicas' API servers. */
+/** The API server of replica n listens on the cluster's port plus n times this step. */
 const portStep = 10;
 
 /**
- * "own lateness" is the part of the delay that the event loop's own CPU time causes, so it does not depend on other
- * work on the machine.
+ * "own lateness" is the part of the event loop delay that is caused by the loop's own CPU time, so it does not depend
+ * on other work on the machine.
  */
 export const latenessMetrics = { 'own lateness': delayNames[1], lateness: delayNames[0] };
 

@@ -5,7 +5,7 @@
  *   npm run bench -- size [--nodes 500] [--times 10]
  *
  * For each simulated node there are six pods and eighteen ConfigMaps.
- * Prints the figures of both sizes, and the ratio of the larger size's figure to the smaller size's.
+ * Prints each measurement for both sizes, and the ratio large / small.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../../base/clock.ts';
@@ -103,7 +103,7 @@ async function measure(nodes: number): Promise<Figures> {
         figures[group] = (figures[group] ?? 0) + shareBytes(pid) / 1e6;
       }
       figures['s for a list of all pods'] = await meanSecondsFor(() => readWhole(client, '/api/v1/pods'));
-      figures['s for a ConfigMap list without matches'] = await meanSecondsFor(() =>
+      figures['s for a ConfigMap list that matches nothing'] = await meanSecondsFor(() =>
         client.resource(configMaps).list({ labelSelector: 'app=none' }),
       );
     } finally {

@@ -6,7 +6,7 @@
  *   npm run bench -- start [--rounds 3] [--objects 12000] [--runtime simulated|auto]
  *
  * Prints medians of the rounds.
- * Other work on the machine changes the elapsed time, but hardly the CPU time.
+ * Other load on the machine affects the elapsed time much more than the CPU time.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { sleep, systemClock } from '../../../base/clock.ts';

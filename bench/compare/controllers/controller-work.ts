@@ -17,8 +17,8 @@ const writers = 24;
 const leaseMs = 5_000;
 const lostNode = 'node-0';
 /**
- * The node selector of the pods that will lose their node. At first only the node that will fail has this label;
- * later all nodes have it.
+ * The node selector of the pods that will lose their node. At first only the node that will fail has this label, so the
+ * pods land there. Later all nodes get it, so the pods can move.
  */
 const openNode = { 'bench/open': 'true' };
 

@@ -6,9 +6,9 @@
  *   [--limited]
  *
  * With --whole, the real controllers and scheduler work on a real kube-apiserver and etcd, and CPU time and memory are
- * those of the whole control planes. The real controllers send only 20 requests per second by default, so a run would
- * take an hour. They run without that limit unless you pass --limited. The benchmark needs kube-controller-manager and
- * kube-scheduler (npm run peers).
+ * measured for each side's whole control plane. The real controllers send only 20 requests per second by default, so a
+ * run would take an hour. They run without that limit unless you pass --limited. The benchmark needs
+ * kube-controller-manager and kube-scheduler (npm run peers).
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { createKubeClient } from '../../../client/kube-client.ts';

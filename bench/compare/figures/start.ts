@@ -1,7 +1,7 @@
 /**
  * `npm run figures` runs the benchmarks of measurements.ts one at a time, and writes their figures into the README and
  * docs/reference/benchmarks.md. It skips benchmarks that already have results for the current commit, so it can resume
- * after an interruption. With `-- --pages` it only rewrites the two pages.
+ * after an interruption. With `-- --pages` it measures nothing, and only updates those two files.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

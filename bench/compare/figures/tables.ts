@@ -43,7 +43,7 @@ export const tables: Readonly<Record<string, Table>> = {
     rows: [
       ['memory of a member, MiB', 'big-store', bigStore, 'resident MiB'],
       ['start of a killed member, ms', 'big-store', bigStore, 'start ms'],
-      ['the same after it has missed 50,000 puts, ms', 'big-store', bigStore, 'catch-up ms'],
+      ['its start after 50,000 missed puts, ms', 'big-store', bigStore, 'catch-up ms'],
     ],
   },
   failover: {

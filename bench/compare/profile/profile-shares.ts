@@ -7,7 +7,7 @@ export interface Share {
 }
 
 export interface Shares {
-  /** the share of the observed time in which the process worked */
+  /** the percentage of the profiled time in which the process was not idle */
   readonly busyPercent: number;
   readonly rooms: readonly Share[];
   readonly functions: readonly Share[];

@@ -3,7 +3,7 @@
  *
  *   npm run bench -- profile [--only PART-OF-NAME ...]
  *
- * Prints where the CPU time goes, and writes that to bench/runs/profile.json and as a table to profile.md. Takes about
+ * Prints where the CPU time goes, and writes the result to bench/runs/profile.json and profile.md. Takes about
  * two minutes.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

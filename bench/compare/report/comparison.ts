@@ -6,8 +6,8 @@ import { median } from '../../report/median.ts';
 export type Figures = Readonly<Record<string, number | undefined>>;
 
 /**
- * One figure with its value in each round, for Kuorum, for the real program, and for a minimal
- * baseline program (`floor`).
+ * One metric with its value in each round: for Kuorum, for the upstream program such as etcd (`real`), and for a
+ * minimal baseline program (`floor`).
  */
 export interface Row {
   readonly workload: string;
@@ -19,7 +19,7 @@ export interface Row {
 
 /** The content of the file that `--out` names. */
 export interface Comparison {
-  /** the real programs with their versions */
+  /** the names and versions of the upstream programs */
   readonly peers: readonly string[];
   readonly rows: readonly Row[];
 }
@@ -55,7 +55,7 @@ export class Results {
     process.exitCode = 1;
   }
 
-  /** Prints the medians with the ratio of ours to the real program's. With `--out`, it also saves all rounds. */
+  /** Prints the medians, and the ratio of Kuorum's to upstream's. With `--out`, it also saves all rounds. */
   report(peers: readonly string[] = []): void {
     console.table(
       this.#rows.map(({ workload, figure, kuorum, real, floor }) => ({

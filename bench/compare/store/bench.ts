@@ -1,6 +1,6 @@
 /**
- * Compares three members of `kuorum etcd` with three of etcd on this machine, taking turns, with default settings. It
- * uses the load generator and the workloads of `kuorum bench`, plus a few others, both without TLS and with mutual TLS.
+ * Compares 3-member clusters of `kuorum etcd` and etcd. They run in turns on this machine, with default settings. We
+ * use the load generator and the workloads of `kuorum bench`, plus a few others, both without TLS and with mutual TLS.
  * Puts also run on a minimal baseline program (floor-member.ts).
  *
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
@@ -26,7 +26,7 @@ import { measureBigStore } from './big-store.ts';
 import { measureFloor } from './floor.ts';
 
 /**
- * This figure compares CPU time: that of our leader's busiest thread with that of etcd's whole leader process, which
+ * This figure is the CPU time of the leader: for Kuorum of its busiest thread, and for etcd of the whole process, which
  * uses all cores. The ratio shows how many cores etcd needs to match our throughput.
  */
 const threadFigure = 'µs: thread / leader';

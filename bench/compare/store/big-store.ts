@@ -14,7 +14,7 @@ const missedPuts = 50_000;
 const pollMs = 10;
 const waitMsMax = 300_000;
 
-/** Puts `count` keys with 256 B each, many at a time. `keyOf` maps 0, 1, 2… to the keys. */
+/** Puts `count` keys with values of 256 B, many at a time. `keyOf` maps 0, 1, 2… to the keys. */
 export async function fill({ client }: StoreMember, count: number, keyOf: (number: number) => string): Promise<void> {
   const txn = (number: number): Promise<unknown> => {
     const first = number * putsPerTxn;

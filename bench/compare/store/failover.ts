@@ -1,12 +1,12 @@
 /**
- * Measures how long three replicas accept no writes after their leader dies or hangs: from the fault to the first
+ * Measures the write outage of three replicas after their leader dies or hangs: from the fault to the first
  * acknowledgement of a write that began after the fault.
  *
  *     npm run bench -- failover [--tries 20] [--fault kill|stop|pause|disk] [--cluster]
  *
- * It writes to the followers of our store, and then to those of etcd. With `--cluster`, two clients write ConfigMaps
- * through the balancer of `kuorum up`. The fault `disk` works only on our store, and its result is the longest time
- * between two acknowledgements.
+ * It measures our store and then etcd, with writes sent to the followers. With `--cluster`, two clients write
+ * ConfigMaps through the balancer of `kuorum up`. The fault `disk` works only on our store, and its result is the
+ * longest time between two acknowledgements.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { converged, faultLeader } from '../../../e2e/testing/outage.ts';

@@ -1,5 +1,5 @@
 /**
- * Shows how the CPU time and the memory of one member grow with ten times the keys, connections and watchers.
+ * Shows how one member's CPU time and memory grow when the number of keys, connections or watchers rises tenfold.
  * It takes ten minutes and 8 GB of memory, and needs `ulimit -n` above 10,000.
  *
  *     npm run bench -- store-size [--only keys] [--etcd PROGRAM]

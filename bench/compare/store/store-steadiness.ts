@@ -39,8 +39,8 @@ const compactEveryMs = 10_000;
 const keptRevisions = 300_000;
 
 /**
- * Compacts the store periodically until `ending` aborts. Otherwise the load reaches the quota of 2 GiB within five
- * minutes.
+ * Compacts the store periodically until `ending` aborts. Without compaction, the database would reach its 2 GiB quota
+ * within five minutes.
  */
 async function compactNowAndThen(group: StoreProcesses, ending: AbortSignal): Promise<void> {
   while (!ending.aborted) {

@@ -33,7 +33,7 @@ void t.test('isStepOver decides when to end a step that is compared with the ref
   const cases: Record<string, [Partial<StepFacts>, number]> = {
     'the expected state': [{}, 300],
     'an operator that reacts slowly': [{ reactionMs: 9000 }, 4000],
-    'an operator without its watches': [{ isUp: false }, 4000],
+    'an operator that has not opened its watches': [{ isUp: false }, 4000],
     'an unexpected state': [{ state: () => 'wrong', awaitsRetry: true }, 4000],
     'the expected state in a confirmation run': [{ purpose: 'confirm' }, 300],
     'an unexpected state in a confirmation run': [{ purpose: 'confirm', state: () => 'wrong' }, 20_000],
@@ -102,8 +102,8 @@ const mismatch = { step: 1, differences: [] };
 void t.test('firstVerdicts gives a verdict for each of several faults in one run', async (t) => {
   const cases: Record<string, [typeof crash, injected: number[], Run['mismatch'], string]> = {
     'all pass': [crash, [0, 1, 2], undefined, 'passed, passed, passed'],
-    'no write that triggers a fault occurs': [crash, [], undefined, 'not reached, not reached, not reached'],
-    'only the second fault’s write occurs': [crash, [1], undefined, 'not reached, passed, undecided'],
+    'no fault is triggered': [crash, [], undefined, 'not reached, not reached, not reached'],
+    'only the second fault is triggered': [crash, [1], undefined, 'not reached, passed, undecided'],
     'a mismatch after two crashes': [crash, [0, 1], mismatch, 'undecided, suspect, undecided'],
     'a mismatch after two restarts with old state': [old, [0, 1], mismatch, 'passed, suspect, undecided'],
     'a mismatch before any fault': [crash, [], mismatch, 'suspect, undecided, undecided'],
@@ -165,9 +165,9 @@ void t.test('nextTurn changes the order of plans after a run has shown a symptom
   t.equal(next([planOf(crash(1), 1), missed]), '2');
   t.equal(next([planOf(crash(1), 1), missed], true), '1', 'a new symptom raises the priority of its fault type');
   t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)]), '1');
-  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known symptom lowers it');
-  t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other faults with the same subject run sooner');
-  t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault with that subject runs later');
+  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known one lowers the priority');
+  t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other fault types on the subject run sooner');
+  t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault type and subject run later');
 });
 
 const manifest = { apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } };

@@ -5,7 +5,7 @@ import type { KubeObject } from '../../../client/types.ts';
 /** A flattened object: maps each field's path to its value as JSON, such as `spec.ports[http].port` → `80`. */
 export type Fields = ReadonlyMap<string, string>;
 
-/** Fields that depend on how a state was reached, or that the cluster chooses freely. */
+/** Fields that comparisons ignore, because they depend on how a state was reached, or are chosen by the cluster. */
 const bookkeeping = [
   /^(apiVersion|kind)$/,
   /^metadata\.(name|namespace|generateName|uid|resourceVersion|generation|creationTimestamp|managedFields)$/,
@@ -43,7 +43,7 @@ const keyOf = (list: readonly unknown[]): string | undefined =>
 
 /**
  * Returns the fields by which runs are compared.
- * Times become `<time>`, lists lose their order, and `aliases` replaces words that differ by chance, such as uids.
+ * Timestamps become `<time>`, list order is ignored, and random strings such as uids are replaced using `aliases`.
  *
  *     status: { conditions: [{ type: 'Ready', at: '2026-01-02T03:04:05Z' }] }   →   status.conditions[Ready].at = "<time>"
  */

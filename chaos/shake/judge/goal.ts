@@ -7,7 +7,7 @@ import { idOf, namedOf } from './state.ts';
 
 const unfinished = /^"(fail|error|pending|creating|initiali[sz]ing|provisioning|not ?ready)/i;
 
-/** For each field path, the values that mean that the operator has not finished reconciling a custom resource. */
+/** For each field path, the values that mark a custom resource as not ready: still reconciling, or failed. */
 const unreadyValues: Readonly<Record<string, RegExp>> = {
   'status.conditions[Ready].status': /^"(False|Unknown)"$/,
   'status.conditions[Available].status': /^"(False|Unknown)"$/,

@@ -8,7 +8,7 @@ export interface Ignored {
 
 const pattern = (glob: string): string => glob.replace(/[^\w*]/g, '\\$&').replaceAll('*', '.*');
 
-/** Reads lines such as `Database status.attempts` and `ConfigMap/cache-*`. `source` names their file in errors. */
+/** Reads lines such as `Database status.attempts` and `ConfigMap/cache-*`. `source` is the file name for errors. */
 export function parseIgnored(lines: readonly string[], source: string): Ignored[] {
   return lines.flatMap((line, index) => {
     const [target = '', path, more] = line

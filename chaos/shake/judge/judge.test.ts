@@ -15,7 +15,7 @@ const object = (kind: string, name: string, rest: object = {}, metadata: object 
   ...rest,
 });
 
-/** A run whose one step makes these objects. */
+/** Builds a run with a single step, after which these objects exist. */
 function runOf(objects: readonly KubeObject[], more: Partial<Run> = {}): Run {
   const outcome = { restless: [], turns: { Shop: 1 }, reactionMs: 0, pauseMs: 0 };
   const steps = [[], objects].map((all) => ({ ...outcome, objects: all }));
@@ -168,7 +168,7 @@ void t.test('describeUncomparedFields names the fields that differ between clean
 });
 
 void t.test(
-  'plansOf ranks first the old state in which the operator deleted an object that it needs again later',
+  'the best old-state plan returns to the state that made the operator delete an object that it needs again later',
   async (t) => {
     const claim = object('PersistentVolumeClaim', 'data');
     const watched = ['Shop', 'Pod'].map((kind) => ({ resource: kind.toLowerCase(), kind, allowsOld: true }));

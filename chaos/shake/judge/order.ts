@@ -10,8 +10,8 @@ export interface Turn {
 }
 
 /**
- * How often each fault type gets a turn: a type with period 2 gets half as many turns as a type with period 1. Most
- * published bugs of operators are of the first three types.
+ * How often each fault type gets a turn: a type with period 2 gets half as many turns as a type with period 1. The
+ * first three types trigger most of the published operator bugs.
  */
 const periods: Readonly<Record<Fault['type'], number>> = {
   'old-state': 1,
@@ -57,7 +57,7 @@ function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number 
 
 const lastStepOf = (fault: Fault): number => ('lastStep' in fault ? fault.lastStep : fault.step);
 
-/** True if two faults of one type can share a run: their steps do not overlap, or they are restarts with old state. */
+/** True if two faults of one type can share a run: they affect different steps, or their type is `old-state`. */
 const canShare = (a: Fault, b: Fault): boolean =>
   a.type === 'old-state' || lastStepOf(a) < b.step || lastStepOf(b) < a.step;
 

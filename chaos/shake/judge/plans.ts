@@ -5,9 +5,9 @@ import { idOf, nameIn, namedOf } from './state.ts';
 import type { Naming } from './state.ts';
 
 export interface Plan {
-  /** the value of `--plan`, such as `crash:1:create:secrets/default/shop` */
+  /** the id to pass to `--plan`, such as `crash:1:create:secrets/default/shop` */
   readonly id: string;
-  /** such as `after a crash that follows the creation of Secret shop` */
+  /** the description in reports, such as `after a crash that follows the creation of Secret shop` */
   readonly text: string;
   readonly fault: Fault;
   /** its priority among the plans of its type. A lower rank is more likely to find a bug, and runs sooner */
@@ -30,7 +30,7 @@ export const writeId = (write: Omit<Write, 'kind' | 'isConditional' | 'paths'>, 
 
 const writeFaults: Readonly<Record<WriteFault, (write: string) => string>> = {
   crash: (write) => `after a crash that follows ${write}`,
-  lost: (write) => `after ${write} succeeds but its answer is an error`,
+  lost: (write) => `after ${write} is applied but returns an error`,
   refused: (write) => `after ${write} is refused with 500`,
   conflict: (write) => `after ${write} fails with a conflict (409)`,
   'second-leader': (write) => `after a second leader takes over while ${write} is under way`,
@@ -77,8 +77,8 @@ const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined 
 function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);
   return changed.flatMap(({ resource, kind }): Plan[] => {
-    // Let the cache lag from the step's start only if the step also has objects of another kind. Otherwise the operator
-    // would never notice the step, so the lag begins at the operator's first write instead.
+    // Let the cache lag from the step's start only if the step also has objects of another kind. If it has none, that
+    // lag would hide the whole step from the operator, so the lag begins at the operator's first write.
     const isFromStart = objects.some((object) => object.kind !== kind);
     const text = `after its ${kind} cache lags behind`;
     const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
@@ -90,8 +90,9 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
 
 /**
  * Ranks a restart after which the operator's cache shows the state at `moment`. Old state is dangerous if it makes the
- * operator delete an object that is needed now. So the best moments lie in a step in which the operator deleted such an
- * object, or just before that step. A plan with a later restart runs sooner, because more objects can be lost by then.
+ * operator delete an object that is needed now. So a `moment` ranks first if it is in or just before a step in which
+ * the operator deleted such an object. A plan with a later restart runs sooner, because more objects can be lost by
+ * then.
  */
 function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | undefined, naming: Naming): number {
   const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];
@@ -129,8 +130,8 @@ function oldStatePlans(run: Run, step: number, steps: readonly Step[], naming: N
       const isOfSteps = steps.some(({ objects }) => objects.some(({ kind }) => kind === one.kind));
       if (changed.includes(one) && (isOfSteps || then === step - 1))
         plans.push(plan({ step: then }, one, isOfSteps ? 0 : 3));
-      // a `turn` is a significant change (`Change.isTurn`). Skip the last one, whose state is about the same as at the
-      // end of the step
+      // a `turn` is a significant change (`Change.isTurn`). Skip the last turn, because the state after it is about the
+      // same as at the end of the step
       const turns = isOfSteps ? Math.min(occurrencesMax, (turnsOf(run, then, one) ?? 0) - 1) : 0;
       for (let turn = 1; turn <= turns; turn++) plans.push(plan({ step: then, turn }, one, turn / 8));
     }
@@ -168,7 +169,7 @@ export function plansOf(runs: readonly Run[], steps: readonly Step[], naming: Na
       ...stalePlans(run, index + 1, step),
     ]),
   ]);
-  // rank a plan last if only some clean runs yield it, because its write may not happen in the run with the fault
+  // rank a plan last if only some clean runs yield it, because the write it targets may not happen in its own run
   return [...grouped(all, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, rank: same[0]!.rank + (same.length < runs.length ? 10 : 0) }))
     .sort((a, b) => a.rank - b.rank);

@@ -29,7 +29,7 @@ export interface Reference {
 const textMax = 100;
 const uncomparedMax = 5;
 
-/** Returns a field's values in a group of objects that share an id, as objects with generated names do. */
+/** Returns a field's values in all objects with the same id. Objects share an id if their names are generated. */
 const valuesOf = (group: readonly Fields[], path: string): string[] =>
   group.flatMap((fields) => fields.get(path) ?? []).sort();
 const pathsOf = (...groups: (readonly Fields[])[]): Set<string> =>
@@ -109,7 +109,7 @@ function fieldDifferences(
       ? `${id} is deleted, but never goes away`
       : `${id} has ${path} ${shown(id, path, is)} instead of ${shown(id, path, should)}`;
     const rank = isStuck ? 1 : path.startsWith('status') ? 5 : path.startsWith('metadata') ? 4 : 2;
-    // list a condition's message and reason after its status, because they only explain it
+    // rank a condition's message and reason after its status, because they merely explain the status
     return [
       { symptom: `${id} ${path}`, text, isFinal: false, rank: rank + (/\.(message|reason)$/.test(path) ? 0.25 : 0) },
     ];
@@ -168,8 +168,8 @@ export interface StepRange {
 }
 
 /**
- * True if an object belongs to a step that the operator has missed, and the last step has created a newer object in its
- * place. For example, an operator that misses version 1 correctly creates only `migrate-2`, and not `migrate-1`.
+ * True if clean runs create the object in a step that the operator has missed, and a successor of it in the last step.
+ * For example, an operator that misses version 1 correctly creates only `migrate-2`, and not `migrate-1`.
  */
 function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string): boolean {
   const [before, missed, last] = [from - 1, to - 1, to].map((step) => states[step]?.[0]);

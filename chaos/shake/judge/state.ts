@@ -9,7 +9,7 @@ export type State = ReadonlyMap<string, readonly Fields[]>;
 
 /** How the operator names its objects, as learned from clean runs. */
 export interface Naming {
-  /** names that both of the first two clean runs create, or that exist from the start */
+  /** names that exist from the start, or that appear in both the first and the second clean run */
   readonly stable: ReadonlySet<string>;
   /** the prefixes of the other names, the longest first */
   readonly prefixes: readonly string[];
@@ -30,7 +30,7 @@ export const isLock = ({ kind, metadata }: KubeObject): boolean =>
   kind?.endsWith('KopfPeering') === true ||
   metadata?.annotations?.['control-plane.alpha.kubernetes.io/leader'] !== undefined;
 
-/** False for objects that change all the time, and those that every cluster has. */
+/** False for objects that change all the time, and for objects that every cluster has. */
 export const isSignificant = (object: KubeObject): boolean =>
   object.kind !== undefined &&
   !['Event', 'IPAddress'].includes(object.kind) &&
@@ -41,7 +41,7 @@ export const isSignificant = (object: KubeObject): boolean =>
 
 export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
   const { name = '', namespace = '', generateName } = metadata;
-  // check the name's form too, because the pods of a StatefulSet have a generateName but a fixed name
+  // generateName alone does not prove that the name is random: StatefulSet pods have one, but their names are fixed
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
   // mask timestamps in names. Otherwise a name would look stable if parallel clean runs got the same timestamp

@@ -14,7 +14,7 @@ export interface Timing {
 
 /** The minimum quiet time after which a step ends if its state matches the reference. */
 export const quietMsMin = 150;
-/** After this time, an operator that has just started is assumed to have opened all its watches. */
+/** After this quiet time, an operator that has just started is assumed to have opened all its watches. */
 export const startUpMs = 1500;
 /** A long-running fault ends after this many object changes, even if the operator never settles. */
 const lastingChangesMax = 100;
@@ -77,7 +77,7 @@ export interface CleanStepFacts {
   readonly isWatching: boolean;
   /** true if the operator has requested objects from the API server since the last change */
   readonly hasPolled: boolean;
-  /** true if RBAC has refused a request, so that waiting longer would not help */
+  /** true if RBAC has refused a request of the operator, in which case waiting longer would not help */
   readonly isForbidden: boolean;
   readonly isHealthy: () => boolean;
 }

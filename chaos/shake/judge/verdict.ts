@@ -17,8 +17,8 @@ export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected
     // an unreached fault stays undecided if an earlier fault may have prevented the write that triggers it
     if (mismatch === undefined) return injected.includes(index) || index < earliest ? withoutMismatch : 'undecided';
     if (index === latest) return 'suspect';
-    // An earlier fault may have done damage that shows only now, so it stays undecided. 'old-state' is the exception:
-    // the next 'old-state' fault restarted the operator, and so cleared the operator's memory.
+    // An earlier fault stays undecided, because its damage may show only now. An earlier 'old-state' fault is the
+    // exception: the next 'old-state' fault restarted the operator, which cleared the operator's memory.
     return type === 'old-state' && index < latest ? withoutMismatch : 'undecided';
   });
 }

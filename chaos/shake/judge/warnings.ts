@@ -12,8 +12,8 @@ function listed(title: string, lines: readonly string[]): string[] {
 }
 
 /**
- * Returns warnings about problems in runs without faults. Such a problem may keep the operator from reaching some of
- * its code, so no fault plan would test that code.
+ * Returns warnings about problems in runs without faults. Because of such a problem, some of the operator's code may
+ * never run, and would then not be tested with faults either.
  */
 export function warningsOf(
   runs: readonly Pick<Run, 'failedRequests' | 'errorLines' | 'writes'>[],

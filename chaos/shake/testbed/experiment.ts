@@ -23,22 +23,22 @@ import type { Testbed } from './testbed.ts';
 import { Traffic } from './traffic.ts';
 
 export interface ExperimentOptions {
-  /** the expected results; absent in the first clean (fault-free) runs, which are only checked for a healthy state */
+  /** the expected results. Absent in the clean (fault-free) runs that produce them, which need only end healthy */
   readonly reference?: Reference;
   /** in the order of their steps */
   readonly faults?: readonly Fault[];
   readonly timing: Timing;
-  /** the ignored fields for the first clean runs. Later runs take them from the reference */
+  /** the fields to ignore in a run without a reference. Other runs use `reference.ignored` */
   readonly ignored?: readonly Ignored[];
-  /** true if this run confirms a mismatch: a wrong state must last `timeoutMs` or `retryTimeoutMs`, not `settleMs` */
+  /** true if this run rechecks a mismatch. It waits `timeoutMs` or `retryTimeoutMs` on a wrong state, not `settleMs` */
   readonly isRepetition?: boolean;
-  /** the last step to run. A run that has a reference but no fault then keeps waiting for late changes */
+  /** the last step to run. After this step, a run with a reference but no fault waits for late changes */
   readonly lastStep?: number;
   /** the file to which a recording is written if the run finds a mismatch */
   readonly recording?: string;
 }
 
-/** The time limit for the operator's first request, and for a step that never settles. */
+/** The time limit for a step to settle, in addition to `retryTimeoutMs`. */
 const stepMsMax = 60_000;
 const restartDelayMs = 300;
 const failuresMax = 3;
@@ -188,7 +188,7 @@ export class Experiment {
     }
   }
 
-  /** Restarts the operator, as a kubelet does. If it exits after each pass, it is treated like one that polls. */
+  /** Restarts the operator, as a kubelet would. An operator that exits after each pass counts as a polling one. */
   async #restartLater(): Promise<void> {
     const hadStarted = this.#hasStarted;
     const killed = this.#kill();
@@ -198,7 +198,7 @@ export class Experiment {
     if (life === this.#life) this.#testbed.operator.start();
   }
 
-  /** Resolves with the differences at the step's end, or undefined if the fault lasts into the next step. */
+  /** Runs a step. Resolves with the differences from the reference, or undefined if the fault outlasts the step. */
   async #step(number: number): Promise<Difference[] | undefined> {
     const step = this.#testbed.scenario.steps[number - 1];
     const injector = this.#injector;

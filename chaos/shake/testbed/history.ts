@@ -17,7 +17,7 @@ export interface Change {
   readonly revision: number;
   readonly before: KubeObject | undefined;
   readonly after: KubeObject | undefined;
-  /** the fields that differ; none if the object is new or gone */
+  /** the paths of the changed fields; empty if the object was created or removed */
   readonly paths: readonly string[];
   /** true if the object was created or removed, or its spec, data, finalizers or deletionTimestamp changed */
   readonly isTurn: boolean;
@@ -87,7 +87,7 @@ export class History {
     return this.named(name, namespace).some(([, object]) => isLock(object));
   }
 
-  /** Gives an object a new resourceVersion, like another client's write. */
+  /** Rewrites an object unchanged, so that it gets a new resourceVersion as if another client had updated it. */
   async touch(key: string): Promise<void> {
     const [kv] = (await withRetries(() => this.#store.range({ key }))).kvs;
     if (kv === undefined) return;

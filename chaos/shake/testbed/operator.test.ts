@@ -23,7 +23,7 @@ for (const [name, [log, shown]] of Object.entries(cases)) {
   });
 }
 
-void t.test('errorLines finds the errors of common loggers, and trusts log levels over keywords', async (t) => {
+void t.test('errorLines finds error lines in common log formats, and trusts log levels over keywords', async (t) => {
   const errors = [
     '2026-01-02T03:04:05Z\tERROR\tReconciler error',
     '{"level":"error","msg":"no matches for kind"}',

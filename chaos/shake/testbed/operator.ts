@@ -52,7 +52,7 @@ export const errorLines = (log: string): string[] =>
 
 /** The operator's process, with all its descendants. */
 export class Operator {
-  /** one description for each failed start or error exit of the operator in this run */
+  /** a message for each time in this run that the operator failed to start or exited with an error */
   failures: string[] = [];
   readonly #options: OperatorOptions;
   #process: ChildProcess | undefined;

@@ -28,7 +28,7 @@ export interface Request {
   readonly body: Buffer;
 }
 
-/** Handles a request that is not a stream. If it returns no response, the proxy drops the connection. */
+/** Handles all requests except streams, such as watches. If it returns undefined, the proxy drops the connection. */
 export type Intercept = (request: Request, forward: () => Promise<Answer>) => Promise<Answer | undefined>;
 
 interface OpenWatch {

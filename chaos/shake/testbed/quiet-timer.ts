@@ -8,13 +8,11 @@ import type { Traffic } from './traffic.ts';
 const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quietMs / 4));
 /** The quiet time that each repeated request adds. */
 const requestMs = 25;
-/**
- * Busy time counts as quiet time at this rate, so that a program that never stops computing cannot block a run.
- */
+/** The fraction of busy time that counts as quiet, so that a program that never stops computing cannot block a run. */
 const busyShare = 1 / 20;
 /** After this quiet time the cluster has finished reacting, and only runs its GC and sends heartbeats. */
 const clusterRestsMs = 400;
-/** A field that changes this often in a step is a counter or a heartbeat. */
+/** A field that changes more often than this in one step is treated as a counter or a heartbeat. */
 const restlessFrom = 5;
 
 /**
@@ -29,7 +27,7 @@ export class QuietTimer {
   quietMs = 0;
   /** like `quietMs`, but never reset */
   totalMs = 0;
-  /** the longest quiet time before a change */
+  /** the longest quiet time that was ended by a change */
   pauseMs = 0;
   readonly #history: History;
   readonly #traffic: Traffic;

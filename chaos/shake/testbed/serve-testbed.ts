@@ -18,7 +18,7 @@ export function serveTestbed(): Promise<never> {
   let starting: Promise<Testbed> | undefined;
   let testbed: Testbed | undefined;
   const warnings = new Set<string>();
-  // ignore the warning about `status`, because generated manifests often contain an empty one
+  // ignore the warning about `status` in a manifest, because generated manifests often have an empty `status`
   process.on('warning', ({ name, message }) => {
     if (name === 'KuorumWarning' && !message.endsWith(statusAdvice)) warnings.add(message);
   });

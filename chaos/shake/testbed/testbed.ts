@@ -25,7 +25,7 @@ import { withLocalWebhooks } from './webhooks.ts';
 export interface TestbedOptions {
   readonly scenario: Scenario;
   readonly command: readonly string[];
-  /** the cluster's own controllers, as in `--controllers` */
+  /** the built-in controllers to run, as in `--controllers` */
   readonly controllers: string | undefined;
 }
 
@@ -57,7 +57,7 @@ export class Testbed {
   readonly #layout: Layout;
   readonly #client: KubeClient;
   readonly #tls;
-  /** the operator's own files */
+  /** the folder with the operator's kubeconfig, cache and temporary files */
   readonly #folder: string;
   readonly #clusterPids = descendantsOf(process.pid);
   /** lines of the form `REVISION MESSAGE`, which `kuorum replay --history` shows */
@@ -81,7 +81,7 @@ export class Testbed {
       KUBECONFIG: join(folder, 'kubeconfig'),
       KUBECACHEDIR: join(folder, 'cache'),
       TMPDIR: join(folder, 'tmp'),
-      // if shake runs in a pod, clients would otherwise prefer the in-cluster configuration
+      // unset these, so that the operator does not use the in-cluster configuration when shake runs in a pod
       KUBERNETES_SERVICE_HOST: undefined,
       KUBERNETES_SERVICE_PORT: undefined,
       KUORUM_INSTANT_PODS: undefined,
@@ -104,7 +104,7 @@ export class Testbed {
         objects: () => testbed.history.objects,
         answer: (one) => testbed.answerRequest(one),
       });
-    // first wait until nothing changes: on a busy machine, `snapshot` may give up waiting before the setup's pods run
+    // wait until the cluster is quiet: on a busy machine, `snapshot`'s own wait may end before the setup's pods run
     const quiet = new QuietTimer(testbed.history, new Traffic(testbed.history), () => testbed.isBusy(true));
     while (quiet.quietMs < setupQuietMs && quiet.totalMs < setupMsMax) await quiet.tick();
     testbed.#prepared = await cluster.snapshot();
@@ -129,7 +129,7 @@ export class Testbed {
     this.proxy.release();
   }
 
-  /** Marks this moment in the operator's output, and in the history of a recording. */
+  /** Adds `text` as a marker to the operator's output, and to the history that a recording shows. */
   note(text: string): void {
     this.operator.note(text);
     this.#marks.push(`${this.history.revision} ${text}\n`);

@@ -54,7 +54,7 @@ function actOf({ before, after, paths }: Change, isOperators: boolean): Operator
   if (isDeleted && namedOf(before).name.endsWith('*')) return undefined;
   if (isDeleted) return isOperators || kind === 'PersistentVolumeClaim' ? 'deleted' : undefined;
   const { data = {} } = before as { data?: object };
-  // ignore certificates and their keys, because operators generate new ones at each start
+  // ignore Secret entries with certificates or private keys, because operators generate new ones at each start
   const isKey = (path: string): boolean => /^data\.(?!.*\.(crt|key|pem)$)/.test(path) && path.slice(5) in data;
   return kind === 'Secret' && paths.some(isKey) ? 'rekeyed' : undefined;
 }
@@ -72,18 +72,18 @@ export class Traffic {
   readonly failedWrites = new Set<string>();
   /** see `Run.failedRequests` */
   readonly failedRequests = new Set<string>();
-  /** the numbers of first-time requests and of repeated requests. `forgetRequests` makes all requests new again */
+  /** how many requests were new, and how many were repeats. `forgetRequests` makes all requests new again */
   readonly counts = { new: 0, repeated: 0 };
   /** such as `get /version` */
   lastRequest: string | undefined;
   readonly #history: History;
   /**
-   * the error message of each refused request; undefined for a read refused only once, which may just test access
+   * the error message of each refused request; undefined for a read refused only once, as it may be an access probe
    */
   readonly #refusals = new Map<string, string | undefined>();
   readonly #seen = new Set<string>();
   readonly #own = new WeakSet<Change>();
-  /** the index of each step's first change */
+  /** for each step, the index of its first change in `#history.changes` */
   readonly #starts = [0];
 
   constructor(history: History) {
@@ -180,7 +180,7 @@ export class Traffic {
     return { step: this.step, verb, resource, subresource, namespace, name, isConditional, key };
   }
 
-  /** Forwards a write. `hasChanged` is false if it has changed nothing but timestamps. */
+  /** Forwards a write to the API server. `hasChanged` is false if the write failed or changed only timestamps. */
   async write({ info }: Request, attempt: Attempt, forward: () => Promise<Answer>) {
     const from = this.#history.changes.length;
     const answer = await forward();

@@ -5,7 +5,7 @@ import t from 'tap';
 import { WebSocket } from 'ws';
 import { Tunnels } from './tunnels.ts';
 
-void t.test('exec gets the output and the exit code of its canned answer', async (t) => {
+void t.test('an exec request returns the output and the exit code of the canned answer', async (t) => {
   const tunnels = new Tunnels('https://127.0.0.1:1', '', (pod, command) => {
     return { fromStep: 0, pod: /./, command: '', stdout: `${pod} ${command}`, stderr: 'oh', exitCode: 3 };
   });

@@ -79,7 +79,7 @@ const operators = {
     await setStatus({ checkedAt: new Date().toISOString(), checks: (shop.status?.checks ?? 0) + 1 });
   },
 
-  /** Requests a Service's status, and reports Ready if the response equals the variable SHOP_ANSWER. */
+  /** Fetches /status from the Service `db`, and reports Ready if the response equals the env variable SHOP_ANSWER. */
   async asks() {
     const answer = await fetch('http://db.default.svc:8080/status').then((response) => response.text());
     await api('GET', 'widgets').catch((error) => process.stderr.write(`ERROR ${error.message}\n`));

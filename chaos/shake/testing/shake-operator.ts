@@ -12,7 +12,7 @@ export const testingFile = (name: string): string => fileURLToPath(new URL(name,
 export const stepsOf = (operator: string): string =>
   testingFile(operator.startsWith('time-travel') ? 'resize' : 'create');
 
-/** Runs shake on an operator in operator.mjs, such as `half-done fixed`. These operators have no long timers. */
+/** Runs shake on an operator in operator.mjs, such as `half-done fixed`. Short waits are enough for these operators. */
 export function shakeOperator(t: Test, operator: string, options: Partial<ShakeOptions> = {}): Promise<ShakeResult> {
   buildOnce();
   const recordings = mkdtempSync(join(tmpdir(), 'kuorum-shake-test-'));

@@ -43,7 +43,7 @@ export const hasTls = ({ spec }: Ingress, wanted: string): boolean =>
     (hosts?.length ? hosts : ['']).some((host) => hostRank({ host }, wanted) !== undefined),
   ) === true;
 
-/** Finds the backend by the Ingresses' rules, as Kubernetes defines them. `path` has no query. */
+/** Picks the backend for a request by Kubernetes' Ingress matching rules. `path` must not include the query string. */
 export function ingressBackend(
   ingresses: readonly Ingress[],
   host: string,

@@ -27,7 +27,7 @@ export interface ServiceRoute {
   readonly port: ServicePort;
   /** the Host that the backend expects, if it differs from the client's */
   readonly host?: string;
-  /** the name in the TLS handshake, by which an Ingress' controller chooses the certificate */
+  /** the TLS server name (SNI), by which an ingress controller chooses the certificate */
   readonly serverName?: string;
 }
 
@@ -49,7 +49,7 @@ const hostName = (host = ''): string =>
 
 const isMachine = (name: string): boolean => /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/.test(name);
 
-/** Returns the name in a Host header. Undefined unless the name always refers to this machine, regardless of DNS. */
+/** Returns the name in a Host header if it refers to this machine regardless of DNS; otherwise undefined. */
 export function localName(host: string | undefined): string | undefined {
   const name = hostName(host);
   return isMachine(name) || name.endsWith(suffix) ? name : undefined;
@@ -59,8 +59,8 @@ export function localName(host: string | undefined): string | undefined {
 export const isPlainLocalhost = (host: string | undefined): boolean => isMachine(hostName(host));
 
 /**
- * True if the request has no Origin, or comes from a page that this machine serves, including through an Ingress at
- * `port`. Other websites could otherwise use their visitors' browsers to reach Services.
+ * True if the request has no Origin, or if its Origin is a local name or an Ingress host at `port`. Without this check,
+ * other websites could use their visitors' browsers to reach Services.
  */
 export function isLocalOrigin(origin: string | undefined, ingresses: readonly Ingress[], port: number): boolean {
   if (origin === undefined) return true;
@@ -111,7 +111,7 @@ function ingressRoute(ingresses: readonly Ingress[], host: string, path: string,
   return { kind: 'nowhere', why: `no rule of Ingress ${names} matches the path ${path}` };
 }
 
-/** Returns the first host in an Ingress' rules. Requests to `<ingress>.<namespace>.localhost` use this host. */
+/** Returns the first host in an Ingress' rules. Requests to `<ingress>.<namespace>.localhost` get this Host. */
 const firstHostOf = ({ spec }: Ingress): string =>
   (spec?.rules?.find(({ host }) => host)?.host ?? '').toLowerCase().replace(/^\*/, 'any');
 

@@ -13,7 +13,7 @@ import type { NamedServices } from './serve-names.ts';
 interface PortFile {
   /** the port that was chosen for this cluster, which never changes */
   readonly kept: number;
-  /** the port in use. It differs from `kept` while another program occupies that one */
+  /** the port in use. It differs from `kept` while another program occupies `kept` */
   readonly current: number;
 }
 
@@ -79,7 +79,7 @@ const listenAtV6 = (server: Server, port: number, log: Log): Promise<TcpServer |
     second.listen({ port, host: hostV6, ipv6Only: true }, () => resolve(second));
   });
 
-/** Opens the port that serves Services by host name. It calls `load` at the first request to create the handler. */
+/** Opens the port that serves Services by host name. On the first request, `load` creates the handler. */
 export async function serveNamesPort(
   layout: Layout,
   log: Log,

@@ -207,7 +207,7 @@ void t.test('an upload fails at once if its client disconnected while the balanc
   await t.rejects(passRequest(incoming.destroy() as never, response as never, new PassThrough() as never), /has left/);
 });
 
-void t.test('the page does not blame the Service if no API server answers', async (t) => {
+void t.test('if no API server answers, the error page says so instead of reporting a missing Service', async (t) => {
   const api = new FakeApiServer([services, ingresses, endpointSlices]);
   const client = createKubeClient({ servers: [await api.listen()] });
   const dialed = () => Promise.reject(new Error('not dialed'));

@@ -21,7 +21,7 @@ import { forwardedHeaders, hasBody, passRequest } from './pass-request.ts';
 import { RecentObjects } from './recent-objects.ts';
 
 const apiTimeoutMs = 10_000;
-/** The maximum number of attempts. A pod may have just terminated, and a retry can reach another one. */
+/** The maximum number of attempts to reach a Service. If a pod has just terminated, a retry can reach another pod. */
 const attemptsMax = 3;
 
 export interface NamesOptions {
@@ -124,7 +124,7 @@ export class NamedServices {
     const links = name === undefined ? [] : knownUrls(objects, port);
     if (route.kind === 'nowhere')
       throw new PageError({ status: 404, title: 'Nothing is here', text: route.why, links });
-    const text = 'Services open at NAME.NAMESPACE.localhost. These exist:';
+    const text = 'A Service is reachable at NAME.NAMESPACE.localhost. These addresses exist:';
     if (!isPlainLocalhost(host))
       throw new PageError({ status: 404, title: `No Service or Ingress is named ${name}`, text, links });
     if (path === '/') throw new PageError({ status: 200, title: 'Services of this cluster', text, links });

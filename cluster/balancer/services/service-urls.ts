@@ -25,8 +25,8 @@ function localhostName(service: Service, port: ServicePort): string {
 }
 
 /**
- * Returns the port's address on this machine, such as `127.0.0.1:30080`. Only loopback addresses count, because the
- * others exist only in the nodes' network.
+ * Returns the port's address on this machine, such as `127.0.0.1:30080`. Only loopback addresses count, because other
+ * load balancer addresses exist only in the nodes' network.
  */
 function addressOf({ spec, status }: Service, { port, nodePort }: ServicePort): string | undefined {
   const balancers = spec?.type === 'LoadBalancer' ? (status?.loadBalancer?.ingress ?? []) : [];

@@ -14,7 +14,7 @@ export interface UnavailableReason {
 /** True for a simulated pod. On a node with real containers, simulated pods use the upper half of the pod CIDR. */
 function isSimulated({ addresses, nodeName }: Endpoint, nodes: readonly ClusterNode[]): boolean {
   const node = nodes.find(({ name }) => name === nodeName);
-  // without node processes, one process simulates all nodes and their pods (node/fleet)
+  // if `nodes` is empty, a single process simulates all nodes and their pods (node/fleet)
   if (node === undefined) return nodes.length === 0;
   if (node.kind !== 'real') return node.kind === 'simulated';
   const [real, simulated] = halvesOf(node.podCidr);

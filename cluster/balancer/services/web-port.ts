@@ -9,7 +9,7 @@ export const isHttps = ({ appProtocol = '', name = '', port }: ServicePort): boo
 const isHttp = ({ appProtocol = '', name = '', port }: ServicePort): boolean =>
   /^(kubernetes\.io\/)?(http|ws|h2c)\b/i.test(appProtocol) || /^(http|web)\b/i.test(name) || port === 80;
 
-/** Returns the port to open in a browser: the one for HTTP, or the first. */
+/** Returns the port to open in a browser: the Service's plain HTTP port, or else its first TCP port. */
 export function webPortOf({ spec }: Service): ServicePort | undefined {
   const ports = (spec?.ports ?? []).filter(isTcp);
   return ports.find((port) => isHttp(port) && !isHttps(port)) ?? ports[0];

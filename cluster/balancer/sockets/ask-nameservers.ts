@@ -52,7 +52,7 @@ const byTcp: Ask = (query, server) =>
     socket.write(framed(query));
   });
 
-/** Returns a function that reads this machine's current nameservers. They change when it joins another network. */
+/** Returns a function that reads this machine's current nameservers. They change with the machine's network. */
 export function nameserversIn(path: string): () => readonly string[] {
   let servers: readonly string[] = [];
   let stamp: string = '';
@@ -68,7 +68,7 @@ export function nameserversIn(path: string): () => readonly string[] {
 
 /** Answers a DNS query like this machine's resolver, or with SERVFAIL if no nameserver answers. */
 export async function askNameservers(query: Buffer, servers: readonly string[]): Promise<Buffer> {
-  // the client's id may be easy to guess, so use our own
+  // use a random query id, because the client's id may be easy to guess, which allows forged answers
   const own = withId(query, randomInt(0x1_0000));
   let last: Buffer | undefined;
   for (let i = 0; i < rounds * servers.length && last === undefined; i++) {

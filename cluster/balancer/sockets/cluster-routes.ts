@@ -11,7 +11,7 @@ export interface ClusterNode {
   readonly name: string;
   /** one for each IP family */
   readonly addresses: readonly string[];
-  /** a range for each family, with a comma between them */
+  /** one CIDR for each IP family, separated by a comma */
   readonly podCidr: string;
   readonly kind: NodeKind;
 }

@@ -32,7 +32,7 @@ export function serviceDialer(first: Layout): DialService {
     const layout = latest();
     const real = nodesOf(layout).filter(({ kind }) => kind === 'real');
     if (real.length === 0) throw new DialError(502, 'no node runs real containers');
-    // if the target is a node's address, go through that node, because no other can reach it
+    // if the target is a node's address, go through that node, because no other node can reach that address
     const owner = real.find(({ addresses }) => addresses.includes(to.host ?? ''));
     const nodes = owner === undefined ? real : [owner];
     const running = nodes.filter(({ name }) => stateOf(layout, name).state === 'running');

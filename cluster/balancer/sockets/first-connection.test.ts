@@ -5,7 +5,7 @@ import { dial } from '../../../node/router/dial.ts';
 import { FirstConnection } from './first-connection.ts';
 import type { NodeRoute } from './first-connection.ts';
 
-void t.test('FirstConnection skips failing and silent nodes, and remembers the one that answers', async (t) => {
+void t.test('FirstConnection skips nodes that fail or hang, and remembers the one that answers', async (t) => {
   const server = createServer((client) => client.on('error', () => {}));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const { port } = server.address() as AddressInfo;

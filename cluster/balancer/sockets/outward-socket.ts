@@ -37,7 +37,7 @@ export function outwardRefusal(ranges: ClusterRanges): (host: string) => string 
     if (isIP(host) === 0 || host.includes('%')) return `${host} is not an address`;
     if (isOfCluster(host)) return `${host} is a cluster address, so it is not routed to outside networks`;
     if (isForbidden(host)) return `pods must not connect to ${host}`;
-    return isIPv6(host) && isTranslated(host) ? `${host} stands for an IPv4 address: connect to that` : undefined;
+    return isIPv6(host) && isTranslated(host) ? `${host} stands for an IPv4 address; use that instead` : undefined;
   };
 }
 

@@ -34,7 +34,7 @@ const responseAt = (port: number, host = '127.0.0.1'): Promise<string | undefine
   });
 
 void t.test(
-  'the balancer opens and closes ports on request, reports ports in use, and keeps ports open between clients',
+  'the balancer opens and closes ports on request, reports ports in use, and keeps ports open when its client leaves',
   async (t) => {
     const service = createServer({ allowHalfOpen: true }, (client) => client.on('error', () => {}).end('hello'));
     const inside = await listening(service);
@@ -83,7 +83,7 @@ void t.test(
     await t.rejects(next.ask([]), { message: 'the balancer is not running' });
     balancer = await servePorts({ runDir }, options);
     t.strictSame(await next.ask([{ port: second, to }]), {});
-    t.equal(await responseAt(second), 'hello', 'the next balancer opens them again');
+    t.equal(await responseAt(second), 'hello', 'a restarted balancer opens the ports again');
   },
 );
 

@@ -19,8 +19,7 @@ const host = '127.0.0.1';
 const hostV6 = '::1';
 const portsMax = 1000;
 /**
- * The maximum number of ports on nodes' addresses.
- * They have a separate limit, because each NodePort opens a port for each node.
+ * The separate limit for ports on the nodes' IP addresses, where each NodePort needs one port per node.
  */
 const portsOfNodesMax = 4000;
 /** The maximum number of connections across all ports. */
@@ -171,7 +170,7 @@ class OpenPorts {
 }
 
 /**
- * Listens on the ports of this machine that the cluster requests. They stay open while the requesting process restarts.
+ * Opens ports on this machine at the request of cluster components. The ports stay open while a component restarts.
  */
 export async function servePorts(
   { runDir }: Pick<Layout, 'runDir'>,

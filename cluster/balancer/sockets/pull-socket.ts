@@ -9,8 +9,8 @@ import { ownProgram } from '../../state/layout/own-program.ts';
 const pullsMax = 4;
 
 /**
- * Pulls images for nodes that have their own network namespace, as the current user and with this machine's network,
- * proxies, certificates and registry logins. Each pull has its own process, so that it does not delay the balancer.
+ * Pulls images for nodes that have their own network namespace. A pull runs as the current user, with this machine's
+ * network, proxies, certificates and registry logins, and in its own process, so that it does not delay the balancer.
  */
 export async function servePulls({ runDir }: Pick<Layout, 'runDir'>): Promise<{ stop(): Promise<void> }> {
   const waiting: Socket[] = [];

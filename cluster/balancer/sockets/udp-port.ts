@@ -7,7 +7,7 @@ import { onDatagram, writeDatagram } from '../../../node/router/datagrams.ts';
 import type { Target } from '../../../base/net/connect-target.ts';
 
 const flowsMax = 1000;
-/** The idle time after which a flow ends. Linux's conntrack uses the same for UDP flows that have seen replies. */
+/** The idle time after which a flow ends. It equals conntrack's timeout for UDP flows that have seen replies. */
 const idleMs = 120_000;
 /** The maximum number of datagrams to buffer while connecting to the node. */
 const waitingMax = 16;

@@ -16,12 +16,12 @@ const gatewayOfPasta = 'fe80::1';
 
 export interface UplinkPlan {
   readonly words: readonly string[];
-  /** a message that says what pods cannot do with this program */
+  /** a message that names what pods cannot do if this program provides the uplink */
   readonly lack?: string;
 }
 
 export interface UplinkSituation {
-  /** a process in the network namespace to connect */
+  /** any process in the network namespace that needs the uplink */
   readonly pid: number;
   readonly isRoot: boolean;
   /** true if pods have IPv6 addresses */
@@ -42,7 +42,7 @@ export function planUplink({ pid, isRoot, hasIpv6 }: UplinkSituation, has = isIn
       ...(hasIpv6 && { lack: 'pods cannot ping IPv6 addresses outside, because slirp4netns does not support it' }),
     });
   }
-  // pasta, when started by root, switches to another user, who may not enter the network namespace
+  // pasta, when started by root, switches to another user, who is not allowed to enter the network namespace
   if (!isRoot && has('pasta')) {
     const addresses = ['--config-net', '-a', linkAddress, '-n', '24', '-g', linkGateway, '--no-map-gw'];
     const ofIpv6 = hasIpv6 ? ['-a', linkAddressV6, '-g', gatewayOfPasta] : ['-4'];
@@ -82,8 +82,8 @@ table ${family} kuorum-uplink {
 }`;
 
 /**
- * Returns a shell script for the outer network namespace, which all nodes route through. Forbidden ranges are
- * unreachable, and all other packets leave with the source address of the interface `outward`.
+ * Returns a shell script for the outer network namespace, which all nodes route through. The script makes forbidden
+ * ranges unreachable, and masquerades all packets that leave through the interface `outward`.
  */
 export function routesOutward({ podCidr, serviceCidr, nodeCidr }: ClusterRanges): string {
   const ofCluster = [podCidr, serviceCidr, nodeCidr].flatMap(familyItems);

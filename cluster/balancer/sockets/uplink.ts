@@ -22,9 +22,9 @@ kill $reader 2>/dev/null
 exit $code`;
 
 /**
- * Lets pods send UDP and ICMP to outside networks; `outward-socket.ts` carries only TCP. All nodes route through the
- * outer network namespace, which this class connects to this machine's network. It runs pasta or slirp4netns for that,
- * and restarts the program whenever the namespace is recreated.
+ * Lets pods send UDP and ICMP to outside networks; `outward-socket.ts` carries only TCP. All nodes route through one
+ * shared network namespace, `outer`. This class runs pasta or slirp4netns to connect that namespace to the host's
+ * network, and restarts the program whenever the namespace is recreated.
  */
 export class Uplink {
   readonly #layout: Layout;

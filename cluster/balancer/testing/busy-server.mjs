@@ -1,4 +1,4 @@
-// An HTTPS server that can be too busy to respond: /compute blocks until the file named by the first argument exists.
+// An HTTPS server that can be too busy to respond: /compute blocks until the file at process.argv[2] exists.
 // The parent process sends the certificate, and receives the port.
 import { existsSync } from 'node:fs';
 import { createServer } from 'node:https';

@@ -27,8 +27,8 @@ import type { ControlLoopTask } from './task.ts';
  */
 const writtenLeaseMs = 60_000;
 /**
- * The client probes its API server after this much silence. Probes can be rare, because the server is in the same
- * process, and `ReplicaWitness` detects a failure sooner.
+ * If its API server sends nothing for this long, the client probes it. Probes can be rare, because the server is in
+ * the same process, and `ReplicaWitness` detects a failure sooner.
  */
 const probeAfterSilenceMs = 30_000;
 

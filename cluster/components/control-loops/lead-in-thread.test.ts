@@ -20,17 +20,17 @@ void t.test(
   },
 );
 
-void t.test('leadInThread resolves when the thread has stopped at the end of its term', async () => {
+void t.test('leadInThread resolves once the leadership has ended and the thread has stopped', async () => {
   const term = new AbortController();
   const led = lead('stops', term.signal);
   await sleep(50);
   term.abort();
   await led;
-  await lead('stops', term.signal); // a term that was over before the thread ran
+  await lead('stops', term.signal); // the leadership ended before the thread started
 });
 
 void t.test(
-  'leadInThread terminates a thread that is still busy after its term, without blocking this process',
+  'leadInThread terminates a thread that is still busy after the leadership ends, without blocking this process',
   async (t) => {
     const term = new AbortController();
     const led = lead('computes', term.signal, 300);

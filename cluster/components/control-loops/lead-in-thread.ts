@@ -18,8 +18,8 @@ const resourceLimits = { maxYoungGenerationSizeMb: 12 };
 
 export interface ThreadOptions {
   /**
-   * How long the thread gets to stop after `signal` aborts. It is then terminated, because another replica may take
-   * over.
+   * How long the thread gets to stop after `signal` aborts. After that it is terminated, because another replica may
+   * become the leader.
    */
   readonly graceMs: number;
   readonly log: Log;

@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import { metric } from '../../../base/metrics/metrics-text.ts';
 import type { ThreadMessage, ThreadMetrics } from './task.ts';
 
-/** If the thread is busy for longer, the scrape omits its metrics. */
+/** How long a scrape waits for the thread's metrics before it omits them. */
 const answerMsMax = 2_000;
 
 /** Asks the thread of a control loop for its metrics, if this replica runs that thread. */

@@ -8,8 +8,8 @@ const cases = [
   { name: 'a replica that has been silent too long', holder: 'replica-2_a', isUp: true, silentMs: 3500, gone: true },
   { name: 'a replica whose process has ended', holder: 'replica-2_a', hasEnded: true, gone: true },
   { name: 'a replica that is disconnected but still running', holder: 'replica-2_a', silentMs: 900, gone: false },
-  { name: 'a holder that is not a replica', holder: 'my-laptop_a', hasEnded: true, gone: false },
-  { name: 'a holder name without a run suffix', holder: 'replica-2', hasEnded: true, gone: false },
+  { name: 'a process that is not a replica', holder: 'my-laptop_a', hasEnded: true, gone: false },
+  { name: 'named without the suffix that identifies the process', holder: 'replica-2', hasEnded: true, gone: false },
 ];
 
 const witness = (

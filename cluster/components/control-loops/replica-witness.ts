@@ -48,7 +48,7 @@ export class ReplicaWitness implements LeaseWitness {
     return silentMs >= silentMsMax || (!isUp && hasEnded(name));
   }
 
-  /** True if the store had no leader at two consecutive checks. An election is shorter than the check interval. */
+  /** True if this replica saw no store leader at two consecutive checks. A normal election cannot span two checks. */
   isCutOff(): boolean {
     const hasLeader = this.#options.member.leader() !== '';
     const isCutOff = !hasLeader && !this.#hadLeader;
@@ -65,7 +65,7 @@ export function witnessOf(layout: Layout, replica: ReplicaPlace, member: EtcdMem
     replicas: everyPlace(layout).map(({ name }) => name),
     silentMsMax: Math.max(lease * silentShare, election * silentElections),
     member: { leader: () => member.status().leader, linkTo: (name) => member.linkTo(name) },
-    // this machine cannot see the processes of another machine, so it detects their end only by silence
+    // we cannot see the processes of another machine, so only missing heartbeats show that a replica there has died
     hasEnded: (name) => machineWith(latest(), name) === undefined && stateOf(layout, name).state === 'stopped',
   });
 }

@@ -14,7 +14,7 @@ export interface ControlLoopTask {
   /** milliseconds by which the replica's clock is ahead of the machine's */
   readonly clockAheadMs?: number;
   readonly settings?: Partial<ControllerSettings>;
-  /** the chosen controllers, as in `--controllers`; default all */
+  /** the controllers to run, in the format of `--controllers`; default all */
   readonly controllers?: readonly string[] | undefined;
   readonly schedulerName?: string | undefined;
   readonly schedulerFile?: SchedulerFile | undefined;
@@ -22,7 +22,7 @@ export interface ControlLoopTask {
   readonly cloud?: CloudTask;
 }
 
-/** The settings of the cloud provider, whose controllers run in the same thread. */
+/** The settings of the cloud provider. The cloud controllers run in the same thread as the other controllers. */
 export interface CloudTask {
   readonly clusterName: string;
   readonly clusterCidr: string;

@@ -19,7 +19,7 @@ import { installClockFault, applyClockShift } from '../../processes/faults/clock
 import { startTaskCloud } from './task-cloud.ts';
 import type { ControlLoopTask, ThreadMessage, ThreadMetrics } from './task.ts';
 
-/** Starts the cloud provider. If it fails to load, the cluster still works. */
+/** Starts the cloud provider. A failure is only logged, so that the other controllers still run. */
 async function cloudOf(task: ControlLoopTask, client: KubeClient, log: Log): Promise<Cloud | undefined> {
   if (task.cloud === undefined) return undefined;
   try {

@@ -8,8 +8,8 @@ import { logFileOf } from '../../processes/processes.ts';
 import { auditLogOf } from './log-names.ts';
 
 /**
- * Records writes of any resource, and gets and lists only of Secrets. Leaves out Leases, Events, node and pod status,
- * and the authentication and authorization APIs.
+ * Records all write requests, and the `get` and `list` requests for Secrets. Leaves out Leases, Events, node and pod
+ * status, and the authentication and authorization APIs.
  */
 const defaultPolicy = {
   apiVersion: 'audit.k8s.io/v1',
@@ -41,7 +41,7 @@ export function auditToFile(layout: Layout, replica: string, log: Log): NonNulla
     auditPolicy === '' ? readAuditPolicy(defaultPolicy) : readPolicyFile('otlp.auditPolicy', auditPolicy, log);
   const file = new FileSink({
     path: logFileOf(layout, auditLogOf(replica)),
-    bytesMax: 0, // the replica rotates it like the other logs
+    bytesMax: 0, // the sink does not rotate the file; the replica does, as for its other logs
     backupsMax: 0,
     ageMsMax: 0,
     compress: false,

@@ -92,8 +92,8 @@ export class Collector {
   }
 
   /**
-   * Resolves when the collector has accepted or refused the logs. Retries as long as it does not answer, or asks us to
-   * wait. Rejects when `signal` aborts. `onDelay` gets the reason of each failure.
+   * Resolves when the collector has accepted or refused the logs. Retries while the collector does not answer or asks
+   * for a retry. Rejects when `signal` aborts. `onDelay` gets the reason of each failure.
    */
   async deliver(
     groups: readonly LogGroup[],

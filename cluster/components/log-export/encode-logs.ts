@@ -60,7 +60,7 @@ export function encodeLogs(groups: readonly LogGroup[], encoding: Encoding, nowM
   return Buffer.from(text);
 }
 
-/** Returns how many records the collector rejected, and why. Some collectors answer with an empty body. */
+/** Returns how many records the collector rejected, and why. An empty response body means that it rejected none. */
 export function rejectedIn(body: Buffer, contentType: string): { readonly records: number; readonly why: string } {
   let found: Answer | null = {};
   try {

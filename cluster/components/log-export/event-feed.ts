@@ -60,12 +60,12 @@ export function eventLog(event: Event): LogGroup {
 const revisionOf = ({ metadata }: { metadata?: { resourceVersion?: string } }): number =>
   Number(metadata?.resourceVersion ?? 0);
 
-/** Watches the cluster's events. The API server keeps them for an hour, so none is lost in a shorter outage. */
+/** Watches the cluster's events. The API server keeps them for an hour, so a shorter pause in exporting loses none. */
 export class EventFeed {
   readonly #client: KubeClient;
   readonly #clock: Clock;
   readonly #waiting: Noted[] = [];
-  /** the revision up to which events were buffered */
+  /** all events up to this revision have been added to the buffer */
   #revision: number;
 
   /** The feed starts with the first event after `revision`. Pass 0 to get all existing events. */

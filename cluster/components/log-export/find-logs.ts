@@ -14,7 +14,7 @@ import type { GrowingLog } from './log-tail.ts';
 import { auditRecords, componentRecords, containerRecords } from './read-records.ts';
 import type { RecordReader } from './read-records.ts';
 
-/** A run of a container. */
+/** One run of a container, from a start to its exit. Each restart begins a new run with its own log file. */
 export interface ContainerRun {
   readonly namespace: string;
   readonly pod: string;

@@ -35,7 +35,7 @@ const requests = loadProto(otlpLogsProto).codec<Exported>('opentelemetry.ExportL
 
 type Answer = (response: ServerResponse) => void;
 
-/** Starts a fake collector. It first sends the responses that the test has queued, then accepts logs. */
+/** Starts a fake collector. It answers with the responses queued in `first`, and accepts logs when none are left. */
 async function startReceiver(t: Test) {
   const texts: string[] = [];
   const resources: Set<string> = new Set();

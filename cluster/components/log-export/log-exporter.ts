@@ -12,7 +12,7 @@ import type { Position } from './log-tail.ts';
 import type { PodFacts } from './pod-facts.ts';
 
 const roundMs = 1000;
-/** A collector accepts up to 20 MiB, but many proxies in front of one accept only 1 MiB. */
+/** A collector accepts up to 20 MiB, but a proxy in front of the collector often accepts only 1 MiB. */
 const batchBytesMax = 1024 * 1024;
 const rescanWhileWaitingMs = 10_000;
 const warnAgainMs = 60_000;
@@ -22,7 +22,7 @@ const lastRoundMs = 2000;
 /** The export's checkpoint. */
 export interface Progress {
   readonly logs: Readonly<Record<string, Position>>;
-  /** the revision up to which events were exported */
+  /** the store revision up to which Kubernetes Events were exported */
   readonly events: number;
 }
 
@@ -66,7 +66,7 @@ export class LogExporter {
   #found: readonly FoundLog[] = [];
   /** the index of the log with which the next batch begins, so that each log gets its turn */
   #turn = 0;
-  /** the losses: `records` that the collector refused, and `bytes` and rotated files (`parts`) deleted unread */
+  /** `records`: refused by the collector. `bytes` and `parts` (rotated files): deleted before they were read */
   #lost = { records: 0, bytes: 0, parts: 0 };
   #warnedMs = -Infinity;
 
@@ -90,7 +90,7 @@ export class LogExporter {
     cancel();
   }
 
-  /** Exports one batch. Returns true if there is more. */
+  /** Exports one batch. Returns true if more lines are waiting to be exported. */
   async #round(signal: AbortSignal): Promise<boolean> {
     this.#scan();
     const batch = await this.#collect();
@@ -199,7 +199,7 @@ export class LogExporter {
     }
   }
 
-  /** Warns about lost logs. It is rate-limited, because these warnings are exported too. */
+  /** Warns about lost logs, at most once a minute, because these warnings are exported too. */
   #warn(why?: string): void {
     const { clock, log } = this.#options;
     const { records, bytes, parts } = this.#lost;

@@ -7,7 +7,7 @@ import type { Read, RecordReader } from './read-records.ts';
 
 /** How far a log was read. */
 export interface Position {
-  /** the inode of the file, which may have another name by now */
+  /** the file's inode, which identifies it even after a rotation has renamed it */
   readonly file: number;
   readonly offset: number;
   /** the wall-clock time of the last read */
@@ -54,8 +54,8 @@ interface Place {
 }
 
 /**
- * Returns where reading continues. Since the last read, a rotation may have renamed the file, and a later one may have
- * compressed it. The log of a component is not renamed, but copied and then truncated.
+ * Returns where reading continues. Since the last read, rotations may have renamed and then compressed a container's
+ * log file. A component's log is rotated differently: it is copied and then truncated.
  */
 function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Place {
   const fits = (each: string): boolean => {
@@ -68,7 +68,7 @@ function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Pl
   return successor === undefined ? { path: parts[0] ?? '', offset: 0, hasGap: true } : { path: successor, offset };
 }
 
-/** Returns the next bytes after a position, or from the start of the oldest file. Undefined if there are none. */
+/** Reads from `position`, or without one from the start of the oldest file. Returns undefined if nothing is new. */
 export function readNextChunk(log: GrowingLog, position: Position | undefined, nowMs: number): Chunk | undefined {
   const newest = find(log.path);
   if (position !== undefined && newest?.ino === position.file && newest.size === position.offset) return undefined;

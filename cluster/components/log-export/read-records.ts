@@ -9,7 +9,7 @@ export interface Read {
   readonly bytes: number;
 }
 
-/** Parses a log's text up to the end of its last complete record. With `isLast`, also parses an incomplete rest. */
+/** Parses a log's text up to the end of its last complete record. With `isLast`, also parses an incomplete one. */
 export type RecordReader = (text: Buffer, isLast: boolean) => Read;
 
 const newline = 10;

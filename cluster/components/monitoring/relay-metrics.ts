@@ -7,8 +7,8 @@ import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { monitoredParts, monitoredPorts, monitoringSocket } from '../../state/layout/monitored-ports.ts';
 
 /**
- * Lets pods scrape the replicas' metrics. Each replica has an address in the nodes' network; this listens on the
- * metrics ports there and forwards connections to the replica. This process must run in that network.
+ * Lets pods scrape the replicas' metrics. Listens on the metrics ports at each replica's address in the nodes' network,
+ * and forwards connections to the replica. This process must run in that network.
  */
 export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
   const relays: Relay[] = [];

@@ -20,8 +20,8 @@ import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
 
 /**
- * True if the cluster's data belongs in `.kuorum` itself: the folder has data already, or the user has made it a
- * symlink or a mount point.
+ * True if `.kuorum` holds the cluster's data itself, instead of symlinks to it. That is so if it already has data, or
+ * if the user has made it a symlink or a mount point.
  */
 const isDataDirItself = (folder: string): boolean =>
   existsSync(folder) &&
@@ -68,8 +68,8 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
 }
 
 /**
- * Runs work that may create the cluster, under the cluster's lock. If the work creates no cluster, leaves no files
- * behind.
+ * Runs `work` under the cluster's lock. `work` may create the cluster. If no cluster exists afterwards, this removes
+ * the files that it has created.
  */
 export async function withClusterFolder<T>(
   place: ClusterFolder,

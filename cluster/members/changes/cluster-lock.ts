@@ -23,8 +23,8 @@ async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): P
     try {
       return await lockDataDir(dataDir);
     } catch (error) {
-      // continue without the lock, because commands that only stop components must work on a full disk. Other commands
-      // fail at their first write with a clear error
+      // on a disk error, continue without the lock, so that components can be stopped even if the disk is full.
+      // Other commands fail at their first write, with a clear error
       if (error instanceof DiskError) return { release: () => Promise.resolve() };
       if (!(error instanceof DataDirLockedError)) throw error;
       if (!hasNotified) waiting(error.pid);

@@ -7,7 +7,7 @@ import { setReplicaRole } from '../replica-roles.ts';
 import { setAside } from '../set-aside.ts';
 import type { ReportProgress } from '../set-aside.ts';
 
-/** Makes the replica the store's only member. The other replicas will rejoin and copy its data. */
+/** Makes `replica` the store's only member. The other replicas will rejoin and copy its data. */
 export async function continueAlone(layout: Layout, replica: string, term: number, say: ReportProgress): Promise<void> {
   for (const { name, dir } of layout.replicas) {
     if (name === replica) continue;

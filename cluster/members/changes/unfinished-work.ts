@@ -7,8 +7,8 @@ import type { ReportProgress } from '../set-aside.ts';
 
 /**
  * An in-progress change that affects all replicas, recorded in <data-dir>/unfinished.json. The command writes the file
- * before the first step and deletes it after the last. If the command is killed, the next one finishes the change,
- * because a half-done change would leave replicas of two different clusters. Steps are safe to repeat.
+ * before the first step and deletes it after the last. If the command is killed, the next one finishes the change.
+ * Otherwise the replicas would belong to two different clusters. Steps are safe to repeat.
  */
 export type Work =
   | { readonly kind: 'restore' }

@@ -31,8 +31,8 @@ function summaryOf(body: string): string {
 }
 
 /**
- * Asks /readyz of the API server at `port`, which may be the balancer's.
- * Resolves with undefined if it is ready, and otherwise with the reason.
+ * Requests /readyz at `port`, which belongs to an API server or to the balancer. Resolves with undefined if the server
+ * is ready, and otherwise with the reason why not.
  */
 export function apiReadiness(layout: Layout, port: number, timeoutMs = askTimeoutMs): Promise<string | undefined> {
   const agent = agentFor(readFileSync(join(layout.pkiDir, 'ca.crt'), 'utf8'));

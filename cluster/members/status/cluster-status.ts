@@ -30,8 +30,8 @@ import { stateOf, stopReasonOf } from '../../processes/processes.ts';
 import type { RunState } from '../../processes/processes.ts';
 
 /**
- * The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions only add fields.
- * Sizes are in bytes, and times in RFC 3339.
+ * The output of `kuorum status -o json`, which docs/reference/cli.md describes. Later versions may add fields, but
+ * never change or remove any. Sizes are in bytes, and times in RFC 3339.
  */
 export interface ClusterStatus {
   readonly name: string;
@@ -69,7 +69,7 @@ export interface ClusterStatus {
 export interface MachineStatus {
   readonly name: string;
   readonly state: 'this machine' | 'connected' | 'unreachable' | 'not asked';
-  /** why it gave no answer; null if it did */
+  /** why the machine did not answer; null if it answered */
   readonly problem: string | null;
   /** null if the machine does not answer, or runs an older version */
   readonly version: string | null;
@@ -82,7 +82,7 @@ export interface MachineStatus {
 
 export interface ProcessStatus {
   readonly name: string;
-  /** why it does not run; null if it runs */
+  /** why the process has stopped; null if it is running */
   readonly stopReason: string | null;
   /** `unknown` if its machine gave no answer */
   readonly state: RunState | 'unknown';
@@ -106,8 +106,8 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly problems: readonly string[];
   readonly apiReady: boolean;
   /**
-   * the last time that its store member was replaced because of damage. Null if that never happened, or if it ended
-   * over a day ago and the old data is gone
+   * the latest replacement of its store member because of damaged data. Null if there was none, or if it ended over a
+   * day ago and the damaged data has been deleted
    */
   readonly healing: HealingStatus | null;
   /**
@@ -131,7 +131,7 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly recentLeaderChanges: readonly LeaderChange[] | null;
 }
 
-/** `waiting`: the replica is damaged, and the others are not healthy enough to replace its member. */
+/** `waiting`: the replica is damaged, but its member cannot be replaced until the other replicas are healthy. */
 export type HealingStatus = Healing | { readonly state: 'waiting'; readonly cause: string };
 
 export interface NodeStatus extends ProcessStatus {
@@ -285,7 +285,7 @@ function fleetStatus(layout: Layout, view: ApiView | undefined): NodeStatus[] {
 }
 
 function noteOf(place: NodePlace, node: Node | undefined): string | null {
-  // a node with simulated containers also reports the reason in its Node object
+  // a node that falls back to simulated containers also reports why in its Node object
   const notes = new Set([runtimeNoteOf(place), node && nodeNoteOf(node)].filter((note) => note !== undefined));
   return notes.size > 0 ? [...notes].join('; ') : null;
 }

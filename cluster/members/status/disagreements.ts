@@ -1,4 +1,4 @@
-/** Compares the clocks, versions, settings and encryption keys of machines. Pure. */
+/** Compares the clocks, versions, settings and encryption keys of machines. Does no I/O. */
 import { grouped } from '../../../base/grouped.ts';
 import type { Machine } from '../../state/config/machine-table.ts';
 import { answerOf } from '../../link/asked.ts';
@@ -33,8 +33,8 @@ export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): st
 
 /**
  * Returns why this machine must not change its keys from `before` to `wanted` now; undefined if it may. `canWait` is
- * true for a live reload, which must not drop a key while another machine is unreachable. It is false at startup,
- * because all other machines may be down.
+ * true for a live reload, which must not drop a key while another machine is unreachable. At startup it is false,
+ * because this machine must be able to start while all others are down.
  */
 export function keyChangeObstacle(
   before: KeyHashes,

@@ -89,7 +89,7 @@ export function checkData(layout: Layout): Finding[] {
     : [ok('data', 'every replica has its data, in a format that this version reads')];
 }
 
-/** Reports components that are crashed, stopped, paused or unhealthy, and machines missing for a quorum. */
+/** Reports components that are crashed, stopped, paused or unhealthy, and unreachable machines that a quorum needs. */
 export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const components = everyComponent(layout);
   const states = components.map((component) => stateOf(layout, component));

@@ -4,7 +4,7 @@ import type { Machine, MachineTable } from '../../state/config/machine-table.ts'
 import { answerOf } from '../../link/asked.ts';
 import type { Reports } from './machine-report.ts';
 
-/** Returns the newest machine table among `own` and the reported ones, because a stopped machine's may be stale. */
+/** Returns the newest of the local table (`own`) and the reported ones. `own` may be stale if this machine is down. */
 export function newestTable(own: MachineTable, reports: Reports): MachineTable {
   const heard = own.machines.flatMap(({ key, replicas }) =>
     replicas.length > 0 ? (answerOf(reports.get(key))?.facts?.table ?? []) : [],
@@ -41,11 +41,11 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
   if (!serves) {
     const maySuffice = sum(silent.map(({ replicas }) => replicas.length)) >= majority;
     const known = maySuffice
-      ? 'Whether the cluster takes writes is unknown here'
+      ? 'This machine cannot tell if the cluster serves'
       : 'The machines that answer have no majority';
     return `${known}, because no answer comes from ${namesOf(silent)}. ${bringBack}, or give their new addresses with \`kuorum machine find ADDRESS\``;
   }
-  if (leftAfter(0) < majority) return `The cluster serves, but not all of its voters answer here. ${bringBack}`;
+  if (leftAfter(0) < majority) return `The cluster serves, but some voters are unreachable from here. ${bringBack}`;
   const survived = working.findIndex((_, i) => leftAfter(i + 1) < majority);
   if (survived > 0)
     return `The cluster survives the loss of any ${survived === 1 ? 'one machine' : `${survived} machines`}`;
@@ -57,6 +57,6 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
       ? `. If a machine was reset or is gone for good, run \`kuorum machine remove ${silent[0]!.name}\` instead`
       : '';
   const advice =
-    down.length > 0 ? bringBack + ifGone : missing > 0 ? invite : 'Learners vote once all of them have caught up';
+    down.length > 0 ? bringBack + ifGone : missing > 0 ? invite : 'Learners become voters when all have caught up';
   return `The cluster does not survive the loss of ${needed.join(' or ')}. ${advice}`;
 }

@@ -28,8 +28,8 @@ export interface MachineReport {
   /** absent if the machine runs an older version */
   readonly facts?: MachineFacts;
   /**
-   * how far the reporting machine's clock is ahead of the asking machine's. Skew that the round-trip time could explain
-   * is not counted, so the real skew may be larger
+   * how far the reporting machine's clock is ahead of the asking machine's. This is a lower bound on the skew, because
+   * any difference that network latency could explain is left out
    */
   readonly clockAheadMs?: number;
 }
@@ -53,7 +53,7 @@ export type Reports = ReadonlyMap<string, RemoteResult<MachineReport>>;
 const dialMs = 3000;
 const askMs = 8000;
 
-/** True if a local API server is ready, which implies that the store has a quorum. A worker asks via its balancer. */
+/** True if a local API server is ready, which implies that the store has a quorum. Workers ask their balancer. */
 export async function isServing(layout: Layout): Promise<boolean> {
   const ports = layout.replicas.length > 0 ? layout.replicas.map(({ apiPort }) => apiPort) : [layout.config.port];
   return (await Promise.all(ports.map((port) => apiReadiness(layout, port)))).includes(undefined);
@@ -82,7 +82,7 @@ export async function ownReport(layout: Layout): Promise<MachineReport> {
 
 const request = { service: 'status' };
 
-/** Asks a machine over a new connection, not over the link. This works even if the local components are stopped. */
+/** Asks a machine directly, not through the link process. This works even if the local components are stopped. */
 export async function askDirectly(
   { dataDir }: Layout,
   { key }: Pick<Machine, 'key'>,

@@ -21,7 +21,7 @@ const flagsText = (flags: FlagMap): string =>
     .sort()
     .join(' ');
 
-/** Returns the values as strings, by their keys in cluster.yaml. */
+/** Returns this machine's values of the shared settings as strings, by their keys in cluster.yaml. */
 export function sharedSettingsOf({ config, replicas }: Layout): Record<string, string> {
   const textOf = (key: string, value: unknown): string => {
     if (key.startsWith('flags.')) return flagsText(value as FlagMap);
@@ -74,8 +74,8 @@ export async function keysInText(text: string): Promise<KeyHashes> {
 }
 
 /**
- * Reads the keys that an API server would load now. Undefined if the file is unusable; the API server reports that when
- * it starts.
+ * Returns hashes of the encryption keys that an API server would load now. Undefined if the file is unusable; the API
+ * server reports that when it starts.
  */
 export async function configuredKeys({ flags }: ClusterConfig): Promise<KeyHashes | undefined> {
   const path = [flags['kube-apiserver'][flag] ?? []].flat().at(-1);
@@ -94,7 +94,7 @@ export const noteKeysInUse = (layout: Layout, keys: KeyHashes): void =>
 
 export const notedKeys = (layout: Layout): KeyHashes | undefined => readLinkFile<KeyHashes>(fileOf(layout));
 
-/** Returns the keys that this machine's API servers last loaded, at their start or by a reload. */
+/** Returns hashes of the encryption keys that this machine's API servers last loaded, at startup or on a reload. */
 export const keysInUse = async (layout: Layout): Promise<KeyHashes | undefined> =>
   notedKeys(layout) ?? configuredKeys(layout.config);
 

@@ -4,7 +4,7 @@ import type { RemoteResult } from '../../link/asked.ts';
 import type { ReplicaStatus } from '../status/cluster-status.ts';
 import type { MachineReport, Reports } from '../status/machine-report.ts';
 
-/** In `AAA b -w`, machine a has three voters, b has a learner, and w has no replica. Each machine has one node. */
+/** Parses a text such as `AAA b -w`: machine a has 3 voters, b a learner, and w no replica. Each has one node. */
 export function tableOf(text: string): MachineTable {
   let number = 0;
   const machines = text.split(' ').map((word, i) => ({

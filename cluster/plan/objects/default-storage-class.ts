@@ -5,7 +5,7 @@ import { isAlreadyExists } from '../../../client/api-errors.ts';
 import { storageClasses } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 
-/** It has the same name and behaviour as the default storage class of kind (Kubernetes in Docker). */
+/** Our default storage class. Its name and behaviour are the same as in a `kind` (Kubernetes in Docker) cluster. */
 const standard: StorageClass = {
   metadata: { name: 'standard', annotations: { [defaultStorageClassAnnotation]: 'true' } },
   provisioner: localProvisioner,

@@ -5,7 +5,7 @@ import type { Layout } from '../../state/layout/layout.ts';
 import { hasNodeNetwork } from '../../state/layout/node-network.ts';
 import { ensureEndpoints } from './ensure-endpoints.ts';
 
-/** Programs find the cluster's nameserver by this name. */
+/** Programs expect the cluster's DNS Service to be named `kube-dns`. */
 const metadata = {
   name: 'kube-dns',
   namespace: 'kube-system',
@@ -17,8 +17,8 @@ const ports = [
 ];
 
 /**
- * Awaits a create request. Resolves with undefined if the object exists already, or if another Service has its cluster
- * IP, such as that of a user's own CoreDNS.
+ * Awaits a create request. Resolves with undefined if the object exists already, or if its cluster IP is taken, for
+ * example by the Service of a user's own CoreDNS.
  */
 const created = <T>(creation: Promise<T>): Promise<T | undefined> =>
   creation.catch((error: unknown) => {

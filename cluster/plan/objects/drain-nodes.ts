@@ -10,7 +10,7 @@ import { ApiError, controllerOf, keyOf } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import type { ReportProgress } from '../../members/set-aside.ts';
 
-/** Marks a node that a drain has cordoned. Only these are uncordoned later, not those that the user cordoned. */
+/** Marks a node that a drain has cordoned. We later uncordon only marked nodes, not those that the user cordoned. */
 const drainAnnotation = 'kuorum.dev/draining';
 
 export const isDraining = ({ metadata }: Node): boolean => metadata?.annotations?.[drainAnnotation] !== undefined;
@@ -35,7 +35,7 @@ const requestsMax = 20;
 const confirmationMs = 30_000;
 const namedPodsMax = 10;
 
-/** As with `kubectl drain`, the pods of DaemonSets and static pods stay until the node stops. */
+/** As with `kubectl drain`, static pods and DaemonSet pods stay until the node stops. */
 const mustLeave = (pod: Pod): boolean =>
   controllerOf(pod)?.kind !== 'DaemonSet' && pod.metadata?.annotations?.['kubernetes.io/config.mirror'] === undefined;
 
@@ -69,8 +69,8 @@ function refusalText(names: readonly string[], refused: ReadonlyMap<string, stri
   const more = refused.size > namedPodsMax ? `\n  and ${refused.size - namedPodsMax} more` : '';
   return (
     `${nodesText(names)} could not be drained, because no pod could be evicted for ${timeoutMs / 1000} s:${lines.join('')}${more}\n` +
-    'Make room for these pods on other nodes, or change their budgets (`kubectl get pdb -A`), and try again. ' +
-    'To ignore the budgets, stop the node first with `kuorum stop NODE`'
+    'Make room for these pods on other nodes, or change their disruption budgets (`kubectl get pdb -A`), ' +
+    'and try again. To ignore the budgets, stop the node first with `kuorum stop NODE`'
   );
 }
 

@@ -17,7 +17,7 @@ const unlessExists = (error: unknown): undefined => {
   return undefined;
 };
 
-/** Creates the Service by which Prometheus finds the metrics of all replicas, and updates its addresses. */
+/** Creates the Service through which Prometheus discovers all replicas, and updates its Endpoints. */
 export async function ensureMonitoringService(client: KubeClient, layout: Layout): Promise<void> {
   const replicas = allReplicas(layout).sort((a, b) => a.apiPort - b.apiPort);
   const ports = monitoredParts

@@ -10,8 +10,8 @@ import { makeFolderSync } from '../../../base/files/make-folder.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 
 /**
- * Copies volumes from their original location after a restore into another folder, because a backup contains the
- * PersistentVolumes but not their files. If the original is gone too, the node reports the volume as missing.
+ * After a backup is restored into a different data directory, copies the volumes' files from their old location. A
+ * backup has only the PersistentVolume objects. If the old files are gone, the node reports the volume as missing.
  */
 export async function copyRestoredVolumes(
   client: KubeClient,

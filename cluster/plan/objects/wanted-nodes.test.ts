@@ -20,7 +20,7 @@ void t.test('planNodes removes surplus nodes only if `kuorum up` manages them', 
   t.end();
 });
 
-void t.test('planNodes replaces the labels and taints from node groups, and keeps all others', (t) => {
+void t.test('planNodes updates the labels and taints that node groups set, and keeps all others', (t) => {
   const [foreign, old] = ['foreign', 'old'].map((key) => ({ key, effect: 'NoSchedule' }));
   const noted = { 'kuorum.dev/group-marks': 'disk,old:NoSchedule' };
   const before = node('node-1', { disk: 'hdd', own: 'x' }, noted, { taints: [foreign, old] });

@@ -18,8 +18,8 @@ export type NodeStep =
   | { readonly do: 'patch'; readonly name: string; readonly patch: object };
 
 /**
- * True for nodes that `kuorum up` runs. False for a kubelet that the user has started, whatever its name. The pattern
- * allows an empty volumes folder for the nodes of a fleet (simulated nodes that share one process).
+ * True for nodes that `kuorum up` runs. False for a kubelet that the user has started, whatever its name. The
+ * volumes-folder annotation is '' on the nodes of a fleet (simulated nodes that share one process).
  */
 export const isManagedByUp = ({ metadata }: Node): boolean =>
   /^node-[1-9]\d*$/.test(metadata?.name ?? '') &&
@@ -48,7 +48,7 @@ function patchOf({ metadata, spec }: Node, wanted: NodeMarks): object | undefine
   };
 }
 
-/** Compares the API's nodes with `nodes` of cluster.yaml. */
+/** Returns the removals and patches that make the Node objects match `nodes` in cluster.yaml. */
 export const planNodes = ({ count, groups }: ClusterConfig['nodes'], all: readonly Node[]): NodeStep[] =>
   all.filter(isManagedByUp).flatMap((node): NodeStep[] => {
     const name = node.metadata?.name ?? '';
@@ -78,7 +78,7 @@ function unlessConflict(error: unknown): false {
 
 const roundsMax = 20;
 
-/** Deletes the Node objects of former nodes, and gives the remaining nodes their labels and taints. */
+/** Deletes the Node objects of nodes that are no longer configured, and gives the others their labels and taints. */
 export async function ensureWantedNodes(client: KubeClient, config: ClusterConfig): Promise<void> {
   for (let round = 1; round <= roundsMax; round++) {
     const { items } = await client.resource(nodes).list();

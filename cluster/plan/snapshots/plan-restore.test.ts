@@ -87,7 +87,7 @@ void t.test('planRestore leaves heartbeats unchanged', (t) => {
   t.end();
 });
 
-void t.test('planRestore marks leased values as expiring, because their old lease may be gone', (t) => {
+void t.test('planRestore marks keys that had an etcd lease as expiring, because that lease may be gone', (t) => {
   const { written } = planRestore(new Map(), stateOf({ 'events/d/x': object('e') }, '7'));
   t.hasStrict(written, [{ key: '/registry/events/d/x', expires: true }]);
   t.end();

@@ -9,7 +9,7 @@ export interface RestorePlan {
   readonly written: readonly { readonly key: string; readonly value: Uint8Array; readonly expires: boolean }[];
 }
 
-/** Any object. The types of spec and status are accurate only for pods, whose fields the plan reads. */
+/** An object of any kind. It is typed as `Pod`, because the plan looks into spec and status only for pods. */
 type StoredObject = Pod;
 
 const nodesPrefix = '/registry/minions/';
@@ -56,8 +56,8 @@ function hasOtherContainers({ spec: nowSpec, status: now = {} }: Pod, { spec, st
 }
 
 /**
- * True if the object must be deleted and created again: it has another uid, is being deleted, or is a pod with other
- * containers. A plain update would not make controllers and kubelets clean up after the current object.
+ * True if the object must be deleted and created again: its uid differs, it is being deleted, or it is a pod whose
+ * containers differ. A plain update would not make controllers and kubelets clean up after the current object.
  */
 function mustRecreate(key: string, now: StoredValue, before: StoredValue): boolean {
   const current = objectOf(now);

@@ -34,7 +34,7 @@ const namespaceDefaults = [
 /** Takes snapshots of a running cluster's objects, and restores them later. */
 export class Snapshots {
   readonly #layout: Layout;
-  /** the addresses of the API servers that run now */
+  /** returns the URLs of the running API servers */
   readonly #apiUrls: () => readonly string[];
   readonly #store: EtcdClient;
   readonly #clients = new Map<string, KubeClient>();

@@ -12,11 +12,11 @@ const accepts = (port: number): Promise<boolean> =>
   });
 
 /**
- * Returns why clients cannot connect to the balancer with this pid; undefined if they can. No API server is needed.
+ * Returns why clients cannot connect to the balancer with this pid; undefined if they can. Works without an API server.
  */
 export async function balancerReadiness(port: number, pid: number | undefined): Promise<string | undefined> {
   if (!(await accepts(port))) return `port ${port} takes no connections`;
   const owner = portOwner(port);
-  // another program may own the port, while the balancer has not yet tried to open it
+  // the listener may be another program, if the balancer has not tried to open the port yet
   return owner === undefined || owner.pid === pid ? undefined : `${owner.command} listens on port ${port}`;
 }

@@ -20,7 +20,7 @@ export async function nodeReadiness(client: KubeClient, name: string): Promise<s
     const { status } = await client.resource<Node>(nodes).get(name);
     const ready = status?.conditions?.find((condition) => condition.type === 'Ready');
     if (ready?.status !== 'True') return `Ready is ${ready?.status ?? 'not set'}`;
-    // in clusters of older Kuorum versions, kubelets have no port
+    // the kubelets of older Kuorum versions listen on no port, so they cannot be asked
     if (status?.daemonEndpoints?.kubeletEndpoint?.Port) {
       await client.request('GET', `/api/v1/nodes/${name}/proxy/configz`);
     }

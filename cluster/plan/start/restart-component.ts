@@ -84,7 +84,7 @@ export function checkNodesSeeProgram(layout: Layout): void {
 
 /**
  * Restarts a running component with the Kuorum installation that runs this command. A node's containers keep running.
- * Without `lease`, it restarts the component even if that causes an outage.
+ * If `lease` is undefined, it restarts the component even if that causes an outage.
  */
 export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
   const isReplica = layout.replicas.some((replica) => replica.name === name);
@@ -103,7 +103,7 @@ export async function restartComponent(layout: Layout, name: string, lease: Chan
     const next = `The other components keep running. Run \`kuorum start ${name}\` with the old or the new version`;
     throw new UserError(`${messageOf(error)}\n${next}`, 1, { cause: error });
   });
-  // after a restart of the link, wait for this machine's replicas, so that the next machine can restart safely
+  // a link restart disconnects this machine's replicas; wait for them, so that the next machine can restart safely
   if (name !== linkName || lease === undefined) return;
   const running = layout.replicas.filter((replica) => mayAnswer(layout, replica.name));
   await Promise.all(running.map((replica) => endStart(layout, runningStart(layout, replica.name))));

@@ -23,8 +23,8 @@ export interface RestarterOptions {
 }
 
 /**
- * Resolves when a command may have turned restarts on, by saving the settings or starting the link process. Resolves at
- * once if the folders cannot be watched.
+ * Resolves when a file in `dataDir` or `runDir` changes, because a command may have enabled restarts by saving the
+ * settings or starting the link process. Resolves at once if these folders cannot be watched.
  */
 async function untilRestartsMayBeOn(
   { dataDir, runDir }: Layout,

@@ -11,8 +11,7 @@ interface Crashes {
 }
 
 /**
- * Decides when crashed components start again: after 1 s, and after twice as long for each further crash, up to two
- * minutes.
+ * Decides when crashed components restart. The delay starts at 1 s and doubles with each crash, up to 2 minutes.
  */
 export class RestartDelays {
   readonly #crashes = new Map<string, Crashes>();

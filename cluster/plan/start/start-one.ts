@@ -25,7 +25,7 @@ const pollMs = 100;
 export interface Start {
   readonly component: string;
   readonly atMs: number;
-  /** the log's length before the start */
+  /** the size of the component's log file before the start, so that older lines can be skipped */
   readonly logBytes: number;
   /** resolves once the component's process is running. For a node, Linux namespaces may have to be created first */
   readonly begun: Promise<void>;
@@ -66,7 +66,7 @@ async function pollUntilReady(layout: Layout, start: Start, ready: () => Promise
   let problem: string | undefined;
   while (systemClock.monotonicMs() - atMs < readyTimeoutMs) {
     if (stateOf(layout, component).state === 'stopped') throw whyEnded(layout, start);
-    refuseRemoved(layout.config); // the link may have learned of this machine's removal meanwhile
+    refuseRemoved(layout.config); // another machine may have removed this one from the cluster meanwhile
     problem = await ready();
     if (problem === undefined) return systemClock.monotonicMs() - atMs;
     await sleep(pollMs);

@@ -27,9 +27,9 @@ async function pollUntil(isDone: () => boolean): Promise<boolean> {
 }
 
 /**
- * Waits briefly for a majority of the machines, and skips the remaining steps if none forms. Starting this machine must
- * not block for long, because someone may still have to start the others by hand. The components become ready later,
- * when a majority answers.
+ * Waits briefly for connections to a majority of the machines, and skips the remaining steps on a timeout. Starting
+ * this machine must not block for long, because someone may still have to start the others by hand. The components
+ * become ready later, when a majority answers.
  */
 export const waitForMajority: StepKind = {
   text: () => 'connect to a majority of the machines',
@@ -57,7 +57,7 @@ export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: rea
       await retryWhileLeaseHeld(() => askLink(layout, remover, request, removalMs), say);
     } catch (error) {
       if (error instanceof UserError) throw error;
-      // a machine that leaves is disconnected before the answer arrives
+      // if this machine is the one being removed, it is disconnected before the response arrives
       const hasLeft = (): boolean => ownMachine(loadState(layout.dataDir).config.machines!) === undefined;
       if (gone.key === layout.config.machines?.own && (await pollUntil(hasLeft))) return;
       throw new UserError(`${remover.name} did not confirm the removal (${messageOf(error)}). Run the command again`);
@@ -67,7 +67,7 @@ export const askToRemove: StepKind<{ remover: Machine; gone: Machine; steps: rea
 
 export const changeMachines: StepKind<{ machines: readonly Machine[]; change: Partial<Machine> }> = {
   changesMembers: true,
-  text: ({ machines }) => `record which replicas vote on ${list(machines.map(({ name }) => name))}`,
+  text: ({ machines }) => `record the voting replicas of ${list(machines.map(({ name }) => name))}`,
   async perform({ machines, change }, { layout, options }) {
     const keys = machines.map(({ key }) => key);
     const table = await options.changeTable!((now) => withChanged(now, keys, change));

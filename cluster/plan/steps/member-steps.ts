@@ -73,7 +73,7 @@ export const addLearner: StepKind<{ replica: string }> = {
     // this role makes the replica join the existing cluster when it starts, and lets a later `up` resume this step
     setReplicaRole(layout, replica, 'joins');
     if (known === undefined && hasLog(place)) {
-      // the replica has a log but no member, so its member was removed during an earlier join
+      // the replica has a Raft log but is not a member, so it was removed during an earlier join
       await stopComponents(layout, [replica]);
       setAside(place.dir, 'removed');
     }
@@ -105,8 +105,8 @@ async function recordHealing({ layout, client, options, say }: Run, name: string
 }
 
 /**
- * Promotes learners when all have caught up, so that the store has an even number of voters only for a moment.
- * In a multi-machine cluster, a newcomer stays a learner until a link process chooses it as a voter (`isChosen`).
+ * Promotes learners together once all have caught up, so that the number of voters is even only for a moment.
+ * In a multi-machine cluster, a new replica stays a learner until a link process chooses it as a voter (`isChosen`).
  */
 export const promote: StepKind<{ replicas: readonly string[]; isChosen?: true }> = {
   changesMembers: true,
@@ -144,11 +144,11 @@ export const handOver: StepKind<{ from: readonly string[]; to: readonly string[]
 
 interface Removal {
   replica: string;
-  /** `elsewhere`: the replica is on another machine, so only its member is removed */
+  /** what happens to the data. `elsewhere`: the data is on another machine, so the step only removes the member */
   data: 'delete' | 'set-aside' | 'elsewhere';
-  /** its role afterwards. A replica that is `gone` keeps the role `leaves` until it is dropped from the layout */
+  /** the replica's role after the step. With `gone`, it keeps the role `leaves` until it is dropped from the layout */
   next: 'gone' | 'removed' | 'joins';
-  /** the damage, if the member is removed to heal the replica */
+  /** a description of the data damage, if the member is removed in order to heal the replica */
   damage?: string;
 }
 
@@ -174,8 +174,8 @@ export const remove: StepKind<Removal> = {
     const place = placeOf(layout, replica);
     const admin = new StoreAdmin(layout);
     const member = memberOf(await admin.list(), place);
-    // a replica with lost or damaged data must never vote again. So it does not get the role `leaves`: `kuorum up`
-    // starts replicas with that role, in case the others need their vote
+    // a replica with lost or damaged data must never vote again. So it must not get the role `leaves`, because replicas
+    // with that role are started by `kuorum up` in case their vote is needed
     if (data !== 'elsewhere' && damage === undefined && !(replica in damagesOf(layout))) {
       setReplicaRole(layout, replica, 'leaves');
       await endClients(layout, replica);

@@ -23,7 +23,10 @@ import { restartComponent } from '../start/restart-component.ts';
 import { runningStart, startNow, untilReady } from '../start/start-one.ts';
 import { type StepKind, list } from './step-kind.ts';
 
-/** Finishes an interrupted restore or recovery. It changes the store's membership, so other steps are planned later. */
+/**
+ * Finishes an interrupted restore or recovery. The other steps are planned only afterwards, because this one changes
+ * the store's membership.
+ */
 export const finish: StepKind<{ work: Work['kind'] }> = {
   text: ({ work }) => `finish the interrupted \`kuorum ${work}\`, then plan the other steps`,
   perform: (_, { layout, say }) => finishWork(loadState(layout.dataDir), say),
@@ -103,8 +106,8 @@ export const restart: StepKind<{ component: string; leads: boolean; allowsOutage
 };
 
 /**
- * Does not start a replica that has lost its data. It has forgotten its votes and acknowledged writes, so it must not
- * vote.
+ * Skips a replica that has lost its data. It must not vote, because it no longer knows how it has voted or which writes
+ * it has acknowledged.
  */
 export const skipLost: StepKind<{ replica: string }> = {
   text: ({ replica }) => `do not start ${replica}, because it has lost its data`,

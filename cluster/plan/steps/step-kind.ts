@@ -22,7 +22,7 @@ export interface RunOptions {
   readonly what?: string;
   /** how long to wait for another machine's change to finish and release the change lease */
   readonly turnTimeoutMs?: number | undefined;
-  /** takes the cluster's lock; set by a caller that does not already hold it */
+  /** takes the cluster's lock; absent if the caller already holds the lock */
   readonly withLock?: WithLock;
   /** changes the machine table in the store. Set only in the link process, which connects the machines */
   readonly changeTable?: (change?: (table: MachineTable) => MachineTable) => Promise<Machines>;
@@ -58,7 +58,7 @@ export interface StepKind<Fields = object> {
   /** returns the step as `--dry-run` prints it */
   text(step: Fields): string;
   perform(step: Fields, run: Run, report: Report): unknown;
-  /** true if it needs the change lease. If such a step fails during a start, the cluster keeps running as it is */
+  /** true if the step needs the change lease. If it fails while the cluster starts, the cluster keeps running as is */
   readonly changesMembers?: true;
 }
 

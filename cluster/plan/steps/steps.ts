@@ -1,5 +1,5 @@
 /**
- * All kinds of steps. The fields, the text and the action of each kind are defined together in one of the other files.
+ * All kinds of steps. Each kind is defined in another file of this folder, with its fields, description and action.
  */
 import * as machines from './machine-steps.ts';
 import * as members from './member-steps.ts';

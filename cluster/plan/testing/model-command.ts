@@ -35,7 +35,7 @@ type StepOf<K> = Extract<Step, { do: K }>;
 
 export class ModelCommand {
   readonly host: Host;
-  /** the number of faults when the current plan was made; undefined outside of a planned membership change */
+  /** how many faults had occurred when the current plan was made; undefined outside of a planned membership change */
   faultsAtPlan: number | undefined;
   /** true if another command has changed members or versions since the current plan was made */
   isOvertaken = false;

@@ -24,7 +24,7 @@ export class ModelJoins {
   }
 
   /**
-   * Runs `kuorum join` on a new machine, or again on one that has already run it.
+   * Runs `kuorum join` on a new machine, or repeats it on a machine that has already run it.
    * Returns the machine if it is admitted; the caller must then start it.
    */
   attempt(inviter: Host, trace: string[]): Host | undefined {

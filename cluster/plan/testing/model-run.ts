@@ -1,6 +1,6 @@
 /**
- * One seeded run of the model: random commands and faults, then a phase without faults. docs/internals/machines.md has
- * the rules that it checks.
+ * One seeded run of the model: random commands and faults, then a phase without faults. The run checks the numbered
+ * rules in docs/internals/machines.md.
  */
 import { type Random, seededRandom } from '../../../base/random.ts';
 import { UserError } from '../../../base/user-error.ts';
@@ -102,7 +102,7 @@ export class ModelRun {
     return list[this.#random.below(list.length)];
   }
 
-  /** Simulates a client's write. Also expires the lease on /kuorum/change if its holder has ended or is cut off. */
+  /** Simulates a client's write. Also expires the lease on /kuorum/change if its holder has exited or is cut off. */
   #write(): void {
     for (const store of this.#world.stores()) {
       const holder = this.#running.find(({ command }) => command === store.log.lease)?.command;
@@ -163,8 +163,8 @@ export class ModelRun {
   }
 
   /**
-   * Takes a snapshot of a machine's disk, or rolls the disk back to the last snapshot. In a real cluster, only a leader
-   * elected before the rollback detects it, so the model decides at random whether it is detected.
+   * Takes a snapshot of a machine's disk, or rolls the disk back to the last snapshot. A real cluster detects a
+   * rollback only if its leader was elected before the rollback, so the model detects it at random.
    */
   #rollBack(any: Host): void {
     const snapshot = this.#snapshot;
@@ -313,7 +313,7 @@ export class ModelRun {
     }
   }
 
-  /** Checks rule 4: once the faults end, the user can heal the cluster by following `kuorum status` and errors. */
+  /** Checks rule 4: after the faults, the advice in `kuorum status` and in errors is enough to heal the cluster. */
   #calm(): void {
     const world = this.#world;
     this.trace.push('the faults end');

@@ -1,7 +1,7 @@
 /**
- * A model of machines, their links and the store, for testing the rules in docs/internals/machines.md. The store
- * commits at once on all members that its leader reaches; the simulator tests Raft itself. All decisions come from the
- * product's pure functions.
+ * A model of machines, their links and the store, for testing the rules in docs/internals/machines.md. Raft is not
+ * modelled (the simulator tests it): a commit is instant on all members that the leader reaches. The model calls the
+ * product's pure functions for all decisions.
  */
 import { isRecoveredFrom, isVoting, otherMachines, ownMachine } from '../../state/config/machine-table.ts';
 import type { Machine, MachineTable, Machines } from '../../state/config/machine-table.ts';
@@ -13,9 +13,9 @@ export interface Member extends StoreMember {
   readonly id: number;
 }
 
-/** The store after a commit. */
+/** The state of the store after a commit. */
 export interface Log {
-  /** identifies a sequence of commits. Each `kuorum recover` begins a new one */
+  /** the id of the history (sequence of commits) that this state belongs to. Each `kuorum recover` starts a new one */
   readonly history: number;
   readonly index: number;
   readonly members: readonly Member[];
@@ -93,11 +93,11 @@ export function stopHost(host: Host): void {
 export class World {
   hosts: Host[] = [];
   now = 0;
-  /** counts the faults, to distinguish a command's own failure from one that a fault caused */
+  /** the number of injected faults so far. It tells whether a command failed by itself or because of a fault */
   faults = 0;
-  /** the last commit of each history. All commits are acknowledged */
+  /** the last commit of each history. In this model, every commit counts as acknowledged to the client */
   readonly acknowledged: Log[] = [];
-  /** the histories of recoveries that were rejected, because the original majority was still serving */
+  /** the ids of the histories whose `kuorum recover` was rejected because the original majority was still serving */
   readonly overruled = new Set<number>();
   readonly planted: readonly PlantedBug[];
   #ids = 0;

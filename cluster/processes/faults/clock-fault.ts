@@ -16,7 +16,7 @@ export function applyClockShift(): void {
 
 /**
  * Calls `action` at each SIGUSR2, which signals that the file has changed. The returned function removes the listener.
- * Worker threads do not receive signals.
+ * It works only in the main thread, because worker threads do not receive signals.
  */
 export function onClockFault(action: () => void): () => void {
   if (shiftFile === '') return () => {};
@@ -24,7 +24,7 @@ export function onClockFault(action: () => void): () => void {
   return () => process.off('SIGUSR2', action);
 }
 
-/** Reads the file at once and at each SIGUSR2. */
+/** Applies the clock shift from the file now, and again at each SIGUSR2. */
 export function installClockFault(): void {
   onClockFault(applyClockShift);
   applyClockShift();

@@ -58,8 +58,8 @@ export const addressFile = 'fault-points.addr';
 
 /**
  * Returns the platform for a store member, with fault injection. With `GOFAIL_HTTP=host:port` it serves the fault
- * points, and writes the bound address to `<dataDir>/fault-points.addr` (processes that share one environment must use
- * port 0). While `isCutOff` returns true, the member gets no messages from the others and sends none.
+ * points, and writes the bound address to `<dataDir>/fault-points.addr` (use port 0 if several processes inherit the
+ * variable). While `isCutOff` returns true, the member gets no messages from the others and sends none.
  */
 export async function memberPlatformWithFaults(
   dataDir: () => string,

@@ -1,10 +1,10 @@
 import type { Backend, WriteOp } from '../../../store/backend/backend.ts';
 import type { FaultPoint } from './fault-points.ts';
 
-/** Detects a compaction's clean-up: nothing else deletes revision records, whose keys begin with `r`. */
+/** True if the operation deletes a revision record (key prefix `r`). Only a compaction does that. */
 const dropsRevision = ({ key, value }: WriteOp): boolean => value === undefined && key[0] === 'r'.charCodeAt(0);
 
-/** Returns a backend whose batches and defragmentations trigger fault points. */
+/** Wraps a backend, so that its writes and defragmentations call `reach` at each fault injection point. */
 export function faultyBackend(backend: Backend, reach: (point: FaultPoint) => Promise<void> | undefined): Backend {
   return {
     write: async (ops) => {

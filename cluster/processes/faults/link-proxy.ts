@@ -4,7 +4,7 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 /**
  * How a link behaves.
  * - pass: forwards all data
- * - drop: passes no data but closes nothing, like a pulled cable. Data in flight arrives once the mode is `pass`
+ * - drop: passes no data but closes nothing, like a pulled cable. Held data arrives when the mode changes
  * - delay: each byte arrives `delayMs` later, in both directions
  * - reset: resets all connections, including new ones
  */
@@ -25,7 +25,7 @@ class Pipe {
   #heldBytes = 0;
   #stopped = false;
   #delayMs = 0;
-  /** in the order of arrival; due times never decrease */
+  /** the queue of delayed writes and closes, in order of arrival; due times never decrease */
   #held: Held[] = [];
   #timer: NodeJS.Timeout | undefined;
 
@@ -91,8 +91,8 @@ interface Connection {
 }
 
 /**
- * A TCP proxy for the link from one replica to another. Each direction has its own link, because a member sends only on
- * connections that it has opened itself.
+ * A TCP proxy for the connections that one replica opens to another. A member sends Raft messages only on connections
+ * that it has opened, so the proxy carries one direction of their traffic; the other direction has its own proxy.
  */
 export class LinkProxy {
   readonly #server: Server;

@@ -66,7 +66,7 @@ export function machineErrorText(error: unknown): string | undefined {
 /** Node.js' form of these errors: `ENOTDIR: not a directory, mkdir '/a/b'`. */
 const rawError = /\b(E[A-Z]{2,}): [^,\n]*, \w+(?: '([^']*)')?(?: -> '[^']*')?/g;
 
-/** Replaces raw system errors (ENOSPC, …) in a message with explanations. Does not repeat a path from the message. */
+/** Replaces raw system errors (ENOSPC, …) in a message with explanations. Omits a path that was already named. */
 export const explainSystemErrors = (message: string): string =>
   message.replace(rawError, (raw, code: string, path: string | undefined, offset: number) => {
     const fault = fileFaults[code];

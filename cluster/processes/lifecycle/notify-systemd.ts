@@ -13,8 +13,8 @@ export function takeNotifySocket(): string | undefined {
 }
 
 /**
- * Sends from this process itself, because a unit without `NotifyAccess=all` accepts only messages from its main
- * process.
+ * Sends the message without a child process, because systemd accepts messages only from the unit's main process, unless
+ * the unit has `NotifyAccess=all`.
  */
 async function sendFromHere(path: string, text: string): Promise<void> {
   const { DgramSocket } = await import('node-unix-socket');

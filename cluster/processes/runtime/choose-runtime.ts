@@ -60,7 +60,7 @@ export async function chooseRuntime(
 const noteFileOf = (node: NodePlace): string => join(node.dir, 'runtime-choice.json');
 
 /**
- * Chooses the runtime for a node's start, and saves it for `up` and `status`. Only the first node gets an external
+ * Chooses a starting node's runtime, and saves the choice for `up` and `status`. Only the first node gets an external
  * runtime (a CRI socket), because two kubelets would mistake each other's pods for their own. If the node had real
  * containers before, throws instead of simulating them.
  */
@@ -112,7 +112,7 @@ export async function switchHint(layout: Layout): Promise<string | undefined> {
   if (!isOld || node === undefined || runtimeOf(node)?.endpoint !== 'embedded') return undefined;
   if ((await probeOci()).problem !== undefined) return undefined;
   return (
-    'This cluster was made when Kuorum simulated all containers, and still simulates them. ' +
+    'This cluster still simulates containers, because an older version of Kuorum created it. ' +
     'To run real ones: `kuorum down`, then `kuorum up --runtime oci`'
   );
 }

@@ -57,8 +57,8 @@ export function missingPrograms(machine: MachineFacts): MissingFeature | undefin
     ...missing.map(([program]) => `${program} is not installed`),
   ];
   const packages = [
-    // crun refuses hybrid cgroups (v1 mounted alongside v2), so advise runc there. The runc package would replace
-    // Docker's own runc, but a machine without any runc has no Docker
+    // crun refuses hybrid cgroups (v1 mounted alongside v2), so advise runc there. Installing runc cannot replace
+    // Docker's own runc here, because this machine has no runc and thus no Docker
     ...(hasRuntime ? [] : [hasCgroupV2(machine) ? 'crun' : 'runc']),
     ...missing.map(([, name]) => name),
     ...(isRoot || has('newuidmap') ? [] : ['uidmap']),
@@ -107,20 +107,20 @@ function whyUnlimited(unlimited: readonly string[], machine: MachineFacts): read
     const move =
       'mkdir /sys/fs/cgroup/init && xargs -rn1 </sys/fs/cgroup/cgroup.procs >/sys/fs/cgroup/init/cgroup.procs';
     return exists('/sys/fs/cgroup/cgroup.type')
-      ? ['the top cgroup of this container has processes', `Before Kuorum starts, run \`${move}\``]
-      : ['the cgroups for them are missing or read-only', 'If this is a container, start it with `--privileged`'];
+      ? ['the root cgroup of this container has processes', `Before Kuorum starts, run \`${move}\``]
+      : ['the required cgroups are missing or read-only', 'If this is a container, start it with `--privileged`'];
   }
   if (!hasCgroupV2(machine)) {
-    return ['ordinary users need cgroup v2 for them', `${sudo}, or boot with systemd.unified_cgroup_hierarchy=1`];
+    return ['ordinary users need cgroup v2 to set limits', `${sudo}, or boot with systemd.unified_cgroup_hierarchy=1`];
   }
-  if (!exists('/run/systemd/system')) return ['no systemd delegates cgroups to this user', sudo];
+  if (!exists('/run/systemd/system')) return ['systemd is not running, so no cgroups are delegated to this user', sudo];
   if (unlimited.includes('memory')) {
     const next = 'Run `sudo loginctl enable-linger $USER`, and start Kuorum with XDG_RUNTIME_DIR=/run/user/$UID';
-    return ['no systemd session of this user delegates cgroups', next];
+    return ['this user has no systemd session that delegates cgroups', next];
   }
   const next =
     'Run `sudo systemctl edit user@.service`, add `Delegate=cpu memory pids` below `[Service]`, and log in again';
-  return ['systemd does not delegate this controller to users', next];
+  return ['systemd does not delegate this cgroup controller to users', next];
 }
 
 function limitsLack({ unlimited }: TrialReport, machine: MachineFacts): MissingFeature[] {

@@ -4,7 +4,7 @@ import type { MissingFeature } from './machine-advice.ts';
 
 /**
  * Returns the features that real pods lack if this machine has neither nft nor iptables.
- * If either is installed later, running nodes detect it within seconds.
+ * Running nodes notice within seconds when one of them gets installed.
  */
 export function missingNetworkFeature(has = isInstalled): MissingFeature | undefined {
   if (has('nft') || has('iptables')) return undefined;

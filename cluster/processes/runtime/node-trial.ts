@@ -21,7 +21,7 @@ export interface RefusedRules {
 
 /** What a temporary trial node has found out about this machine's support for containers. */
 export interface TrialReport {
-  /** why an image cannot be mounted */
+  /** why the layers of an image cannot be mounted */
   readonly layersError?: string | undefined;
   /** why a container cannot be started */
   readonly containerError?: string | undefined;

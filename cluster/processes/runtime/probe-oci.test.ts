@@ -15,7 +15,7 @@ interface Machine {
   settings?: Record<string, string>;
   isRoot?: boolean;
   platform?: string;
-  /** the trial node's report, or as a string the error with which that node fails to start */
+  /** the report of the node that the probe starts as a trial, or an error message if that node fails to start */
   trial?: object | string;
 }
 

@@ -16,7 +16,7 @@ export type OciProbe =
       /** such as `crun 1.21` */
       readonly runtime: string;
       readonly lacks: readonly MissingFeature[];
-      /** the firewall programs (nft, iptables) whose rules were refused in the trial; nodes must not use them */
+      /** the firewall programs (nft, iptables) that could not load rules in the trial node; nodes must not use them */
       readonly refusedRules: readonly string[];
     };
 

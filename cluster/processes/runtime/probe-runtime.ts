@@ -11,7 +11,7 @@ export interface RuntimeProblem {
   readonly isAbsent: boolean;
 }
 
-/** A runtime answers in milliseconds, but a busy machine needs longer. */
+/** A runtime usually answers in milliseconds, but can take much longer on a busy machine. */
 const timeoutMs = 5000;
 
 const problem = (what: string, next: string, isAbsent = false): RuntimeProblem => ({ what, next, isAbsent });

@@ -5,8 +5,8 @@ import { familiesOf } from './network-ranges.ts';
 import type { NetworkRanges } from './network-ranges.ts';
 
 /**
- * Refuses IPv6 ranges if the kernel has no IPv6. If only a sysctl disables IPv6, as in many containers, nodes enable it
- * in their own networks. `settings` is the kernel's sysctl folder for IPv6.
+ * Refuses IPv6 ranges if the kernel has no IPv6. They are accepted if a sysctl merely disables IPv6, as in many
+ * containers, because nodes enable it in their network namespaces. `settings` is the sysctl folder for IPv6.
  */
 export function checkIpv6({ podCidr }: Pick<NetworkRanges, 'podCidr'>, settings = '/proc/sys/net/ipv6'): void {
   if (!hasProc || existsSync(settings) || !familiesOf(podCidr).includes('IPv6')) return;

@@ -8,7 +8,7 @@ const check =
   (): void =>
     checkNetworks({ network: { serviceCidr, podCidr, nodeCidr }, nodes: { count } });
 
-void t.test('checkNetworks refuses and names ranges that overlap, are too small or differ in IP family', (t) => {
+void t.test('checkNetworks throws an error naming ranges that overlap, are too small or differ in family', (t) => {
   const both = /network\.serviceCidr \(.*\) and network\.podCidr \(.*\) overlap/;
   t.throws(check('10.0.0.0/16', '10.0.0.0/16'), both, 'equal');
   t.throws(check('10.96.0.0/16', '10.0.0.0/8'), both, 'one within the other');
@@ -45,7 +45,7 @@ void t.test('checkNetworks accepts the defaults, and adjacent ranges', (t) => {
   t.end();
 });
 
-void t.test('nodes get a free range if cluster.yaml names none', (t) => {
+void t.test('nodeCidr defaults to a range that overlaps neither podCidr nor serviceCidr', (t) => {
   const nodeCidr = (source: string): string => parseClusterConfig(source, 'c').network.nodeCidr;
   t.equal(nodeCidr(''), '10.95.0.0/24');
   t.equal(nodeCidr('network: {podCidr: 10.0.0.0/8, serviceCidr: 172.16.0.0/12}'), '192.168.195.0/24');

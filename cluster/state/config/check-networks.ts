@@ -79,10 +79,10 @@ export function checkNetworks({ network, nodes }: Networks): void {
   checkSizes(network, nodes.count);
 }
 
-/** The position of the address of the Service `kube-dns` in each Service CIDR. */
+/** The Service `kube-dns` gets the address at this offset in each Service CIDR. */
 export const dnsAddressNumber = 10;
 
-/** Returns a warning if a Service CIDR ends before the address of `kube-dns`. Such a cluster starts anyway. */
+/** Returns a warning if a Service CIDR is too small for the address of `kube-dns`. Such a cluster starts anyway. */
 export function missingDnsService({ network, nodes }: Networks): { what: string; next: string } | undefined {
   const small = blocksOf(network.serviceCidr).find(({ size }) => size <= dnsAddressNumber);
   if (small === undefined || nodes.count === 0) return undefined;

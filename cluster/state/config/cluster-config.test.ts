@@ -87,7 +87,7 @@ void t.test('cluster.yaml may have Windows or old Mac line endings, and ~ is the
   t.end();
 });
 
-void t.test('the cluster.yaml of this repository has the defaults', (t) => {
+void t.test('the cluster.yaml of this repository contains only default values', (t) => {
   t.strictSame(
     parseClusterConfig(readFileSync('cluster.yaml', 'utf8'), 'cluster.yaml'),
     parseClusterConfig('', 'empty'),
@@ -95,7 +95,7 @@ void t.test('the cluster.yaml of this repository has the defaults', (t) => {
   t.end();
 });
 
-void t.test('values are read in their units', (t) => {
+void t.test('durations are converted to milliseconds', (t) => {
   const config = parseClusterConfig(
     'timeouts: {heartbeat: 50ms, election: 2s}\nnodes: {runtime: "unix:///run/x.sock"}',
     'c',

@@ -42,7 +42,7 @@ function refuse(reading: Reading, node: Node | undefined | null, problem: string
   throw new UserError(`${reading.path}:${line}: ${shortened(problem)}`);
 }
 
-/** The maximum number of values, because YAML aliases can expand a small file enormously, or form a cycle. */
+/** Limits the number of values read, because YAML aliases can expand a small file enormously, or form a cycle. */
 const valuesMax = 100_000;
 const depthMax = 10;
 
@@ -199,7 +199,7 @@ export function loadDescription(file: string | undefined, folder = '.'): Descrip
 /** True if an entry (a top-level key and all text up to the next key) clearly has nothing to do with `dataDir`. */
 function isOtherEntry(entry: string, hasDataDir: boolean): boolean {
   const [, key = '', colon] = /^["']?(\w*)[\w"'-]*(:)?/.exec(entry) ?? [];
-  // a key that resembles no known key may be a wrong name for dataDir, unless the file also has dataDir
+  // a key that resembles no known key, such as `folder`, may be meant as dataDir, unless the file also has dataDir
   const isOtherKey = closest(key, Object.keys(configSchema)) !== undefined || (hasDataDir && colon !== undefined);
   // a second YAML document or a merge conflict could affect any key, including dataDir
   const isUncertain = /data.?dir|^---|^<<</im.test(entry);

@@ -2,7 +2,7 @@ import { homePath } from './home-path.ts';
 import { isStringOrStrings, isWrittenMap } from './rule.ts';
 import type { TreeRule } from './rule.ts';
 
-/** Flag values by name, without the leading `--`. For a list, the flag is passed once per item. */
+/** Flag values by name, without the leading `--`. If a value is a list, the flag is passed once per item. */
 export type FlagMap = Readonly<Record<string, string | readonly string[]>>;
 
 /** Parses and validates one component's flags in cluster.yaml. */
@@ -22,7 +22,7 @@ export const flagMap: TreeRule<FlagMap> = {
 export const namesPath = (flag: string): boolean =>
   flag !== 'runtime-config' && /(config|-file|-path|-dir|-certificate|-certificate-authority|-key)$/.test(flag);
 
-/** Resolves the file paths in flags, relative to the folder of cluster.yaml. `-` means standard output. */
+/** Resolves the file paths in flags, relative to the folder of cluster.yaml. Leaves `-` (standard output) unchanged. */
 export function withFlagPaths(flags: FlagMap, folder: string): FlagMap {
   const resolved = (text: string): string => (text === '' || text === '-' ? text : homePath(text, folder));
   return Object.fromEntries(

@@ -117,7 +117,7 @@ export function words(fallback: readonly string[], allowed: readonly string[]): 
 
 const socketPath = /^(?:unix:\/\/)?(\/.+)$/i;
 
-/** The accepted runtime names. `simulated` is stored as `embedded`, which is its name in older versions. */
+/** The accepted runtime names. `simulated` is stored as `embedded`, the name that older versions use for it. */
 const runtimeWords: ReadonlyMap<string, string> = new Map([
   ['auto', 'auto'],
   ['oci', 'oci'],
@@ -125,7 +125,7 @@ const runtimeWords: ReadonlyMap<string, string> = new Map([
   ['embedded', 'embedded'],
 ]);
 
-/** One of `runtimeWords` in any letter case, or a socket with or without its scheme. */
+/** A rule for one of `runtimeWords` in any letter case, or a socket path with or without `unix://`. */
 const runtime: Rule<string> = {
   fallback: 'auto',
   read(value) {
@@ -156,7 +156,7 @@ const dnsLabel = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 
 const hasLeadingZero = /(^|[./])0\d/;
 
-/** A rule for one IP range, or one for each family, as a list or with a comma like in Kubernetes' flags. */
+/** A rule for one CIDR, or for an IPv4 and an IPv6 CIDR, given as a list or comma-separated. */
 function ranges(v4: string, v6: string): Rule<string> {
   return {
     fallback: '',
@@ -191,7 +191,7 @@ const sharedPorts: Rule<readonly number[]> = {
   },
 };
 
-/** The client URLs of an etcd, as a list or with commas as in `--etcd-servers`. */
+/** A rule for the client URLs of an external etcd, as a list or comma-separated as in `--etcd-servers`. */
 const urlList: Rule<readonly string[]> = {
   fallback: [],
   read(value) {
@@ -218,7 +218,7 @@ const exportedLogs = ['containers', 'components', 'events', 'audit'];
 
 export const configSchema = {
   name: text('kuorum', dnsLabel, 'a DNS label (lower-case letters, digits and -)'),
-  replicas: oneOf(3, [1, 3, 5, 7], 'an even number survives no more failures than the next lower odd one'),
+  replicas: oneOf(3, [1, 3, 5, 7], 'an even number adds no fault tolerance'),
   healReplicas: yesOrNo(true),
   restartComponents: word('auto', ['auto', 'true', 'false']),
   port: integer(6443, 1024, 65_000),
@@ -283,8 +283,8 @@ export const configSchema = {
 type ValuesOf<S> = { readonly [K in keyof S]: S[K] extends { readonly fallback: infer T } ? T : ValuesOf<S[K]> };
 export type ClusterConfig = ValuesOf<typeof configSchema> & {
   /**
-   * not a key of cluster.yaml; absent for a cluster of one machine.
-   * If present, this table says which replicas and nodes run here
+   * the table of machines, which says which replicas and nodes run on this machine. It does not come from cluster.yaml,
+   * and is absent in a single-machine cluster
    */
   readonly machines?: Machines | undefined;
 };

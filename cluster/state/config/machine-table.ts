@@ -29,7 +29,7 @@ export interface MachineTable {
   readonly machines: readonly Machine[];
   /** the `key` of each of the most recently removed machines */
   readonly removed: readonly string[];
-  /** the last `kuorum recover` */
+  /** details of the last `kuorum recover` */
   readonly recovery?: Recovery | undefined;
 }
 
@@ -48,7 +48,7 @@ export interface Machines extends MachineTable {
 /** The component that connects a machine with the others. */
 export const linkName = 'link';
 
-/** The link's port as an offset from the API port. Offset 1 is the port that serves Services by name. */
+/** The link's port as an offset from the API port. Offset 1 is the port that routes to Services by host name. */
 export const linkPortOffset = 2;
 
 export const linkFileOf = (dataDir: string, name: string): string => join(dataDir, linkName, name);
@@ -81,13 +81,13 @@ export const otherMachines = (table: Machines | undefined): Machine[] =>
 
 export const isVoting = ({ replicas, isLearner }: Machine): boolean => replicas.length > 0 && !isLearner;
 
-/** True if the replicas on these machines are a majority of the voters. */
+/** True if the machines for which `some` returns true have a majority of the voting replicas. */
 export function isMajority({ machines }: MachineTable, some: (machine: Machine) => boolean): boolean {
   const votes = (list: readonly Machine[]): number => list.filter(isVoting).flatMap(({ replicas }) => replicas).length;
   return votes(machines.filter(some)) > votes(machines) / 2;
 }
 
-/** Refuses a command that works only on a cluster of one machine. */
+/** Throws if the cluster has a table of machines. For commands that work only on a single-machine cluster. */
 export function refuseOnMachines(
   { machines }: { readonly machines?: Machines | undefined },
   what: string,
@@ -97,8 +97,8 @@ export function refuseOnMachines(
 }
 
 /**
- * The MTU of pods and nodes. Large packets are cheaper for the `link` component. It tunnels them over TCP, so the MTU
- * of the network between the machines does not limit them.
+ * The MTU of pods and nodes. It is large, because fewer packets mean less work for the `link` component. The link
+ * tunnels packets over TCP, so they may exceed the MTU of the network between the machines.
  */
 export const linkedMtu = 60_000;
 /** The MTU with `network.vxlan`: Ethernet's MTU minus the VXLAN headers. */
@@ -143,8 +143,8 @@ export const removedKeysMax = 200;
 const recoveryLead = 1_000_000;
 
 /**
- * True if the table's version has jumped so far that only a recovery explains it. It does not rely on `recovery`, which
- * older Kuorum releases do not set.
+ * True if a `kuorum recover` happened between the two tables. It detects the jump in `version`, because older Kuorum
+ * releases do not set the field `recovery`.
  */
 export const isRecoveredFrom = (before: MachineTable, after: MachineTable): boolean =>
   after.version - before.version > recoveryLead / 2;

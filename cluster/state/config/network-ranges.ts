@@ -44,7 +44,7 @@ export const familiesOf = (ranges: string): IpFamily[] => blocksOf(ranges).map((
 const usual = (families: readonly IpFamily[], key: 'podCidr' | 'serviceCidr' | 'widePodCidr'): string =>
   families.map((family) => usualRanges[family][key]).join(',');
 
-/** Returns a range for the nodes that does not overlap with those of Services and pods. */
+/** Returns a CIDR for node addresses that overlaps neither the Service CIDR nor the pod CIDR. */
 export function freeNodeCidr({ serviceCidr, podCidr }: Pick<NetworkRanges, 'serviceCidr' | 'podCidr'>): string {
   const taken = [...blocksOf(serviceCidr), ...blocksOf(podCidr)];
   const isFree = (cidr: string): boolean =>
@@ -53,7 +53,7 @@ export function freeNodeCidr({ serviceCidr, podCidr }: Pick<NetworkRanges, 'serv
   return choices.map((cidrs) => cidrs.find(isFree) ?? cidrs[0]).join(',');
 }
 
-/** Fills in defaults for the missing ranges, in the IP families of the ranges that the user set. */
+/** Fills in defaults for the missing ranges. The defaults get the same IP families as the ranges that the user set. */
 export function completeNetwork<N extends NetworkRanges>(network: N): N {
   const { podCidr, serviceCidr, nodeCidr } = network;
   const chosen = familiesOf(podCidr || serviceCidr || nodeCidr);

@@ -23,8 +23,8 @@ export interface Choices {
 }
 
 /**
- * Applies the choices to `base`. If one is invalid, throws a UserError with its name or flag, depending on `as`. For a
- * cluster that does not exist yet (`isNew`), the default pod CIDR is widened if the nodes need more subnets.
+ * Applies the choices to `base`. Throws a UserError for an invalid one; `as` sets whether the error names the option or
+ * the flag. For a new cluster (`isNew`), the default pod CIDR is widened if the nodes need more subnets.
  */
 export function withChoices(
   base: ClusterConfig,

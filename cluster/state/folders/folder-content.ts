@@ -8,14 +8,14 @@ import { decodeSegmentHeader, segmentHeaderBytes } from '../../../raft/runtime/w
  *
  *     cluster   cluster.json, replica-1 …            a data directory of `kuorum up`
  *     member    store and raft                       a replica, or a member of `kuorum etcd`
- *     part      a member's raft, wal, store, db-1
+ *     part      raft, wal, store, db-1               a subfolder of a member
  *     etcd      member/snap/db, member/wal           a real etcd's data directory, or a folder in it
  *     other     anything else, except for certificates, settings and logs
  */
 export type FolderContent = 'cluster' | 'member' | 'part' | 'etcd' | 'other';
 
 /**
- * Files that may lie beside the data. `fixtures` has the certificates of --auto-tls, and `lost+found` belongs to the
+ * Names that do not count as data. `fixtures` has the certificates of --auto-tls, and `lost+found` belongs to the
  * file system.
  */
 const besideData =
@@ -42,7 +42,7 @@ export function isOurLog(folder: string): boolean {
   } finally {
     closeSync(file);
   }
-  // with a damaged header, the magic bytes suffice: etcd's files begin with a small record length, never with `KUOR`
+  // if the header is damaged, check only the magic bytes: etcd's files begin with a record length, never with `KUOR`
   return decodeSegmentHeader(head) !== undefined || head.toString('latin1', 0, 4) === 'KUOR';
 }
 
@@ -93,7 +93,7 @@ export function etcdFolderOf(folder: string): string | undefined {
 /** How many levels a member's subfolders go down, as in raft/wal and store/db-1. */
 const partDepth = 2;
 
-/** Returns the parent or else the grandparent folder, if its content is `kind`. */
+/** Returns the nearest folder, at most two levels up, whose content is `kind`. */
 export function findAncestorWith(folder: string, kind: FolderContent): string | undefined {
   let above = dirname(folder);
   for (let i = 0; i < partDepth; i++, above = dirname(above)) if (contentOf(above) === kind) return above;

@@ -9,7 +9,7 @@ const folderWith = (name: string, ...folders: readonly string[]): string => {
   return place;
 };
 
-void t.test('node folders that rm could not remove from a cluster’s folder are deleted', async (t) => {
+void t.test('deleteLeftoverFolders deletes the node folders that a plain rm of a cluster left behind', async (t) => {
   const place = folderWith('left', 'node-1/kubelet/pods/x', 'node-12/tmp/x', 'node-volumes/pvc-1/x');
   t.ok(await deleteLeftoverFolders(place));
   t.notOk(existsSync(join(place, 'node-1')));

@@ -8,8 +8,8 @@ const ofNode = /^(kubelet|log|run|tmp|cni-config|cni-plugins)$/;
 const ofVolumes = /^pvc-/;
 
 /**
- * Returns the subfolders of `dataDir` that a non-root `rm -r` could not delete, because containers own files in them.
- * Returns none if `dataDir` holds anything else.
+ * Returns the subfolders that a non-root `rm -r` left behind in `dataDir`, because containers own files in them.
+ * Returns an empty list if `dataDir` also holds anything else.
  */
 export function leftoverFolders(dataDir: string): string[] {
   const names = namesIn(dataDir);

@@ -32,8 +32,8 @@ function importCommand(folder: string, options: BootstrapOptions): string {
 }
 
 /**
- * Returns the advice to create the data of all members from the database of one etcd member. The databases of different
- * etcd members may differ, because each was written at a different moment.
+ * Returns the advice to restore all Kuorum members from the same etcd member's database. The databases of the etcd
+ * members may differ, because each was last written at a different moment.
  */
 const otherMembersAdvice = ({ initialCluster }: BootstrapOptions): string =>
   Object.keys(initialCluster).length === 1

@@ -22,7 +22,7 @@ export const placeToWrite = (paths: readonly string[]): string =>
 /** Returns '' if there is no file. */
 export const readKubeconfig = (path: string): string => (existsSync(path) ? yamlText(readFileSync(path)) : '');
 
-/** Another program holds the kubeconfig's lock. kubectl, Helm and kind use the same lock, but hold it only briefly. */
+/** Thrown if another program holds the kubeconfig's lock file. kubectl, Helm and kind hold it, but only briefly. */
 export class KubeconfigLockedError extends UserError {
   constructor(lock: string) {
     super(

@@ -82,7 +82,7 @@ void t.test('takenBy reports a name conflict only if the name belongs to another
   t.end();
 });
 
-void t.test('renewEntry and removeEntry keep an entry that now points to another cluster', (t) => {
+void t.test('renewEntry and removeEntry do not touch an entry that now points to another cluster', (t) => {
   const merged = mergeEntry(theirs, entry);
   const other = { ...entry, authority: 'T1RIRVI=', certificate: 'TkVX' };
   t.equal(renewEntry(merged, other), merged);

@@ -12,7 +12,7 @@ export interface KubeconfigEntry {
   readonly key: string;
 }
 
-/** Thrown if the text is not a kubeconfig, or if its entries belong to another cluster. */
+/** Thrown if the text is invalid YAML, or is not a kubeconfig. */
 export class KubeconfigMergeError extends Error {
   override name = 'KubeconfigMergeError';
 }
@@ -59,7 +59,7 @@ const textAt = (entry: YAMLMap | undefined, ...path: string[]): string | undefin
   return typeof value === 'string' ? value : undefined;
 };
 
-/** Returns a YAML scalar. Quotes strings such as `no` or `123`, which kubectl would misread, as it uses YAML 1.1. */
+/** Returns a YAML scalar. Quotes values such as `no` or `123`, which kubectl's YAML 1.1 would not read as strings. */
 function scalar(text: string): Scalar {
   const node = new Scalar(text);
   if (parse(text, { version: '1.1' }) !== text) node.type = 'QUOTE_DOUBLE';

@@ -27,7 +27,7 @@ async function cluster(name: string, port: number): Promise<Layout> {
   return layout;
 }
 
-void t.test('a merged entry gets renewed certificates, and is removed when its cluster is deleted', async (t) => {
+void t.test('a merged kubeconfig context gets renewed certificates, and is removed with its cluster', async (t) => {
   const layout = await cluster('one', 7000);
   const file = join(dir, 'home', 'config');
   t.strictSame(await mergeKubeconfig(layout, { file }), { file, name: 'kuorum' });

@@ -18,7 +18,7 @@ import {
 import { KubeconfigMergeError, mergeEntry, removeEntry, renewEntry, takenBy } from './merge-entries.ts';
 import type { KubeconfigEntry } from './merge-entries.ts';
 
-/** A user's kubeconfig that contains the cluster, and the cluster's name there. */
+/** A user's kubeconfig file into which the cluster was merged, and the name of the cluster's context in that file. */
 interface MergedContext {
   readonly file: string;
   readonly name: string;
@@ -28,7 +28,7 @@ const lockTimeoutMs = 5000;
 const lockPauseMs = 100;
 
 function mergedInto({ mergedFile }: Layout): readonly MergedContext[] {
-  // if the list is damaged, merged entries are neither renewed nor removed
+  // a damaged `mergedFile` counts as empty, so the entries in users' kubeconfigs are then neither renewed nor removed
   return (maybeReadJson(mergedFile) ?? []) as MergedContext[];
 }
 

@@ -1,7 +1,7 @@
 /**
- * Files and JSON call the balancer `front` and the router `boundary`. Commands print `balancer` and `router`, and
- * accept both forms. `kuorum logs` accepts only `front` and `boundary`, because `balancer` and `router` may be names of
- * pods.
+ * In files and JSON, the balancer is named `front` and the router `boundary`. Commands print `balancer` and `router`,
+ * and accept both forms. `kuorum logs` accepts only `front` and `boundary`, because `balancer` and `router` may be
+ * names of pods.
  */
 const plainNames = new Map([
   ['front', 'balancer'],

@@ -14,7 +14,7 @@ function settingsOf(path: string, runtime: string, flags = '{}') {
 
 const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n';
 
-void t.test('readKubeletConfiguration returns only the settings in the file', (t) => {
+void t.test('readKubeletConfiguration keeps our defaults for settings that the file omits', (t) => {
   const path = join(t.testdir({ 'k.yaml': `${head}shutdownGracePeriod: 30s\n` }), 'k.yaml');
   t.match(settingsOf(path, 'auto'), { shutdownGracePeriod: 30_000, imageGCHighThresholdPercent: 100 });
   t.strictSame(settingsOf(path, 'auto').evictionHard, {}, 'eviction stays off unless the file enables it');
@@ -47,7 +47,7 @@ for (const [name, [text, told]] of Object.entries(refused)) {
   });
 }
 
-void t.test('readKubeletConfiguration accepts a nameserver for the pods of containerd', (t) => {
+void t.test('readKubeletConfiguration accepts clusterDNS if the runtime is containerd', (t) => {
   const path = join(
     t.testdir({ 'k.yaml': `${head}clusterDNS: [10.88.0.1]\nclusterDomain: cluster.local\n` }),
     'k.yaml',

@@ -59,7 +59,7 @@ function checked(text: string, folder: string, runtime: string): Document {
   const document = readYamlFile(text) as Document;
   if (settings.staticPodPath === '') return document;
   const staticPodPath = resolve(folder, settings.staticPodPath);
-  // a node mounts this folder at its start, so it must exist already
+  // the folder must already exist, because a node mounts it when the node starts
   if (!existsSync(staticPodPath)) throw new Error(`staticPodPath names ${staticPodPath}, which does not exist`);
   return { ...document, staticPodPath };
 }

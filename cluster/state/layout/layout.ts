@@ -18,7 +18,7 @@ export interface ReplicaPlace {
   readonly peerUrl: string;
   /**
    * the addresses at which pods and nodes reach this replica's metrics; one for each IP family.
-   * Empty if the nodes' CIDR is too small to hold them
+   * Empty if `network.nodeCidr` is too small for these addresses
    */
   readonly addresses: readonly string[];
 }
@@ -112,7 +112,7 @@ export const fleetName = 'nodes';
 
 /**
  * The component that connects real pods with the API, DNS and outside networks.
- * It used to be called the boundary, and keeps that name here for compatibility.
+ * The router used to be called the boundary, and this value keeps the old name for compatibility.
  */
 export const routerName = 'boundary';
 /** The DNS domain of Services and pods. */

@@ -7,8 +7,8 @@ export const prefersOci = ({ config, dataDir }: Pick<Layout, 'config' | 'dataDir
   config.nodes.runtime === 'oci' || (config.nodes.runtime === 'auto' && autoRuntimeOf(dataDir) === 'oci');
 
 /**
- * True if nodes may have their own network namespaces, which this machine reaches only through the balancer. Only Linux
- * has such nodes. In a cluster of several machines, the nodes of another machine count too.
+ * True if nodes may have their own network namespaces, which this machine reaches only through the balancer. Always
+ * false outside Linux. On Linux, always true for a cluster of several machines, as any of them may run such nodes.
  */
 export const hasNodeNetwork = (layout: Pick<Layout, 'config' | 'dataDir'>): boolean =>
   hasProc && (layout.config.machines !== undefined || (layout.config.nodes.count > 0 && prefersOci(layout)));

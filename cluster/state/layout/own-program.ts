@@ -28,7 +28,7 @@ export function ownProgram(): OwnProgram {
 }
 
 /**
- * Identifies the installed files of Kuorum and Node.js. It changes with each installation, even of the same version.
+ * Returns a fingerprint of the installed Kuorum and Node.js. It changes even if the same version is reinstalled.
  */
 export const ownBuild = (): string => stampOf([join(root, 'dist', 'kuorum.cjs'), process.execPath]);
 

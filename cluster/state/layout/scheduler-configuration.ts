@@ -16,7 +16,7 @@ export interface SchedulerFile {
 /** The cluster sets these fields itself, so the user's KubeSchedulerConfiguration must not contain them. */
 const clusterOwnedFields = ['clientConnection', 'leaderElection'];
 
-/** Reads and checks a file. `setting` is the key or flag that names the file, for error messages. */
+/** Reads and checks a file. Error messages mention `setting`, the key or flag that names the file. */
 export function readSchedulerFile(path: string, setting: string): SchedulerFile {
   try {
     const file = { text: yamlText(readFileSync(path)), folder: dirname(path) };
@@ -38,7 +38,7 @@ export function keepSchedulerFile(layout: Layout): void {
   else writeWholeSync(copyIn(layout), readFileSync(schedulerConfig));
 }
 
-/** Returns the configuration of the cluster's last start. */
+/** Returns the scheduler configuration that was copied at the cluster's last start. */
 export const schedulerFileOf = (layout: Layout): SchedulerFile | undefined =>
   existsSync(copyIn(layout))
     ? { text: yamlText(readFileSync(copyIn(layout))), folder: dirname(layout.config.schedulerConfig) }

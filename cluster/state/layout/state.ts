@@ -21,8 +21,8 @@ import type { Layout } from './layout.ts';
 /** The format of <data-dir>/cluster.json, in which `kuorum up` stores the configuration for all other commands. */
 const formatVersion = 1;
 /**
- * The format version in a cluster of several machines. Older Kuorum versions refuse it, because they would start the
- * replicas of all machines here.
+ * The format version in a cluster of several machines. It is higher so that older Kuorum versions refuse the file: they
+ * would start the replicas of all machines on this one.
  */
 const formatOfMachines = 2;
 
@@ -44,11 +44,11 @@ type StoredConfig = Omit<ClusterConfig, 'network' | 'nodes' | 'schedulerConfig' 
 interface StateFile {
   readonly formatVersion: number;
   readonly config: StoredConfig;
-  /** replicas that have ever had a log; absent if an older version created the cluster */
+  /** replicas that have ever had a Raft log; absent if an older version created the cluster */
   readonly started?: readonly string[];
   /** true if the replicas' stores come from a backup, so each replica had a store before its first start */
   readonly restored?: boolean;
-  /** the highest revision that `kuorum restore` has given the store */
+  /** the highest revision to which `kuorum restore` has bumped the store */
   readonly restoredRevision?: number | undefined;
   /** the runtime that `nodes.runtime: auto` prefers; absent means containerd, as in older versions */
   readonly auto?: AutoRuntime;
@@ -62,7 +62,7 @@ interface StateFile {
 export type AutoRuntime = 'oci' | 'containerd';
 const autoOfNewClusters: AutoRuntime = 'oci';
 
-/** Returns the replicas that have ever had a log. Undefined if the cluster does not record this. */
+/** Returns the replicas that have ever had a Raft log. Undefined if the cluster does not record this. */
 export function startedReplicas(dataDir: string): readonly string[] | undefined {
   const state = readState(dataDir);
   return state === undefined ? [] : state.started;
@@ -76,7 +76,7 @@ export const isRestored = (dataDir: string): boolean => readState(dataDir)?.rest
  */
 export const defaultRevisionBump = 1_000_000_000;
 
-/** Returns the highest revision that `kuorum restore` has given the store, or 0. Older versions did not record it. */
+/** Returns the highest revision to which `kuorum restore` has bumped the store, or 0. Older versions omit it. */
 export function restoredRevisionOf(dataDir: string): number {
   const state = readState(dataDir);
   return state?.restoredRevision ?? (state?.restored === true ? defaultRevisionBump : 0);
@@ -94,7 +94,7 @@ export function initialReplicaCountOf(dataDir: string): number | undefined {
   return state?.founders ?? state?.config.replicas;
 }
 
-/** Writes the state durably, because after a power failure it shows which replicas have lost data. */
+/** Writes the state durably, because after a power failure we need `started` to tell which replicas have lost data. */
 function writeState(dataDir: string, state: StateFile): void {
   writeWholeSync(join(dataDir, 'cluster.json'), `${JSON.stringify(state, null, 2)}\n`);
 }

@@ -6,8 +6,8 @@ import { type Layout, type ReplicaPlace, everyPlace } from './layout.ts';
 import { initialReplicaCountOf } from './state.ts';
 
 /**
- * Returns the flags that name a member's peers. The founders (the replicas that formed the store) never change, even if
- * members are replaced, added or removed.
+ * Returns the bootstrap flags (--initial-cluster etc.) of a replica's store member. The founders (the replicas that
+ * first formed the store) never change, even if members are replaced, added or removed.
  */
 export function storeFlagsOf(
   layout: Layout,
@@ -25,7 +25,7 @@ export function storeFlagsOf(
   };
 }
 
-/** Returns why the replica's member would refuse this data. Undefined if it would start. */
+/** Returns why the replica's store member would refuse to start with this data; undefined if it would start. */
 export function foreignData(
   layout: Layout,
   replica: ReplicaPlace,

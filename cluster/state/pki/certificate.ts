@@ -45,9 +45,9 @@ export interface Validity {
 }
 
 /**
- * Returns a new certificate's validity period. This machine's clock may be wrong, so the period starts no later than
- * that of the `replaced` certificate. If that certificate is not valid yet, the new period also lasts at least until
- * the replaced certificate expires.
+ * Returns a new certificate's validity period. This machine's clock may be wrong, so the new certificate starts no
+ * later than the `replaced` one. If this clock says that the replaced one is not valid yet, the new one also expires no
+ * earlier than the replaced one.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);
@@ -96,8 +96,7 @@ async function readIssuer(ca: KeyPair): Promise<Issuer> {
 }
 
 /**
- * A cache of parsed CAs.
- * A cluster's start issues a dozen certificates, and parsing the CA is a third of the cost of issuing one.
+ * Caches parsed CAs: a starting cluster needs a dozen certificates, and parsing the CA is a third of each one's cost.
  */
 const issuers = new WeakMap<KeyPair, Promise<Issuer>>();
 

@@ -9,7 +9,7 @@ import { layoutOf } from '../layout/layout.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { clockWarning, ensurePki } from './cluster-pki.ts';
 
-void t.test('ensurePki replaces empty certificates, and names a damaged CA', async (t) => {
+void t.test('ensurePki replaces empty certificates, and throws an error that names a damaged CA', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
   t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
   const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'c'), dataDir });

@@ -94,7 +94,7 @@ export const readPair = (dir: string, name: string): KeyPair => ({
   key: readFileSync(join(dir, `${name}.key`), 'utf8'),
 });
 
-/** Writes the key first, because other code takes the certificate's file as proof that the pair exists. */
+/** Writes the key first, because other code assumes that the key exists if the certificate exists. */
 export async function writePair(dir: string, name: string, pair: KeyPair, isDurable: boolean): Promise<void> {
   await writeWhole(join(dir, `${name}.key`), pair.key, { isDurable });
   await writeWhole(join(dir, `${name}.crt`), pair.cert, { mode: 0o644, isDurable });
@@ -135,8 +135,8 @@ export function clockWarning({ pkiDir }: Layout): string | undefined {
 }
 
 /**
- * True if less than a third of the certificate's lifetime remains, or if it is not valid yet, its names have changed,
- * or another CA signed it.
+ * True if less than a third of the certificate's lifetime remains, or if it is not valid yet, lacks a required host
+ * name or IP, or was signed by another CA.
  */
 function needsRenewal(certificate: X509Certificate, ca: X509Certificate, subject: Subject, days: number): boolean {
   const { fromMs: from, toMs: to } = validityOf(certificate);
@@ -166,7 +166,7 @@ async function ensureCa(dir: string, name: CaName, clusterName: string, isDurabl
   return pair;
 }
 
-/** Creates the keys for service accounts' tokens. They never change, because all tokens would become invalid. */
+/** Creates the signing keys for service account tokens. They are never rotated, as that would invalidate all tokens. */
 function ensureTokenKeys(dir: string, isDurable: boolean): void {
   const keyFile = join(dir, 'sa.key');
   if (!existsSync(keyFile)) {
@@ -197,7 +197,7 @@ export function dueLeafCertificates(layout: Layout): string[] {
 /**
  * Returns the names of the certificates that this machine must create, and `sa` if the service account signing keys are
  * missing. Returns none on a worker machine, where the link process renews the certificates. Writes nothing.
- * If the `tls` settings differ from those of `before`, all certificates but the CAs are due.
+ * If the `tls` settings differ from those of `before`, it returns all certificates except the CAs.
  */
 export function dueCertificates(layout: Layout, before = layout): string[] {
   if (layout.replicas.length === 0) return [];
@@ -211,8 +211,7 @@ export function dueCertificates(layout: Layout, before = layout): string[] {
 }
 
 /**
- * Creates missing certificates and renews old ones. Returns their names.
- * With `isDurable`, the files are durable when it resolves.
+ * Creates missing certificates and renews old ones. Returns their names. With `isDurable`, it also fsyncs the files.
  */
 export async function ensurePki(
   layout: Layout,

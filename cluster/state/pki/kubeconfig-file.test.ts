@@ -48,7 +48,7 @@ void t.test('the kubeconfig’s key is an EC PRIVATE KEY block, and a key in the
   t.equal(readFileSync(layout.kubeconfig, 'utf8'), edited, 'the user’s edits are kept');
 });
 
-void t.test('a lost public key for tokens is derived from the private one', async (t) => {
+void t.test('a lost sa.pub is recreated from the private key sa.key', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-pki-'));
   t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));
   const layout = layoutOf({ ...parseClusterConfig('', 'cluster.yaml'), dataDir });

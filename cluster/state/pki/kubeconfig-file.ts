@@ -45,7 +45,7 @@ export function kubeconfigFor(layout: Layout, name: string): string {
   );
 }
 
-/** Writes the cluster's kubeconfig, unless a valid one exists, whose namespace or contexts users may have edited. */
+/** Writes the cluster's kubeconfig. Keeps a valid existing one, as users may have edited its namespace or contexts. */
 export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const { kubeconfig, balancerUrl, pkiDir } = layout;
   const authority = base64(readFileSync(join(pkiDir, 'ca.crt'), 'utf8'));

@@ -23,7 +23,7 @@ interface ServingPair extends KeyPair {
   readonly renewed: () => KeyPair | undefined;
 }
 
-/** Like `renewedPair`, for a server that regularly checks for a new certificate. */
+/** Reads a server's certificate and key. The server polls `renewed()` to learn of a new pair. */
 export async function servingPair(layout: Layout, name: string, log: Log): Promise<ServingPair> {
   const { current } = await renewedPair(layout, name, log);
   let shown = current();

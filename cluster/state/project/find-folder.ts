@@ -39,12 +39,12 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
   return { folder, file, description, isDefault: folder === join(project, '.kuorum') };
 }
 
-/** Some commands look for their cluster twice, but should warn only once. */
+/** Prevents a repeated warning, because some commands look for their cluster twice. */
 let lastWarning = '';
 
 /**
- * Like `folderOfFile`, but a mistake in the file causes only a warning if the file still clearly names an existing
- * cluster.
+ * Like `folderOfFile`, but tolerates an invalid file: if its data folder is still unambiguous and holds a cluster, this
+ * prints a warning instead of throwing.
  */
 function folderDespiteMistakes(file: string | undefined, project: string): FoundFolder {
   try {
@@ -81,7 +81,7 @@ function folderAbove(read: typeof folderOfFile): FoundFolder | undefined {
   return undefined;
 }
 
-/** Returns the cluster whose own kubeconfig is in $KUBECONFIG. */
+/** If $KUBECONFIG names a file inside a cluster's folder, returns that folder. */
 function folderOfKubeconfig(): FoundFolder | undefined {
   const paths = (process.env['KUBECONFIG'] ?? '').split(delimiter).filter(existsSync);
   const folder = paths.flatMap((path) => [resolve(path), realpathSync(path)].map(dirname)).find(hasCluster);
@@ -107,7 +107,7 @@ export function findFolder({ dataDir, file }: ClusterPlace, search: Search, read
   return named ?? (here.file === undefined && !existsSync(here.folder) ? folderAbove(read) : undefined) ?? here;
 }
 
-/** Returns the data folder of the cluster that a command is about. */
+/** Returns the data folder of the cluster that a command acts on. */
 export function dataDirOf(place: ClusterPlace, search: Search = 'anywhere'): string {
   let folder: string;
   try {

@@ -16,7 +16,7 @@ import { hasLostProject, originOf } from './origin.ts';
 
 const ignoreAll = '# The files of a Kuorum cluster\n*\n';
 
-/** Writes a .gitignore for the whole folder. Skips a folder that also contains user files, unless `isOwn` is true. */
+/** Writes a .gitignore that ignores everything. Does nothing if the folder has user files, unless `isOwn` is true. */
 export function ignoreInGit(folder: string, isOwn: boolean): void {
   const file = join(folder, '.gitignore');
   if (existsSync(file)) return;
@@ -46,7 +46,7 @@ export function linkTo(dataDir: string, folder: string): void {
   for (const name of wanted) if (!has.includes(name)) symlinkSync(join(dataDir, name), join(folder, name));
 }
 
-/** Links the files that a command has added to the cluster. */
+/** Updates the symlinks in the project's `.kuorum`, because a command may have added files to `dataDir`. */
 export function renewLinks(dataDir: string): void {
   const { links } = originOf(dataDir);
   if (links !== undefined && !hasLostProject(dataDir)) linkTo(dataDir, links);

@@ -11,9 +11,9 @@ import { resolveDataDir } from '../folders/linked-folder.ts';
  * an older Kuorum version have no such file.
  */
 export interface Origin {
-  /** the path of the project's `.kuorum` folder; set if it only links to data in the user's state folder */
+  /** the path of the project's `.kuorum` folder; set if that is just a link to data in the user's state folder */
   readonly links?: string | undefined;
-  /** the configuration file of the last `up`, relative to `links` or else to the data folder */
+  /** the configuration file of the last `up`, relative to `links`, or to the data folder if `links` is unset */
   readonly file?: string | undefined;
   /** the settings that `file` contained at the last `up` */
   readonly given?: KeyValues;
@@ -36,7 +36,7 @@ export function noteOrigin(dataDir: string, change: Origin): void {
   if (text !== JSON.stringify(before, null, 2)) writeWholeSync(fileIn(dataDir), `${text}\n`);
 }
 
-/** True if the cluster's project was deleted, or has moved and not run `kuorum up` since. */
+/** True if the cluster's project was deleted, or was moved and `kuorum up` has not run in the new place. */
 export function hasLostProject(dataDir: string): boolean {
   const { links } = originOf(dataDir);
   return links !== undefined && !isSameFile(resolveDataDir(links), dataDir);

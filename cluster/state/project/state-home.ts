@@ -44,7 +44,7 @@ function nameFor(folder: string): string {
   return `${word.slice(0, 16) || 'cluster'}-${createHash('sha256').update(folder).digest('hex').slice(0, 6)}`;
 }
 
-/** Returns an unused data folder for a new cluster of the project in `folder`. Concurrent commands get the same one. */
+/** Returns an unused data folder for a new cluster of the project in `folder`. Concurrent calls get the same path. */
 export function freeDataDir(folder: string): string {
   const first = join(clustersFolder(), nameFor(folder));
   let dataDir = first;

@@ -20,8 +20,8 @@ const netOf = (apiPort: number): string => `127.${Math.floor(apiPort / 256)}.${a
 export const machineRange = (apiPort: number): string => `${netOf(apiPort)}0/24`;
 
 /**
- * Returns the loopback address at which this machine reaches a node. A node that simulates its pods (its InternalIP is
- * a loopback address) gets none, because nothing would listen there.
+ * Returns the address in 127.0.0.0/8 at which this machine reaches a node. A node that simulates its pods gets none,
+ * because nothing would listen there. Such a node is recognized by its loopback InternalIP.
  */
 export function nodeAddress({ metadata, status }: Node, apiPort: number): string | undefined {
   const number = Number(/^node-(\d+)$/.exec(metadata?.name ?? '')?.[1] ?? 0);
@@ -33,7 +33,7 @@ export function nodeAddress({ metadata, status }: Node, apiPort: number): string
 const assignedAddress = ({ status }: Service, net: string): string | undefined =>
   status?.loadBalancer?.ingress?.find(({ ip }) => ip?.startsWith(net))?.ip;
 
-/** True if the status has a hostname or an address outside 127.0.0.0/8: another implementation serves the Service. */
+/** True if another load balancer implementation serves the Service: its status has a hostname or a non-127.x IP. */
 export const isForeign = ({ status }: Service): boolean =>
   status?.loadBalancer?.ingress?.some(({ ip, hostname }) => hostname !== undefined || !ip?.startsWith('127.')) === true;
 
@@ -66,7 +66,7 @@ export function balancerAddress(
   const found = addresses.find((address) => !users.has(address)) ?? addresses.find(hasFreePorts);
   if (found === undefined)
     throw new Error(
-      'all addresses of this cluster are taken: on each, another load balancer uses a port of this Service',
+      'no load balancer address is free: on every address, another Service already uses a port that this one needs',
     );
   return found;
 }

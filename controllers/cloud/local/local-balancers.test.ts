@@ -59,7 +59,7 @@ function start(balancer: ReturnType<typeof fakeBalancer>, known: readonly Servic
   return { provider, balancers: provider.loadBalancers!, warnings };
 }
 
-void t.test('balancerAddress gives each Service its own address, and shares them once they run out', (t) => {
+void t.test('balancerAddress gives each Service its own address, and shares addresses once all are taken', (t) => {
   const first = service('first', [{ port: 80 }], '127.25.43.51');
   const addressOf = (wanted: Service, all: Service[]): string => balancerAddress(wanted, all, new Map(), 6443);
   t.equal(addressOf(first, [first]), '127.25.43.51');
@@ -86,7 +86,7 @@ void t.test('nodeAddress gives each node with real containers its own address', 
   t.equal(nodeAddress(node('node-2', '10.95.0.3'), 6443), '127.25.43.2');
   t.equal(nodeAddress(node('node-2', '10.95.0.3'), 7443), '127.29.19.2', 'another cluster has other node addresses');
   t.equal(nodeAddress(node('node-2', '127.0.0.1'), 6443), undefined, 'a simulated node gets no address');
-  t.equal(nodeAddress(node('node-2', '::1'), 6443), undefined, 'a simulated node with IPv6 gets none either');
+  t.equal(nodeAddress(node('node-2', '::1'), 6443), undefined, 'a simulated IPv6 node gets no address');
   t.equal(nodeAddress(node('node-51', '10.95.0.52'), 6443), undefined, 'addresses from .51 on are for load balancers');
   t.equal(nodeAddress(node('laptop', '192.0.2.7'), 6443), undefined, 'a node that is not named node-N gets none');
   t.end();

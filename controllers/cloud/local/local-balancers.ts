@@ -72,7 +72,7 @@ export class LocalBalancers implements LoadBalancers {
     return balancerStatus(service, address, open);
   }
 
-  /** A change of the nodes needs no work, because each node routes to all pods. */
+  /** Does nothing when nodes come or go, because each node routes to all pods. */
   update(): Promise<void> {
     return Promise.resolve();
   }
@@ -117,7 +117,7 @@ export class LocalBalancers implements LoadBalancers {
 
   /**
    * Opens the ports at the Service's address.
-   * It also opens them at localhost, for programs that expect them there, unless another Service or program uses them.
+   * Ports that are free on localhost are opened there too, for programs that expect them there.
    */
   async #listen(key: string, open: readonly OpenPort[]): Promise<RefusedPorts> {
     if (this.#opener === undefined) return {};

@@ -50,7 +50,7 @@ export function balancerStatus({ spec }: Service, address: string, open: readonl
     return { port, protocol, ...(at !== port && { error }) };
   });
   const hasErrors = ports.some(({ error }) => error !== undefined);
-  // ipMode Proxy: a program of this machine listens at the address, so Service proxies in this machine's network must
-  // not intercept its traffic
+  // ipMode Proxy: a program on this machine listens at the address, so Service proxies in the same network namespace
+  // must not intercept traffic to that address
   return { ingress: [{ ip: address, ipMode: 'Proxy', ...(hasErrors && { ports }) }] };
 }

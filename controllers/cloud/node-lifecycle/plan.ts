@@ -7,7 +7,7 @@ export const shutdownTaint = 'node.cloudprovider.kubernetes.io/shutdown';
 const isTainted = ({ spec }: Node): boolean => spec?.taints?.some(({ key }) => key === shutdownTaint) === true;
 
 /**
- * Whether the controller must check the node. A ready node without the taint needs nothing, because its machine runs.
+ * True if the controller must check the node. It skips a ready node without the shutdown taint: its machine runs.
  */
 export const needsCheck = (node: Node): boolean =>
   (!isReady(node) || isTainted(node)) && !node.spec?.taints?.some(({ key }) => key === uninitializedTaint);

@@ -5,7 +5,7 @@ import type { CloudSettings } from '../cloud-settings.ts';
 import type { Instances } from '../provider.ts';
 import { needsMetadata, planNode } from './plan.ts';
 
-/** Copies labels and addresses from the provider to each node, and removes the taint that keeps pods away. */
+/** Copies labels and addresses from the cloud provider to each node, and removes the `uninitialized` taint. */
 export function cloudNodeController(
   context: ControllerContext,
   instances: Instances,

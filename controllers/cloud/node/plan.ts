@@ -15,7 +15,7 @@ const isUninitialized = ({ spec }: Node): boolean =>
 /** True while the node has the uninitialized taint or no providerID. */
 export const needsMetadata = (node: Node): boolean => isUninitialized(node) || !node.spec?.providerID;
 
-/** Returns the node's labels. They include the deprecated beta labels, which programs from before 2019 read. */
+/** Returns the labels to set on the Node, including the deprecated beta labels that programs from before 2019 read. */
 function labelsOf({ instanceType, zone, region, labels }: InstanceMetadata): Record<string, string> {
   return {
     ...labels,
@@ -37,7 +37,7 @@ const asText = (addresses: readonly NodeAddress[]): string[] =>
   addresses.map(({ type, address }) => `${type} ${address}`).toSorted();
 
 export interface NodeChange {
-  /** merge patches; undefined: nothing to change */
+  /** `object` and `status` are merge patches. Each is undefined if there is nothing to change */
   readonly object?: { readonly metadata?: Node['metadata']; readonly spec?: NodeSpec };
   readonly status?: { readonly addresses: readonly NodeAddress[] };
 }

@@ -107,7 +107,7 @@ class ServiceBalancers {
     this.#recordEvent(service, 'Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 
-  /** `change` maps the finalizers other than ours to the new list. Resolves with false if the Service is gone. */
+  /** `change` gets all finalizers but ours, and returns the new list. Resolves with false if the Service is gone. */
   async #changeFinalizers(service: Service, change: (others: string[]) => string[]): Promise<boolean> {
     const { name = '', namespace, uid } = service.metadata ?? {};
     for (let latest: Service | undefined = service; latest !== undefined && latest.metadata?.uid === uid;) {

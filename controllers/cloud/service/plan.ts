@@ -5,7 +5,7 @@ export const balancerFinalizer = 'service.kubernetes.io/load-balancer-cleanup';
 const excludedLabel = 'node.kubernetes.io/exclude-from-external-load-balancers';
 const leavingTaint = 'ToBeDeletedByClusterAutoscaler';
 
-/** Services with a `loadBalancerClass` belong to another implementation. */
+/** False for a Service with a `loadBalancerClass`, because another load balancer controller handles it. */
 export const wantsBalancer = ({ spec, metadata }: Service): boolean =>
   spec?.type === 'LoadBalancer' && spec.loadBalancerClass === undefined && !metadata?.deletionTimestamp;
 

@@ -10,7 +10,7 @@ import { signedMap, type SignText } from './plan.ts';
 const mapNamespace = 'kube-public';
 const mapName = 'cluster-info';
 
-/** JWS with HS256 (RFC 7515, appendix F). Nodes that know the token can check the signature. */
+/** Creates a detached JWS with HS256 (RFC 7515, appendix F). Nodes that know the bootstrap token can verify it. */
 const detachedSignature: SignText = async (text, kid, secret) => {
   const signer = new FlattenedSign(Buffer.from(text)).setProtectedHeader({ alg: 'HS256', kid });
   const { protected: header, signature } = await signer.sign(Buffer.from(secret));
@@ -39,7 +39,7 @@ export function bootstrapSignerController(context: ControllerContext): Controlle
       try {
         await context.client.resource(configMaps).update(signed);
       } catch (error) {
-        // The watch will bring the newer version.
+        // Ignore a conflict or a deletion: the watch will report that change to the ConfigMap.
         if (!isNotFound(error) && !isConflict(error)) throw error;
       }
     },

@@ -4,9 +4,7 @@ import { signingToken } from '../bootstrap-token.ts';
 const signaturePrefix = 'jws-kubeconfig-';
 const contentKey = 'kubeconfig';
 
-/**
- * Signs a string with a token, and returns the detached signature: the header and the signature, without the content.
- */
+/** Signs a string with a token, and returns a detached JWS: the header and the signature, without the payload. */
 export type SignText = (text: string, tokenId: string, tokenSecret: string) => Promise<string>;
 
 /**

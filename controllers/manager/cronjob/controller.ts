@@ -35,7 +35,7 @@ class Schedules {
   readonly #jobClient: ResourceClient<Job>;
   readonly #recorder: EventRecorder;
   readonly #written = new WrittenVersions();
-  /** the time zone for schedules without one: that of this process, as in kube-controller-manager */
+  /** this process's time zone. As in kube-controller-manager, it applies to CronJobs that set no time zone */
   readonly #zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
 
   constructor({ client, clock, informers, recorder }: ControllerContext) {

@@ -22,7 +22,7 @@ const job = (name: string, ending?: string, minute = 0): Job => {
   };
 };
 
-void t.test('planStart starts a Job for the last due time, unless its deadline has passed', (test) => {
+void t.test('planStart starts a Job for the most recent scheduled time, unless it is past the deadline', (test) => {
   const running = { active: [{ name: 'x', uid: 'x' }] };
   const cases: [string, CronJob, due: string | undefined, waitSeconds: number | undefined, reason?: string][] = [
     ['not due yet', cronJob(), undefined, 1770],

@@ -9,7 +9,7 @@ import { controllerRef } from '../claim.ts';
 
 /** Beyond this many missed start times, a warning suggests checking the clock. */
 const missedTimesMax = 100;
-/** the delay between a due time and its check, in case the clock was set back slightly */
+/** the controller wakes up this long after a due time, in case the clock was set back slightly */
 const clockSkewMs = 100;
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 

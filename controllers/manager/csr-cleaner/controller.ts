@@ -11,12 +11,12 @@ function expiryMs({ status }: CertificateSigningRequest): number | undefined {
   try {
     return Date.parse(new X509Certificate(Buffer.from(status.certificate, 'base64')).validTo);
   } catch {
-    // Another signer may have written an unknown format; then only the request's age decides when it is deleted.
+    // A third-party signer may use a format that we cannot parse. Such a request is deleted by its age alone.
     return undefined;
   }
 }
 
-/** Deletes outdated requests. */
+/** Deletes CertificateSigningRequests that are old, or whose certificate has expired. */
 export function csrCleanerController(context: ControllerContext): Controller {
   const { client, clock, informers, settings } = context;
   const requests = informers.informer(certificateSigningRequests).lister;

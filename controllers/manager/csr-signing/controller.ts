@@ -5,7 +5,7 @@ import { idleController } from '../idle-controller.ts';
 import { reconciler } from '../reconciler.ts';
 import { certificateSeconds, needsSigning, signerProblem, withFailure } from './plan.ts';
 
-/** Signs approved CSRs that name one of the built-in signers, for client, kubelet and legacy certificates. */
+/** Signs approved CSRs that name a built-in signer. These signers issue client, kubelet and legacy certificates. */
 export function csrSigningController(context: ControllerContext): Controller {
   const { clusterSigning: authority, clusterSigningSeconds } = context.settings;
   if (authority === undefined) return idleController;

@@ -21,8 +21,8 @@ export interface SigningOrder {
 /** certificates are backdated by this much, to allow for clock skew */
 const backdateMs = 5 * 60_000;
 /**
- * A certificate with a lifetime below this is valid for its whole lifetime from now. A longer-lived one expires five
- * minutes early, to make up for the backdating.
+ * If the requested lifetime is shorter than this, it counts from now. Otherwise it counts from the backdated start, so
+ * the certificate expires five minutes earlier.
  */
 const shortMs = 8 * 3_600_000;
 const san = '2.5.29.17';

@@ -5,7 +5,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { startCluster, template } from '../testing/cluster.ts';
 import { nodeOf } from './daemon-pod.ts';
 
-void t.test('a DaemonSet has a pod on every node, including new ones, and rolls out', async (test) => {
+void t.test('a DaemonSet has a pod on every node, even a new one, and rolls out a new template', async (test) => {
   const controllers = ['daemonset-controller'];
   const { store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
   for (const name of ['n1', 'n2']) create(nodes, { metadata: { name } });
@@ -39,7 +39,7 @@ void t.test('a DaemonSet has a pod on every node, including new ones, and rolls 
   await eventually('rolled', rolledOut('web:2', 3));
 });
 
-void t.test('adding {} to the template makes a new revision, unless an older Kuorum synced it', async (test) => {
+void t.test('a new {} field makes a revision, unless an older Kuorum already observed the change', async (test) => {
   const controllers = ['daemonset-controller'];
   const { store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
   const selector = { matchLabels: { app: 'web' } };

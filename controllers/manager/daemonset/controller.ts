@@ -23,7 +23,7 @@ import { daemonSetStatus, planDaemons } from './plan.ts';
 import type { DaemonPlan, DaemonView } from './plan.ts';
 
 const podsPerSyncMax = 250;
-/** The first delay before a failed daemon is replaced. It doubles with each failure on the same node. */
+/** The first delay before a failed daemon pod is replaced. It doubles with each failure on the same node. */
 const retryBaseMs = 1000;
 const retryMaxMs = 15 * 60_000;
 
@@ -34,7 +34,7 @@ interface Retry {
 
 const matcherOf = ({ spec }: DaemonSet): LabelMatcher => matcherOfSelector(spec?.selector);
 
-/** Runs one pod of each DaemonSet on every node that fits. */
+/** Runs one pod of each DaemonSet on every eligible node. */
 export function daemonSetController(context: ControllerContext): Controller {
   const sets = context.informers.informer(daemonSets).lister;
   const daemons = new Daemons(context);

@@ -64,7 +64,7 @@ export function nodeOf({ spec }: Pod): string | undefined {
 
 /**
  * Returns a function that tells whether a node may get a new daemon pod, and whether it may keep an existing one. A
- * NoSchedule taint only prevents new pods.
+ * NoSchedule taint blocks new pods, but does not evict existing ones.
  */
 export function suitability(set: DaemonSet): (node: Node) => { mayRun: boolean; mayStay: boolean } {
   const template = set.spec?.template.spec;

@@ -14,7 +14,7 @@ const node = (name: string, taints: Taint[] = [], labels: Record<string, string>
 const three = [node('a'), node('b'), node('c')];
 
 /**
- * `a` is a ready, up-to-date pod on node a; `ao` is old, `ax` not ready, `ad` terminating, `af` failed, `ap` not
+ * `a` is a ready, up-to-date pod on node a; `ao` is outdated, `ax` not ready, `ad` terminating, `af` failed, `ap` not
  * scheduled yet
  */
 const podOf = (text: string, i: number): Pod => ({
@@ -93,7 +93,7 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
       '-aox',
     ],
     ['a pending pod that a taint blocks is deleted', view('ap b c', [taintedA, node('b'), node('c')]), '-ap'],
-    ['of two pods, the ready one stays', view('aox a b c'), '-aox'],
+    ['of two pods on a node, the ready one stays', view('aox a b c'), '-aox'],
     [
       'surge: once the new pod is ready, the old one is deleted and the next node gets a new pod',
       view('ao a bo co', three, surge),

@@ -123,8 +123,8 @@ function planReplacement(view: DaemonView, perNode: readonly Place[], mayMiss: n
 }
 
 /**
- * Creates a new pod beside each old one. A node that no longer accepts new pods just loses its old pod. If that pod is
- * available, it is deleted only while more than `desired` nodes have an available pod.
+ * Creates a new pod beside each old one. On a node that no longer accepts new pods, deletes the old pod instead: at
+ * once if it is unavailable, otherwise only while more than `desired` nodes have an available pod.
  */
 function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number, desired: number): DaemonPlan {
   const isUp = isUpIn(view);

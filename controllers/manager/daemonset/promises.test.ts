@@ -38,7 +38,7 @@ class Simulation {
     this.#version++;
     const tolerations = this.#random.below(3) === 0 ? [{ key: 'x', operator: 'Exists' }] : [];
     this.#set = { ...this.#set, spec: { ...this.#set.spec, template: { spec: { containers: [], tolerations } } } };
-    this.log.push(`update to v${this.#version}${tolerations.length > 0 ? ', which tolerates all' : ''}`);
+    this.log.push(`update to v${this.#version}${tolerations.length > 0 ? ', which tolerates taint x' : ''}`);
   }
 
   taint(): void {

@@ -78,7 +78,7 @@ void t.test('a name collision with another template’s ReplicaSet is resolved',
   test.strictSame(store.get(replicaSets, 'default', taken).metadata?.ownerReferences ?? [], []);
 });
 
-void t.test('a refused pod is reported by ReplicaSet and Deployment, and tried again', async (test) => {
+void t.test('a refused pod creation shows as ReplicaFailure on the Deployment, and is retried', async (test) => {
   const { server, create, available, condition, list } = await start(test);
   const quota = new FakeStatus(403, 'Forbidden', 'exceeded quota');
   server.intercept = (method, path) => (method === 'POST' && path.endsWith('/pods') ? quota : undefined);

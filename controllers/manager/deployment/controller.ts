@@ -190,8 +190,8 @@ class Rollouts {
   }
 
   /**
-   * Ensures that the current template's ReplicaSet exists, and that it and the Deployment carry the current revision
-   * number.
+   * Creates the current template's ReplicaSet if it is missing. Sets the current revision number on both that
+   * ReplicaSet and the Deployment.
    */
   async #currentSet({ deployment, newSet, old }: Rollout): Promise<Rollout> {
     return { ...(await this.#writer.ensure(deployment, newSet, old)), old };

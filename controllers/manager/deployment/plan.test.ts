@@ -198,7 +198,7 @@ void t.test('planScale divides a new replica count among the ReplicaSets', (test
   ];
   for (const [name, d, newSet, old, expected] of cases)
     test.strictSame(sizes(planScale(d, newSet, old)), expected, name);
-  test.ok(isScalingEvent(deployment(5), [set('a', 3, { desired: 3 })]), 'resized');
+  test.ok(isScalingEvent(deployment(5), [set('a', 3, { desired: 3 })]), 'a new replica count is a scaling event');
   test.notOk(
     isScalingEvent(deployment(3), [set('a', 3, { desired: 3 }), set('b', 0, { desired: 9 })]),
     'sets without pods do not count',
@@ -219,7 +219,7 @@ void t.test('planCleanup keeps the history limit and never deletes a set with po
     );
   test.strictSame(names(10), []);
   test.strictSame(names(3), ['b']);
-  test.strictSame(names(2), ['b'], 'c has pods');
+  test.strictSame(names(2), ['b'], 'c stays, because it has pods');
   test.strictSame(names(0), ['b', 'a', 'd']);
   test.end();
 });
@@ -242,7 +242,7 @@ void t.test('newSetAnnotations sets a ReplicaSet’s revision, and records its e
   test.equal(again['deployment.kubernetes.io/revision'], '3');
   test.equal(again['deployment.kubernetes.io/revision-history'], '1');
   test.equal(newSetAnnotations(d, again, 5n, false)['deployment.kubernetes.io/revision-history'], '1,3');
-  test.strictSame(newSetAnnotations(d, again, 2n, false), again, 'a lower number changes nothing');
+  test.strictSame(newSetAnnotations(d, again, 2n, false), again, 'a lower revision changes nothing');
   const adopted = { metadata: { annotations: { 'deployment.kubernetes.io/revision': '3546343826724305832' } } };
   test.equal(maxRevision([adopted as ReplicaSet]) + 1n, 3546343826724305833n, 'no digit is lost');
   test.end();

@@ -31,7 +31,7 @@ const minAvailableOf = (deployment: Deployment): number =>
 
 /**
  * The size of the new ReplicaSet in this step.
- * Example: with 10 replicas, maxSurge 3, 8 old pods and 2 new ones, 13 pods are allowed, so it grows by 3.
+ * Example: with 10 replicas, maxSurge 3, 8 old pods and 2 new ones, 13 pods are allowed, so the new set grows by 3.
  */
 export function newSetReplicas(deployment: Deployment, newReplicas: number, all: readonly ReplicaSet[]): number {
   const wanted = wantedReplicas(deployment);
@@ -51,7 +51,7 @@ export function planNewSet(deployment: Deployment, newSet: ReplicaSet, old: read
 
 /**
  * Shrinks the old ReplicaSets in a rolling update. Removes unavailable pods first, then as many available ones as
- * `maxUnavailable` allows. New pods count as missing until they are available, so a broken version stops the rollout.
+ * `maxUnavailable` allows. New pods do not count until they are available, so a broken version stalls the rollout.
  */
 export function planOldSets(
   deployment: Deployment,
@@ -145,7 +145,7 @@ function planProportional(deployment: Deployment, active: ReplicaSet[]): Resize[
   const wanted = wantedReplicas(deployment);
   const allowed = wanted > 0 ? wanted + fenceposts(deployment).maxSurge : 0;
   const toAdd = allowed - sum(active, replicasOf);
-  // Of two equal sets, the newer grows first and the older shrinks first.
+  // Of two sets of equal size, the newer grows first and the older shrinks first.
   const bySize = (a: ReplicaSet, b: ReplicaSet): number => replicasOf(b) - replicasOf(a);
   const sorted = [...active].sort((a, b) => bySize(a, b) || (toAdd > 0 ? newestFirst(a, b) : oldestFirst(a, b)));
   let added = 0;
@@ -163,7 +163,7 @@ function planProportional(deployment: Deployment, active: ReplicaSet[]): Resize[
 
 /**
  * Proportional scaling ignores which pods are available.
- * If it would remove too many available pods, this removes unavailable ones instead:
+ * If it would remove too many available pods, this function removes unavailable ones instead:
  *
  *     5 pods must stay available. Set A has 5 available pods, and set B has none. By proportion: A 4, B 6  →  A 5, B 5
  */

@@ -7,7 +7,7 @@ import { isScalingEvent, newSetReplicas, planNewSet, planOldSets, planScale } fr
 import type { Resize } from './plan.ts';
 import { sizeAnnotations } from './revisions.ts';
 
-/** A ReplicaSet as the API shows it, and the pods that it has at this moment. */
+/** A ReplicaSet object, whose status may be stale, and its actual numbers of serving and broken pods. */
 interface Model {
   set: ReplicaSet;
   serving: number;
@@ -19,8 +19,7 @@ interface Model {
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, n) => total + n, 0);
 
 /**
- * A Deployment whose ReplicaSets lag behind, whose pods fail at random, and whose user changes everything at any
- * time.
+ * A Deployment whose ReplicaSets lag behind, whose pods fail at random, and whose spec can change at any time.
  */
 class Simulation {
   readonly models: Model[] = [];
@@ -93,7 +92,7 @@ class Simulation {
     const wanted = wantedReplicas(this.#deployment);
     if (!isRollingUpdate(this.#deployment)) return undefined;
     if (this.#kept < Math.min(kept, wanted - maxUnavailable)) {
-      return `${this.#kept} of ${kept} serving pods are left, and ${wanted - maxUnavailable} were promised`;
+      return `${this.#kept} of ${kept} serving pods are left, but ${wanted - maxUnavailable} are required`;
     }
     return this.#size > Math.max(size, wanted + maxSurge)
       ? `${this.#size} pods, but at most ${wanted + maxSurge} are allowed`
@@ -142,7 +141,7 @@ class Simulation {
     }
   }
 
-  /** Simulates a ReplicaSet's step: pods become available or fail, and it scales, deleting broken pods first. */
+  /** Advances a ReplicaSet: pods become available or fail, and the set scales. It deletes broken pods first. */
   follow(model: Model, mayBreak: boolean): void {
     const { set, isBad } = model;
     const starting = isBad ? 0 : mayBreak ? this.#random.below(model.broken + 1) : model.broken;

@@ -43,7 +43,7 @@ export function sizeAnnotations(deployment: Deployment): Annotations {
 
 /**
  * The annotations of the new ReplicaSet at `revision`.
- * A set that becomes current again keeps its earlier revisions as history.
+ * A ReplicaSet that becomes current again, as in a rollback, keeps its earlier revisions as history.
  */
 export function newSetAnnotations(
   deployment: Deployment,

@@ -53,8 +53,8 @@ const without = (conditions: readonly DeploymentCondition[], type: string): Depl
   conditions.filter((condition) => condition.type !== type);
 
 /**
- * Adds up the terminating pods of the ReplicaSets. Undefined if a status was written by an older controller, which did
- * not set `terminatingReplicas`.
+ * Adds up the terminating pods of the ReplicaSets. Undefined if the status of any ReplicaSet was written by an older
+ * controller, which did not set `terminatingReplicas`.
  */
 function terminatingReplicas(sets: readonly ReplicaSet[]): number | undefined {
   const isUncounted = ({ status }: ReplicaSet): boolean =>

@@ -15,7 +15,7 @@ function canonical(value: unknown): string {
   return `{${entries.map(([k, v]) => `${JSON.stringify(k)}:${canonical(v)}`).join(',')}}`;
 }
 
-/** A 32-bit FNV-1a hash, whose decimal digits become safe letters, like in rand.SafeEncodeString. */
+/** Returns a 32-bit FNV-1a hash, with each decimal digit mapped to `alphabet` as in rand.SafeEncodeString. */
 export function templateHash(template: PodTemplateSpec, collisionCount = 0): string {
   let hash = 0x811c9dc5;
   for (const byte of Buffer.from(`${canonical(template)}${collisionCount === 0 ? '' : `#${collisionCount}`}`)) {
@@ -31,6 +31,6 @@ function withoutHash(template: PodTemplateSpec | undefined): PodTemplateSpec {
   return { ...template, metadata: { ...template?.metadata, labels, creationTimestamp: undefined } };
 }
 
-/** Compares templates without the label that distinguishes a Deployment's ReplicaSets. */
+/** True if the templates are equal, ignoring the pod-template-hash label. */
 export const sameTemplate = (a: PodTemplateSpec | undefined, b: PodTemplateSpec | undefined): boolean =>
   specEqual(withoutHash(a), withoutHash(b));

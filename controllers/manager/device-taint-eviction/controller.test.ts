@@ -56,7 +56,7 @@ for (const [title, end] of Object.entries(ends)) {
   });
 }
 
-void t.test('the controller reads no rules when a pod that it was not evicting is deleted', async (t) => {
+void t.test('deleting a pod that is not being evicted does not make the controller list the rules', async (t) => {
   const informers = new FakeInformers();
   const context = { client: { resource() {} }, clock: systemClock, informers, recorder() {} };
   const { rules } = new DeviceTaintEvictor(context as unknown as ControllerContext, () => {});

@@ -72,7 +72,7 @@ export class DeviceTaintEvictor {
   readonly slices: Informer<ResourceSlice>;
   readonly rules: Informer<DeviceTaintRule>;
   readonly #clock: Clock;
-  /** corrects stored timestamps for wall clock jumps, by the pod's uid */
+  /** corrects stored timestamps after wall clock jumps; its state is keyed by pod uid */
   readonly #times: StoredTimes;
   readonly #recorder: EventRecorder;
   readonly #podClient: ResourceClient<Pod>;

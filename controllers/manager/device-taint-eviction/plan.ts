@@ -55,8 +55,7 @@ export function devicesOf(slices: readonly ResourceSlice[]): Device[] {
 }
 
 /**
- * Returns the time at which pods must stop using a device because of a taint; undefined if the pod tolerates it
- * forever.
+ * Returns when a taint forces pods to stop using a device; undefined if the taint is tolerated forever.
  */
 function dueMsOf(
   taint: DeviceTaint,

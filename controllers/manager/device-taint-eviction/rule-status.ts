@@ -23,7 +23,7 @@ const namespacesText = (pods: readonly Pod[]): string =>
 const podsEvictedBy = (rule: DeviceTaintRule, view: RuleView): Pod[] =>
   view.pods.filter((pod) => evictionOf(pod, view)?.rules.has(rule.metadata?.uid ?? ''));
 
-/** Says what a rule with the effect None would do with NoExecute, so that users can try a rule as a dry run. */
+/** For a dry-run rule (effect None), describes what would happen if its effect were NoExecute. */
 function forecast(rule: DeviceTaintRule, view: RuleView): string {
   const effective = { ...rule, spec: { ...rule.spec, taint: { ...rule.spec.taint!, effect: 'NoExecute' } } };
   const pools = grouped(view.slices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);

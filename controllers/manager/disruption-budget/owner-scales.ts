@@ -12,13 +12,13 @@ import { ServedKinds } from '../horizontal-pod-autoscaling/served-kinds.ts';
 type Scaled = KubeObject & { readonly spec?: { readonly replicas?: number } };
 
 export interface OwnerScale {
-  /** the topmost owner with a scale: a Deployment rather than its ReplicaSet */
+  /** the uid of the topmost scalable owner, such as a Deployment rather than its ReplicaSet */
   readonly uid: string;
   readonly replicas: number;
 }
 
 /**
- * Finds the desired replica counts of pods' owners. Owners can be of any kind that has a scale, including custom kinds.
+ * Finds the desired replica counts of pods' owners. Supports any kind with `/scale`, including custom kinds.
  */
 export class OwnerScales {
   readonly #client: ControllerContext['client'];
@@ -36,8 +36,8 @@ export class OwnerScales {
   }
 
   /**
-   * Returns the scales by the uid of the pods' direct owner.
-   * Throws if an owner's scale is unknown, because no eviction is safe without it.
+   * Returns the scales, keyed by the uid of each pod's direct owner. Throws if an owner's scale is unknown, because we
+   * then cannot tell whether an eviction is safe.
    */
   async of(pods: readonly Pod[]): Promise<ReadonlyMap<string, OwnerScale>> {
     const scales = new Map<string, OwnerScale>();

@@ -25,7 +25,7 @@ const view = (spec: PodDisruptionBudgetSpec, pods: string, status?: PodDisruptio
 void t.test('planBudget computes how many pods a budget allows to be evicted', (test) => {
   const evicted = (time: string) => ({ disruptedPods: { a: time } });
   const cases: [string, BudgetView, expected: number, desired: number, healthy: number, allowed: number][] = [
-    ['minAvailable as a number counts existing pods', view({ minAvailable: 1 }, 'a b cx'), 3, 1, 2, 1],
+    ['minAvailable as a number: expects existing pods', view({ minAvailable: 1 }, 'a b cx'), 3, 1, 2, 1],
     ['minAvailable as a percentage of the desired replicas', view({ minAvailable: '50%' }, 'a b c'), 4, 2, 3, 1],
     ['maxUnavailable: missing pods are unavailable', view({ maxUnavailable: 1 }, 'a b c'), 4, 3, 3, 0],
     ['terminating pods are not healthy', view({ maxUnavailable: 1 }, 'a b c d ed'), 4, 3, 3, 0],

@@ -24,7 +24,7 @@ export interface BudgetView {
 
 export interface BudgetPlan {
   readonly status: PodDisruptionBudgetStatus;
-  /** the time until the next granted eviction expires */
+  /** the time until the next entry of `disruptedPods` expires */
   readonly recheckMs?: number;
   /** pods without a controller, which have no desired replica count to compute the budget from */
   readonly unmanaged: readonly Pod[];

@@ -22,7 +22,7 @@ void t.test('staleFromMs: a DisruptionTarget condition becomes stale after two m
   t.end();
 });
 
-void t.test('the condition of a pod that was not deleted after all becomes False', async (t) => {
+void t.test('a stale DisruptionTarget condition is set to False if the pod was never deleted', async (t) => {
   const { create, list } = await startCluster(t, { controllers: ['disruption-controller'], leaderElect: false });
   create(pods, podOf('EvictionByEvictionAPI'));
   await eventually('the condition is reset', () => list<Pod>(pods)[0]?.status?.conditions?.[0]?.status === 'False');

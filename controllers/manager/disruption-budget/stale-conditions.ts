@@ -12,7 +12,7 @@ const announcedMs = 2 * 60_000;
 
 /**
  * Returns the time (ms since 1970) at which the pod's DisruptionTarget condition becomes stale, or undefined if it
- * never does. A kubelet's condition is exempt, because stopping a pod can take a long time.
+ * never does. A condition that a kubelet set never becomes stale, because stopping a pod can take a long time.
  */
 export function staleFromMs(pod: Pod, correct = asStored): number | undefined {
   const condition = podCondition(pod, type);

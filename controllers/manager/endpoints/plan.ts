@@ -77,7 +77,7 @@ function addressOf(service: Service, pod: Pod, ip: string): EndpointAddress {
   return { ip, nodeName: pod.spec?.nodeName, hostname, targetRef: { kind: 'Pod', name, namespace, uid } };
 }
 
-/** If not all addresses fit, ready ones come first. */
+/** Builds the subsets, with at most `addressesMax` addresses in total. Drops not-ready addresses first. */
 function capped(groups: readonly { ports: EndpointPort[]; placed: AddressEntry[] }[]): {
   subsets: EndpointSubset[];
   isOver: boolean;

@@ -73,12 +73,12 @@ void t.test('planMirror keeps one slice for each set of ports and address type',
   t.strictSame(
     [shapeOf(moved.create), shapeOf(moved.update), shapeOf(moved.remove)],
     [[], ['db-0 IPv4 90 2'], ['db-1 IPv6 5432 1', 'db-2 IPv4 80 1']],
-    'an obsolete slice is reused instead of creating one',
+    'an obsolete slice is updated, and no new one is created',
   );
   t.end();
 });
 
-void t.test('planMirror copies labels and annotations, except those of kubectl apply', (t) => {
+void t.test('planMirror copies labels and annotations, except last-applied-configuration', (t) => {
   const annotations = { why: 'x', 'kubectl.kubernetes.io/last-applied-configuration': '{}' };
   const object = endpoints([{ addresses: addresses(1), ports: sql }], { annotations });
   const [slice] = planMirror(object, []).create;

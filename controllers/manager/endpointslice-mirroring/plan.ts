@@ -99,7 +99,7 @@ export const countInvalid = ({ subsets = [] }: Endpoints): number =>
     .flatMap(({ addresses = [], notReadyAddresses = [] }) => [...addresses, ...notReadyAddresses])
     .filter(({ ip }) => endpointAddressOf(ip) === undefined).length;
 
-/** Counts addresses beyond the limit of a subset. */
+/** Counts the addresses that are not mirrored because their subset has more than `addressesPerSubsetMax`. */
 export const countSkipped = ({ subsets = [] }: Endpoints): number =>
   subsets.reduce((sum, { addresses = [], notReadyAddresses = [] }) => {
     return sum + Math.max(0, addresses.length + notReadyAddresses.length - addressesPerSubsetMax);

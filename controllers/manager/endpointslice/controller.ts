@@ -28,7 +28,7 @@ export function endpointSliceController(context: ControllerContext): Controller 
     owns: [endpoints.slices],
     watches: [
       podsOfServices(known),
-      // Endpoints name the zone of their node, and hints depend on all nodes.
+      // Each endpoint includes the zone of its node, and topology hints depend on all nodes.
       watch(nodes, { on: ['updated'], when: changed(zoneOf), wakes: () => known.list().map(keyOf) }),
       watch(nodes, { when: changed((node) => isReady(node)), wakes: spreadServices }),
     ],

@@ -158,7 +158,7 @@ void t.test('planSlices puts up to 100 endpoints in a slice, groups them by port
   test.strictSame(
     mixed.create.map((s) => s.ports?.[0]?.port),
     [8080, 9090],
-    'a named port differs from pod to pod',
+    'pods with different numbers for a named port get separate slices',
   );
   const none = plan(service(), [], named(plan(service(), [pod(1)]).create));
   test.strictSame(

@@ -13,8 +13,8 @@ const endpointsPerSliceMax = 100;
 const distributions = new Set(['PreferClose', 'PreferSameZone', 'PreferSameNode']);
 
 /**
- * Returns which clients should prefer the endpoint, if the Service sets `trafficDistribution`. Proxies use hints
- * only if all ready endpoints have hints.
+ * Returns the endpoint's hints for `trafficDistribution`: the zone or node whose clients should prefer it. Proxies use
+ * hints only if all ready endpoints have hints.
  */
 function hintsOf({ spec }: Service, { zone, nodeName, conditions }: Endpoint): Endpoint['hints'] {
   const { trafficDistribution = '' } = spec ?? {};
@@ -29,7 +29,7 @@ export const managedByLabel = 'endpointslice.kubernetes.io/managed-by';
 export const managedBy = 'endpointslice-controller.k8s.io';
 const headlessLabel = 'service.kubernetes.io/headless';
 
-/** Endpoints that share address type and ports can share slices. */
+/** Endpoints with the same address type and ports, which may therefore go into the same slice. */
 interface Group {
   readonly addressType: string;
   readonly ports: EndpointPort[];
@@ -122,8 +122,8 @@ export interface NodeFacts {
 }
 
 /**
- * Changes as few slices as possible: endpoints stay in their slice, new ones go to the fullest slice with room,
- * and the rest goes to new slices.
+ * Plans a Service's slices with as few changes as possible. Existing endpoints stay in their slice. New endpoints go to
+ * the fullest slice that has room, or to a new slice if all are full.
  */
 export function planSlices(
   service: Service,
@@ -155,8 +155,8 @@ export function planSlices(
 }
 
 /**
- * Turns a deletion plus a creation into one update of the leftover slice, so that clients never see both slices or
- * neither.
+ * Reuses leftover slices: instead of deleting one slice and creating another, it updates the leftover one. Clients thus
+ * never see both slices at once, or neither.
  */
 export function recycle(plan: SlicePlan, leftover: readonly EndpointSlice[]): void {
   for (const slice of leftover) {

@@ -14,7 +14,7 @@ const spread = (shares: Record<string, number>, zones: string): string => {
   return 'zones' in found ? found.zones.join('') : found.problem;
 };
 
-void t.test('zoneSharesOf counts the CPUs of ready workers', (t) => {
+void t.test('zoneSharesOf weights each zone by the CPUs of its ready worker nodes', (t) => {
   const control = node('c', '4', { 'node-role.kubernetes.io/control-plane': '' });
   const all = [node('a'), node('b', '12000m'), node('c', '4', {}, 'False'), control];
   t.strictSame(Object.fromEntries(zoneSharesOf(all) ?? []), { a: 0.25, b: 0.75 });

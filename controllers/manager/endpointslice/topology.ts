@@ -19,7 +19,7 @@ export const zoneLabel = 'topology.kubernetes.io/zone';
 const olderAnnotation = 'service.kubernetes.io/topology-aware-hints';
 const annotation = 'service.kubernetes.io/topology-mode';
 const excludedLabels = ['node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master'];
-/** The fraction by which an endpoint's traffic may exceed the average. */
+/** The fraction by which one endpoint's traffic may exceed the average of all endpoints. */
 const overloadMax = 0.2;
 /** A zone that is short by less than half an endpoint gets no more endpoints. */
 const deficitMin = 0.5;

@@ -21,7 +21,7 @@ const workers = 10;
 const absentOwnersMax = 1_000;
 /**
  * The longest time that deletions wait for the informers of all kinds to sync, as in kube-controller-manager. The wait
- * needs a limit, because listing some kind may never succeed.
+ * needs a limit, because some informers may never sync.
  */
 const syncMsMax = 30_000;
 const retryUnsynced = { requeueAfterMs: 200 };
@@ -31,8 +31,8 @@ const retryUnsynced = { requeueAfterMs: 200 };
  */
 const retryUnseen = { requeueAfterMs: 5_000 };
 /**
- * An owner reference with an unknown kind triggers API discovery, unless the last one ran within this time.
- * kube-controller-manager instead waits for its next periodic discovery.
+ * An owner reference with an unknown kind triggers API discovery, unless discovery ran within this time.
+ * (kube-controller-manager always waits for its next periodic discovery.)
  */
 const discoveryPauseMs = 1_000;
 
@@ -138,8 +138,8 @@ class GarbageCollector {
     const ref = node.ref ?? this.#resolve(node.identity.apiVersion, node.identity.kind);
     const live = await this.#read(ref, node.identity.namespace, node.identity.name);
     if (live?.uid !== uid) {
-      // A virtual node is an owner known only from references. We looked for it in only one dependent's namespace, so
-      // each dependent must check its own namespace.
+      // A virtual node is an owner known only from references. We searched only one dependent's namespace for it, so
+      // requeue all dependents, to search their namespaces too.
       if (isVirtual) for (const dependent of node.dependents) this.#examine.enqueue(dependent);
       // The object is gone, and we missed the event.
       else this.#removed(uid);
@@ -181,7 +181,7 @@ class GarbageCollector {
   }
 
   async #classify(reference: OwnerReference, namespace: string | undefined): Promise<ClassifiedOwner> {
-    // A cluster-scoped dependent has no namespace in which to find a namespaced owner. Kubernetes never deletes it.
+    // We cannot look up a namespaced owner of a cluster-scoped dependent. Like Kubernetes, keep the dependent.
     if (!namespace && this.#monitors.refOf(reference.apiVersion, reference.kind)?.namespaced)
       return { reference, state: 'solid' };
     const isKnownAbsent = this.#absent.has(reference.uid) && !this.#graph.get(reference.uid)?.ref;
@@ -199,7 +199,7 @@ class GarbageCollector {
     const ref = this.#monitors.refOf(apiVersion, kind);
     if (ref) return ref;
     if (this.#context.clock.monotonicMs() - this.#discoveredMs > discoveryPauseMs) this.#discovery.runSoon();
-    throw new Error(`no resource for the owner kind ${apiVersion} ${kind} is known`);
+    throw new Error(`API discovery has not found the owner kind ${apiVersion} ${kind}`);
   }
 
   async #read(ref: ResourceRef, namespace: string, name: string): Promise<ObjectMeta | undefined> {
@@ -208,7 +208,7 @@ class GarbageCollector {
     } catch (error) {
       // If we know the kind but this API server does not serve it yet, a 404 does not prove that the owner is gone.
       const isKnown = this.#monitors.refOf(apiVersionOf(ref), ref.kind) !== undefined;
-      // A namespaced owner of a cluster-scoped dependent has no known namespace, so its URL exists on no server.
+      // Exception: a namespaced owner of a cluster-scoped dependent has no namespace, so its URL is always a 404.
       const hasPath = !ref.namespaced || namespace !== '';
       if (isNotFound(error) && !(isKnown && hasPath && isPathNotFound(error))) return undefined;
       throw error;

@@ -27,7 +27,7 @@ function graph() {
   return { g, put: (m: ObjectMeta): Effects => g.upsert(configMaps, 'v1', 'ConfigMap', m) };
 }
 
-void t.test('the graph: removing an owner examines its dependents, all the way down', (test) => {
+void t.test('the graph: removing an owner queues its dependents for examination, level by level', (test) => {
   const { g, put } = graph();
   test.strictSame(examined(put(meta('d'))), []);
   test.strictSame(examined(put(meta('r', [owner('d')]))), []);
@@ -39,7 +39,7 @@ void t.test('the graph: removing an owner examines its dependents, all the way d
   test.end();
 });
 
-void t.test('the graph: an owner that was never seen is a virtual node to be checked, until it appears', (test) => {
+void t.test('the graph: an unseen owner is examined, and is a virtual node until it appears', (test) => {
   const { g, put } = graph();
   test.strictSame(examined(put(meta('p', [owner('r')]))), ['r']);
   test.equal(g.get('r')?.ref, undefined);
@@ -127,7 +127,7 @@ void t.test('planItem keeps or deletes an object according to the state of its o
   test.end();
 });
 
-void t.test('the graph: dependents with a wrong reference are examined, even if the owner comes last', (test) => {
+void t.test('the graph: dependents with a wrong reference are examined, even if the owner is seen last', (test) => {
   const named = (uid: string, change: object, namespace = 'n'): ObjectMeta =>
     meta(uid, [{ ...owner('boss'), ...change }], { namespace });
   const dependents = [

@@ -27,9 +27,9 @@ export interface GraphNode {
 
 /** Objects to check after a change. */
 export interface Effects {
-  /** uids whose owners (or existence) must be checked */
+  /** uids of objects to check: whether they still exist, and whether their owners do */
   readonly examine: Set<string>;
-  /** uids whose dependents become orphans */
+  /** uids of owners whose dependents must be orphaned */
   readonly orphan: Set<string>;
   /** dependents whose owner is in another namespace */
   readonly misplaced: Misplaced[];
@@ -73,7 +73,7 @@ export class OwnerGraph {
 
   /**
    * The dependents that block their owner's foreground deletion.
-   * Those in other namespaces do not count, because they may stay forever.
+   * Dependents in other namespaces do not count: they may never be deleted, and would block it forever.
    */
   blockingDependentsOf(node: GraphNode): GraphNode[] {
     return this.dependentsOf(node).filter(

@@ -14,7 +14,7 @@ const neededVerbs = ['delete', 'list', 'watch'];
 interface Monitor {
   readonly informer: Informer<KubeObject>;
   isSynced: boolean;
-  /** undefined if other controllers share the informer */
+  /** stops the informer; undefined if the informer is shared with other controllers */
   stop?(): Promise<void>;
 }
 
@@ -36,13 +36,13 @@ export class Monitors {
     this.#handlersOf = handlersOf;
   }
 
-  /** The resource of an owner reference; undefined if the server does not have it at the moment. */
+  /** Returns the API resource for an owner reference's kind; undefined if the server does not currently serve it. */
   refOf(apiVersion: string, kind: string): ResourceRef | undefined {
     // Fall back to any version of the kind, because all versions serve the same objects.
     return this.#refs.get(`${apiVersion}|${kind}`) ?? this.#refs.get(`${groupOf(apiVersion)}/*|${kind}`);
   }
 
-  /** True after the first list of every monitor. Before that, we may not know all dependents. */
+  /** True once every monitor has completed its initial list. Before that, we may not know all dependents. */
   get isSynced(): boolean {
     return this.#monitors.size > 0 && [...this.#monitors.values()].every((monitor) => monitor.isSynced);
   }

@@ -2,8 +2,8 @@ import type { ObjectMeta, OwnerReference } from '../../../api/types/meta-v1.ts';
 import { foregroundFinalizer, orphanFinalizer } from './graph.ts';
 
 /**
- * An owner's state, read from the API. `solid`: it exists. `dangling`: it is gone. `waiting`: its foreground deletion
- * waits for its dependents.
+ * An owner's state, read from the API. `solid`: it exists. `dangling`: it is gone. `waiting`: it is being deleted in
+ * the foreground, and waits for its dependents to go.
  */
 export type OwnerState = 'solid' | 'dangling' | 'waiting';
 

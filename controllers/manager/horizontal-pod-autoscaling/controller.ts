@@ -50,7 +50,7 @@ class Autoscalers {
   readonly #kinds: ServedKinds;
   readonly #metrics: MetricsClient;
   readonly #selectors = new AutoscalerSelectors();
-  /** by the autoscaler's key */
+  /** the history of each autoscaler, by `namespace/name` */
   readonly #histories = new Map<string, History>();
 
   constructor(context: ControllerContext) {

@@ -1,6 +1,6 @@
 /**
- * An autoscaler's recent recommendations and changes. They are kept in memory only, so a newly elected controller
- * manager does not scale down during its first scale-down stabilization window.
+ * An autoscaler's recent recommendations and changes. They are kept in memory only. A newly elected controller manager
+ * starts from the current replica count, so it does not scale down for one stabilization window.
  */
 export interface History {
   /** the replica counts that the metrics proposed before limits were applied, oldest first */

@@ -114,7 +114,7 @@ void t.test('spec.behavior limits the speed of scaling', (t) => {
   t.end();
 });
 
-void t.test('the history keeps at most one hour, and a bounded number of recommendations', (t) => {
+void t.test('the history drops recommendations after one hour, and limits their number', (t) => {
   let history = newHistory(1, 0);
   for (let second = 1; second <= 10_000; second++) history = withRecommendation(history, second, second * 500);
   t.equal(history.recommendations.length, 4000);

@@ -8,7 +8,7 @@ import type { History, ScaleChange } from './history.ts';
 export interface Limits {
   readonly least: number;
   readonly most: number;
-  /** undefined if the autoscaler sets none, as most do */
+  /** undefined for most autoscalers, because they do not set `spec.behavior` */
   readonly behavior: HorizontalPodAutoscalerBehavior | undefined;
   /** the stabilization window for scaling down, used if `behavior` sets none */
   readonly downWindowMs: number;

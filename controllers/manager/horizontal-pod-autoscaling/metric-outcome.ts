@@ -36,7 +36,7 @@ export interface MetricFailure {
   readonly reason: string;
   /** the text of the event */
   readonly why: string;
-  /** the text in the summary of all metrics */
+  /** this metric's error, as quoted in the message that summarizes all failed metrics */
   readonly error: string;
 }
 
@@ -46,7 +46,7 @@ const noTarget = (kind: string): string =>
   `invalid ${kind} metric source: neither a value target nor an average value target was set`;
 const milliOf = (text: string): bigint => millisOf(parseQuantity(text));
 
-/** Bytes are shown as `64Mi`, everything else as `250m`. */
+/** Formats a quantity: memory with a binary suffix (`64Mi`), everything else with a decimal one (`250m`). */
 const amount = (milli: bigint, resource?: string): string =>
   formatQuantity({ nano: milli * 1_000_000n, format: resource === 'memory' ? 'BinarySI' : 'DecimalSI' });
 
@@ -180,7 +180,7 @@ function ofExternal(
 
 interface Source {
   readonly reason: string;
-  /** describes the metric that failed, for the summary of all metrics */
+  /** names the metric in the error `failed to get … metric value` */
   readonly what: string;
   readonly selector?: MetricIdentifier['selector'];
   calculate(): MetricProposal;

@@ -22,9 +22,9 @@ interface PodMetrics {
 interface MetricValue {
   readonly describedObject?: { readonly name?: string };
   readonly timestamp: string;
-  /** v1beta2 of custom metrics */
+  /** the window's length in custom.metrics.k8s.io/v1beta2 */
   readonly windowSeconds?: number | null;
-  /** v1beta1 of custom metrics */
+  /** the window's length in custom.metrics.k8s.io/v1beta1, also in seconds */
   readonly window?: number | null;
   readonly value: string;
 }
@@ -35,7 +35,7 @@ const windowMsDefault = 60_000;
 const msOf = (time: string): number => parseTime(time).seconds * 1000;
 const milliOf = (quantity: string): bigint => millisOf(parseQuantity(quantity));
 
-/** Returns the usage of all containers, or of the named one. Undefined if a container has no metrics. */
+/** Returns the summed usage of all containers, or that of the named one. Undefined if any of them has no metrics. */
 export function sampleOf(pod: PodMetrics, resource: string, container: string | undefined): Sample | undefined {
   const counted = pod.containers.filter(({ name }) => container === undefined || name === container);
   const amounts = counted.flatMap(({ usage }) => usage[resource] ?? []);

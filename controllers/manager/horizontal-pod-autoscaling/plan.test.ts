@@ -217,7 +217,7 @@ void t.test('if one metric is unavailable, the others can cause a scale-up, but 
   t.end();
 });
 
-void t.test('an autoscaler scales up from zero only if it scaled to zero itself, not if a user did', (t) => {
+void t.test('an autoscaler scales up from zero only if it, not a user, set the replicas to zero', (t) => {
   const lag = { type: 'External', external: { metric: { name: 'lag' }, target: value } };
   const spec = { minReplicas: 0, metrics: [lag] };
   const history = { recommendations: [], changes: [] };

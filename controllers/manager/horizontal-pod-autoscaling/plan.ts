@@ -83,7 +83,7 @@ const canMeasureWithoutPods = ({ spec }: HorizontalPodAutoscaler): boolean =>
 
 /**
  * Zero replicas mean that a user has paused the target, unless the autoscaler scaled it to zero and can scale it up
- * again. It can do so if `minReplicas` is above 0, or if it has a metric that needs no pods.
+ * again. It can scale up if `minReplicas` is above 0, or if it has a metric that needs no pods.
  */
 const isPaused = (autoscaler: HorizontalPodAutoscaler, scale: Scale): boolean =>
   currentOf(scale) === 0 &&
@@ -159,7 +159,7 @@ export function planAutoscaler(view: AutoscalerView): Plan {
 }
 
 interface Combined {
-  /** undefined if no metric works, or if one has failed and the others would scale down */
+  /** the largest proposal; undefined if all metrics have failed, or if one has and the others would scale down */
   readonly best: MetricProposal | undefined;
   readonly statuses: MetricStatus[];
   readonly failures: readonly MetricFailure[];

@@ -50,7 +50,7 @@ function isStarting(pod: Pod, sample: Sample, settings: ReadinessSettings, nowMs
   return isUnready && startedMs + settings.initialReadinessMs > changedMs;
 }
 
-/** Groups an autoscaler's pods by how their samples count. `isCpu` is true if the metric is CPU usage. */
+/** Sorts the target's pods into ready, unready, missing and ignored. `isCpu` is true for a CPU metric. */
 export function groupPods(
   pods: readonly Pod[],
   samples: Samples,

@@ -1,4 +1,4 @@
-/** How many replicas a metric asks for. Amounts are thousandths of the metric's unit. */
+/** Computes the desired number of replicas for one metric. Amounts are thousandths of the metric's unit. */
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { groupPods, readyCondition } from './pod-groups.ts';
 import type { ReadinessSettings, Samples } from './pod-groups.ts';
@@ -10,12 +10,12 @@ export interface Tolerances {
   readonly up: number;
 }
 
-/** The target's pods, and the settings for all calculations. */
+/** The pods of the scaled workload, and the settings for all calculations. */
 export interface PodsView extends ReadinessSettings {
   readonly pods: readonly Pod[];
-  /** `spec.replicas` of the target's Scale */
+  /** `spec.replicas` of the workload's Scale */
   readonly wanted: number;
-  /** `status.replicas` of the target's Scale */
+  /** `status.replicas` of the workload's Scale */
   readonly present: number;
   readonly tolerances: Tolerances;
   readonly nowMs: number;
@@ -52,7 +52,7 @@ const noPods = 'no pods returned by selector while calculating replica count';
 
 /**
  * Compares the pods' average usage with the target.
- * Pods without metrics get a conservative value, and never reverse the direction of scaling:
+ * Pods without metrics get a conservative assumed value, which can reduce the scaling but never reverse its direction:
  *
  *     4 pods, target 100m   |  samples               |  assumed     |  ratio  |  proposal
  *     all measured          |  200m 200m 200m 200m   |              |  2      |  8
@@ -86,7 +86,7 @@ export interface ResourceTarget {
   readonly container?: string;
 }
 
-/** Proposes replicas for a target in percent of the pods' requests. */
+/** Proposes replicas for a target of type `Utilization`, which is a percentage of the pods' resource requests. */
 export function proposeForUtilization(
   view: PodsView,
   samples: Samples,
@@ -110,7 +110,7 @@ export function proposeForUtilization(
   });
 }
 
-/** Proposes replicas for a target per pod in the metric's own unit. */
+/** Proposes replicas for a target of type `AverageValue`, which is a value per pod in the metric's own unit. */
 export const proposeForAverage = (view: PodsView, samples: Samples, target: bigint, isCpu: boolean): Proposal =>
   proposeFor(view, samples, {
     isCpu,

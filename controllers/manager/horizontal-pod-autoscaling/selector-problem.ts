@@ -25,7 +25,7 @@ export function readSelector(text: string | undefined): LabelMatcher | SelectorP
 
 /** The selectors of all autoscalers, to find those that would fight over the same pods. */
 export class AutoscalerSelectors {
-  /** by the autoscaler's key */
+  /** the selectors, by the autoscaler's `namespace/name` */
   readonly #known = new Map<string, LabelMatcher>();
 
   set(key: string, selector: LabelMatcher): void {

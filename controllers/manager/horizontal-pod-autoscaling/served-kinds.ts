@@ -12,7 +12,7 @@ const groupsMax = 1_000;
 
 interface Group {
   readonly readMs: number;
-  /** the preferred version first; empty if the server does not have the group */
+  /** the resources of each version, the preferred version first; empty if the server does not have the group */
   readonly versions: readonly APIResourceList[];
 }
 

@@ -13,7 +13,7 @@ import type { JobView } from './view.ts';
  *     2. the tracking finalizer is removed from these pods, so they can be deleted
  *     3. the next status write adds the pods without the finalizer to the counters, and drops their uids
  *
- * Succeeded pods of an Indexed Job need no uids: their indexes are in completedIndexes.
+ * Succeeded pods of an Indexed Job are not listed by uid, because completedIndexes already records them.
  */
 const uncountedMax = 500;
 
@@ -59,7 +59,7 @@ export function accountFor(
 
 /**
  * True if the pod's finalizer may be removed.
- * A failed pod keeps it until the next pod of its index has copied the failure count.
+ * With `backoffLimitPerIndex`, a failed pod keeps the finalizer until its replacement has copied the failure count.
  */
 function mayRelease({ job, replaced }: JobView, verdict: Verdict | undefined, pod: Pod): boolean {
   if (job.metadata?.deletionTimestamp || verdict || pod.status?.phase === 'Succeeded') return true;

@@ -2,7 +2,7 @@ import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { asStored } from '../../../base/time/stored-times.ts';
 import { podCondition } from '../pod-state.ts';
 
-/** As in kube-controller-manager: 10 s after the first failure, then doubled up to 10 minutes. */
+/** The delay starts at 10 s and doubles with each failure, up to 10 minutes, as in kube-controller-manager. */
 const baseMs = 10_000;
 const maxMs = 600_000;
 
@@ -36,7 +36,7 @@ export function nextBackoff(before: Backoff, succeeded: readonly Pod[], failed: 
 
 const parsed = (time: string | undefined): number | undefined => Date.parse(time ?? '') || undefined;
 
-/** When the pod finished, from the first source that has a time: containers, readiness, deletion, creation. */
+/** Returns when the pod finished. Falls back from its containers' exit to loss of readiness, deletion, creation. */
 export function finishedMs(pod: Pod): number {
   const { creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata ?? {};
   const ready = podCondition(pod, 'Ready');

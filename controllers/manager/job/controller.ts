@@ -100,8 +100,8 @@ class JobRuns {
       return undefined;
     }
     if ((job.spec?.managedBy ?? ownName) !== ownName) return undefined;
-    // Wait until the cache shows our last status write. The older status lacks some finished pods, so we would run
-    // their work again.
+    // Wait until the cache shows our last status write. A stale status does not count some finished pods, so we would
+    // create replacements for them.
     if (this.#written.isStale(job)) return undefined;
     const isCurrent = this.owned.isCurrent(key);
     const claimed = await this.owned.claim(job);

@@ -16,7 +16,7 @@ const indexVariable = 'JOB_COMPLETION_INDEX';
 /** the name limit of 63 characters, minus the five random ones that the server appends to `generateName` */
 const generateNameMax = 58;
 
-/** Creates a Job's pod. In an Indexed Job, annotation, label, host name and environment contain the index. */
+/** Builds a Job's pod. For an Indexed Job, the index goes into an annotation, a label, the host name and `env`. */
 export function jobPod(job: Job, { index, replaces }: NewPod): Pod {
   const { metadata, spec } = podFromTemplate(jobs, job, job.spec?.template);
   const finalizers = [...new Set([...(metadata?.finalizers ?? []), trackingFinalizer])];

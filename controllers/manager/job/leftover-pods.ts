@@ -10,7 +10,7 @@ import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 import { isJobFinished, isTracked, trackingFinalizer } from './view.ts';
 
-/** Removes the Job tracking finalizer from a pod, so that it can disappear. */
+/** Removes the Job tracking finalizer from a pod, so that the pod can be deleted. */
 export async function releasePod(client: ResourceClient<Pod>, pod: Pod): Promise<void> {
   const { name = '', namespace } = pod.metadata ?? {};
   const change = { metadata: { '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
@@ -19,7 +19,7 @@ export async function releasePod(client: ResourceClient<Pod>, pod: Pod): Promise
 
 const isOver = (job: Job | undefined): boolean => job === undefined || isJobFinished(job);
 
-/** Removes the tracking finalizer from pods that no Job will count: they have no Job, or it has ended or is gone. */
+/** Removes the tracking finalizer from pods that no Job will count: their Job is missing, finished or deleted. */
 export function leftoverPodController(context: ControllerContext, owned: OwnedPods<Job>): Controller {
   const { lister } = context.informers.informer(pods);
   const client = context.client.resource(pods);

@@ -87,7 +87,7 @@ void t.test('planPods creates and deletes a Job’s pods according to parallelis
   const cases: [string, JobView, string][] = [
     ['a new Job gets as many pods as its parallelism', view(job({ parallelism: 3, completions: 5 })), 'create 3'],
     [
-      'no more pods are created than completions remain',
+      'new pods do not exceed the remaining completions',
       view(job({ parallelism: 3, completions: 5 }, { succeeded: 4 })),
       'create 1',
     ],
@@ -120,7 +120,7 @@ void t.test('planPods creates and deletes a Job’s pods according to parallelis
       'create 3 4',
     ],
     [
-      'Indexed: deletes pods with a duplicate index or without one',
+      'Indexed: deletes pods with a duplicate, missing or invalid index',
       view(job(indexed), [
         pod('a', { index: 0 }),
         pod('b', { index: 0, phase: 'Pending' }),
@@ -151,7 +151,7 @@ void t.test('planPods creates and deletes a Job’s pods according to parallelis
   test.end();
 });
 
-void t.test('verdictOf returns when and why a Job ends', (test) => {
+void t.test('verdictOf decides whether a Job ends, and with which reason', (test) => {
   const rule = (action: string, values: number[]): PodFailurePolicyRule => ({
     action,
     onExitCodes: { operator: 'In', values },
@@ -285,7 +285,7 @@ void t.test('only failures after the last success add to the backoff', (test) =>
   test.end();
 });
 
-void t.test('jobPod sets the index in every field that needs it, and the failure count', (test) => {
+void t.test('jobPod sets the failure count, and puts the completion index wherever it is needed', (test) => {
   const of = job({ backoffLimitPerIndex: 3, template: { spec: { containers: [{ name: 'c' }] } } });
   const made = jobPod(of, { index: 7, replaces: failed('a', { index: 7, failures: 1 }) });
   test.match(made, {

@@ -23,7 +23,7 @@ const podsPerSyncMax = 500;
 
 /**
  * How and why a Job ends.
- * The verdict is derived from pods, so it is saved as an interim condition before they are deleted.
+ * The verdict is derived from the Job's pods, so it is saved as an `interimCondition` before the pods are deleted.
  */
 export interface Verdict {
   readonly outcome: 'Complete' | 'Failed';
@@ -35,7 +35,7 @@ export const interimCondition = { Complete: 'SuccessCriteriaMet', Failed: 'Failu
 
 const failure = (reason: string, message: string): Verdict => ({ outcome: 'Failed', reason, message });
 
-/** Returns a verdict if the Job must end, even while pods still run. A verdict from an earlier sync is final. */
+/** Returns a verdict if the Job must end. Its pods may still be running. A verdict from an earlier sync is final. */
 export function verdictOf(view: JobView): Verdict | undefined {
   const { job, pods, succeededIndexes } = view;
   for (const outcome of ['Complete', 'Failed'] as const) {
@@ -112,7 +112,7 @@ export function planPods(view: JobView): PodsPlan {
 
 function wantedActive({ job, active, succeeded }: JobView): number {
   const { parallelism = 1, completions } = job.spec ?? {};
-  // Without `completions`, the first success means that the work is done. Running pods may finish.
+  // Without `completions`, the first success ends the work: let running pods finish, but create no more.
   if (completions === undefined) return succeeded > 0 ? active.length : parallelism;
   return Math.max(0, Math.min(completions - succeeded, parallelism));
 }

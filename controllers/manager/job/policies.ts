@@ -17,7 +17,7 @@ export interface FailureVerdict {
   readonly message?: string;
 }
 
-/** The first rule that matches decides. */
+/** Returns the verdict of the first rule that matches the pod. */
 export function judgeFailure(policy: PodFailurePolicy | undefined, pod: Pod): FailureVerdict {
   for (const [index, rule] of (policy?.rules ?? []).entries()) {
     const what = rule.onExitCodes ? exitOf(rule.onExitCodes, pod) : conditionOf(rule, pod);

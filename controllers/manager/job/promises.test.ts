@@ -141,7 +141,7 @@ class Simulation {
     this.log.push(`delete ${uidOf(pod)}`);
   }
 
-  /** Lets pods finish, and lets other clients delete some. */
+  /** Advances the time. Pods finish and, with `mayFail`, some fail or are deleted by other clients. */
   live(mayFail: boolean): void {
     this.#nowMs += mayFail ? this.#random.below(60_000) : 3_600_000;
     for (const pod of this.#pods) {

@@ -33,14 +33,14 @@ export interface JobView extends JobFacts {
   /** the number of successes, including those that the Job's status has not counted yet */
   readonly succeeded: number;
   readonly failed: number;
-  /** for an Indexed Job: `status.completedIndexes`; `succeededIndexes` adds the indexes that have succeeded since */
+  /** `status.completedIndexes` of an Indexed Job. `succeededIndexes` also has successes not yet in the status */
   readonly countedIndexes: IndexSet;
   readonly succeededIndexes: IndexSet;
   /** undefined unless the Job has a backoffLimitPerIndex */
   readonly failedIndexes: IndexSet | undefined;
   /**
-   * failed pods that need a replacement, by index. They are kept until the replacement exists, because their
-   * annotations hold the failure count
+   * failed pods that need a replacement, by index. They keep their finalizer until the replacement exists, because
+   * their annotations hold the failure count
    */
   readonly replaced: ReadonlyMap<number, Pod>;
 }

@@ -20,7 +20,7 @@ void t.test('planTokenCleanup invalidates, and later deletes, only generated tok
     ['last used over a year ago', secret(used('2025-06-14')), lister, false, 'invalidate'],
     ['last used exactly a year ago', secret(used('2025-06-15')), lister, false, 'keep'],
     ['an unreadable date', secret(used('yesterday')), lister, false, 'keep'],
-    ['young', secret({}, young), lister, false, 'keep'],
+    ['created less than a year ago', secret({}, young), lister, false, 'keep'],
     ['another type', secret({}, { type: 'Opaque' }), lister, false, 'keep'],
     ['created by a person', secret(), { metadata: { name: 'a' } }, false, 'keep'],
     ['without a service account', secret(), undefined, false, 'keep'],

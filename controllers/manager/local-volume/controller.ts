@@ -47,7 +47,7 @@ const hasWork = (claim: PersistentVolumeClaim): boolean => isOurs(claim) || want
 function volumeRemover({ client, informers }: ControllerContext): (name: string) => Promise<void> {
   const volumes = informers.informer(persistentVolumes).lister;
   const machines = informers.informer(nodes).lister;
-  // A volume that was deleted before its claim vanishes once released. Keep its last state to delete its folder.
+  // If a volume is deleted before its claim, it disappears on release. Keep its last state, to delete its folder.
   const deleted = new Map<string, PersistentVolume>();
   informers.informer(persistentVolumes).addHandlers({
     added: (volume) => void deleted.delete(keyOf(volume)),
@@ -60,7 +60,7 @@ function volumeRemover({ client, informers }: ControllerContext): (name: string)
       const node = last && removerOf(last, machines.list());
       if (node && planRemoval(last, node) === 'ask-node') await markAt(client, keyOf(node), name, 'remove');
       deleted.delete(name);
-      // the volume is gone, so remove the completed requests to delete its folder
+      // the volume is gone, so remove the node annotations that report its folder as deleted
       for (const { metadata } of machines.list())
         if (removalsOf(metadata?.annotations, 'removed').includes(name))
           await markAt(client, metadata?.name ?? '', name, null);

@@ -50,8 +50,8 @@ void t.test('the folder of a deleted volume is removed, unless the volume is ret
     store.delete(persistentVolumes, '', name, undefined);
   }
   const requests = () => Object.entries(store.get(nodes, '', 'n1').metadata?.annotations ?? {});
-  await eventually('the node has a request', () => requests().length > 0);
+  await eventually('the node has a removal annotation', () => requests().length > 0);
   t.strictSame(requests(), [[removalAnnotation(nameOf(2)), 'remove']]);
   patch(nodes, 'n1', { metadata: { annotations: { [removalAnnotation(nameOf(2))]: 'removed' } } });
-  await eventually('the request is cleared', () => requests().length === 0);
+  await eventually('the annotation is cleared', () => requests().length === 0);
 });

@@ -77,8 +77,8 @@ void t.test('any node that shares the volumes folder can use or remove a volume 
   t.equal(plan.volume.spec?.hostPath?.path, `/shared/${name}`);
   t.ok(isVolumeReachable(plan.volume, shares('n2')));
   t.notOk(isVolumeReachable(plan.volume, ready));
-  t.equal(removerOf(plan.volume, [ready, shares('n2')])?.metadata?.name, 'n1', 'the chosen node');
-  t.equal(removerOf(plan.volume, [shares('n2')])?.metadata?.name, 'n2', 'another node if that one is gone');
+  t.equal(removerOf(plan.volume, [ready, shares('n2')])?.metadata?.name, 'n1', 'the selected node removes the volume');
+  t.equal(removerOf(plan.volume, [shares('n2')])?.metadata?.name, 'n2', 'or another node, if the selected one is gone');
   t.equal(removerOf(plan.volume, []), undefined);
   t.end();
 });

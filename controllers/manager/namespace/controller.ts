@@ -13,8 +13,8 @@ import { isEmptied, namespaceConditions } from './plan.ts';
 
 const finalizerName = 'kubernetes';
 /**
- * The delays before a namespace is checked again. `soonMs` is the usual one, because objects with a grace period are
- * gone soon. `laterMs` applies if all remaining objects have finalizers.
+ * The delays before a namespace is checked again. `soonMs` is the default, because objects that only wait for their
+ * grace period disappear soon. `laterMs` applies if all remaining objects have finalizers.
  */
 const soonMs = 500;
 const laterMs = 2_000;
@@ -34,8 +34,8 @@ export function namespaceController(context: ControllerContext): Controller {
     for: namespaces,
     only: isLeaving,
     async reconcile(_, name, signal) {
-      // Read it live: the cache may still show a deleted namespace after its name was reused, and we would empty the
-      // new one.
+      // Read the namespace from the API server. The cache may still show a deleted namespace after its name was reused,
+      // and we would then empty the new one.
       const namespace = await ifFound(client.get(name));
       return namespace && isLeaving(namespace) ? ifFound(emptier.empty(namespace, name, signal)) : undefined;
     },

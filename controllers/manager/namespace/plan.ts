@@ -57,7 +57,7 @@ function rowsOf(findings: Findings): Row[] {
   ];
 }
 
-/** The namespace's conditions after a round; undefined if they have not changed. */
+/** The namespace's conditions after a round of deleting its objects; undefined if they have not changed. */
 export function namespaceConditions(
   namespace: Namespace,
   findings: Findings,

@@ -43,7 +43,7 @@ export class RangePool {
     else this.#parts.delete(owner);
   }
 
-  /** Returns the owner's range, or a free one; undefined if all are in use. */
+  /** Returns the owner's part. If the owner has none, allocates a free part; undefined if all are in use. */
   take(owner: string): string | undefined {
     const [own] = this.#parts.get(owner) ?? [];
     if (own !== undefined) return this.#textOf(own);
@@ -68,7 +68,7 @@ export class RangePool {
     const block = IpBlock.parse(cidr);
     if (block === undefined || !block.overlaps(this.#range)) return [];
     const partSize = this.#range.size / BigInt(this.#owners.length);
-    // overlapping CIDRs are nested, so a block that starts outside the pool covers it all, from offset 0
+    // if two CIDRs overlap, one contains the other. So a block that starts outside the pool covers the whole pool
     const first = Number((this.#range.offsetOf(block.at(0)) ?? 0n) / partSize);
     const count = block.bits <= this.#range.bits ? this.#owners.length : Math.max(1, Number(block.size / partSize));
     return Array.from({ length: count }, (_, i) => first + i);

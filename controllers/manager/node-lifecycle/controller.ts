@@ -16,7 +16,7 @@ import { unreadyPodsController } from './unready-pods.ts';
 import { planEvictions } from './zones.ts';
 import type { ZoneBudget } from './zones.ts';
 
-/** Sets nodes without heartbeats to Unknown, taints unhealthy nodes, and marks their pods as not ready. */
+/** Sets the conditions of nodes without heartbeats to Unknown, taints unhealthy nodes, and marks their pods unready. */
 export function nodeLifecycleController(context: ControllerContext): Controller {
   const monitor = new NodeMonitor(context);
   const marks = reconciler(context, {

@@ -33,7 +33,7 @@ void t.test('planTaints derives a node’s taints from its conditions', (test) =
     ['not ready', node('n', 'False'), true, ['not-ready:NoSchedule', 'not-ready:NoExecute']],
     ['unknown, eviction not allowed yet', node('n', 'Unknown'), false, ['unreachable:NoSchedule']],
     ['already tainted', node('n', 'Unknown', { taints: unreachable }), true, undefined],
-    ['eviction withdrawn', node('n', 'Unknown', { taints: unreachable }), false, ['unreachable:NoSchedule']],
+    ['no longer evicting', node('n', 'Unknown', { taints: unreachable }), false, ['unreachable:NoSchedule']],
     ['ready again', node('n', 'True', { taints: [foreign, ...unreachable] }), false, ['example.com/x:NoExecute']],
     [
       'from unknown to not ready',
@@ -120,7 +120,7 @@ void t.test('planEvictions starts evictions node by node, and allows none if all
   test.end();
 });
 
-void t.test('evictionTimeMs uses the first matching toleration, from the taint or the pod’s arrival', (test) => {
+void t.test('evictionTimeMs adds the first matching toleration to the taint’s or pod’s start time', (test) => {
   const taint: Taint = { key: 'k', value: 'v', effect: 'NoExecute', timeAdded: '2026-01-01T00:00:00Z' };
   const addedMs = Date.parse('2026-01-01T00:00:00Z');
   const cases: [string, object, boolean][] = [
@@ -135,8 +135,8 @@ void t.test('evictionTimeMs uses the first matching toleration, from the taint o
   for (const [name, toleration, expected] of cases) test.equal(tolerates(toleration, taint), expected, name);
   const due = (...tolerations: object[]): number | undefined =>
     evictionTimeMs({ spec: { tolerations, containers: [] } }, [taint], 0);
-  test.equal(due(), addedMs, 'at once');
-  test.equal(due({ operator: 'Exists' }), undefined, 'never');
+  test.equal(due(), addedMs, 'a pod without a toleration is evicted at once');
+  test.equal(due({ operator: 'Exists' }), undefined, 'a pod without tolerationSeconds is never evicted');
   test.equal(due({ operator: 'Exists', tolerationSeconds: 300 }), addedMs + 300_000);
   const matching = [undefined, 0, 5, 300].map((tolerationSeconds) => ({ operator: 'Exists', tolerationSeconds }));
   for (const first of matching) {

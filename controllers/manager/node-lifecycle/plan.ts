@@ -34,7 +34,7 @@ export function heartbeatOf(node: Node, leaseRenewTime: string | undefined): Hea
 export const healthAfterHeartbeat = (before: Health | undefined, sign: Heartbeat, nowMs: number): Health =>
   before && semanticEqual(before.sign, sign) ? before : { sign, heardAtMs: nowMs };
 
-/** Returns the conditions set to Unknown once a node's heartbeat is overdue; undefined if nothing needs to change. */
+/** If a node's heartbeat is overdue, returns its conditions with the status Unknown; undefined if nothing changes. */
 export function silentConditions(
   node: Node,
   silentMs: number,

@@ -16,8 +16,8 @@ export function unreadyPodsController(context: ControllerContext): Reconciler {
   const recorder = context.recorder('node-controller');
   const podsOn = podsByNode(informers);
   /**
-   * Nodes that reported themselves as not ready and whose pods we have not marked unready yet. We do that only once,
-   * because their kubelet is alive and may report the pods as ready again.
+   * Nodes that reported themselves as not ready and whose pods we have not marked unready yet. We mark the pods only
+   * once, because the kubelet is alive and may report them as ready again.
    */
   const reported = new Set<string>();
 

@@ -51,8 +51,8 @@ const rateOf = (state: ZoneState, nodes: number, rate: number): number =>
   state !== 'partial' ? rate : nodes > largeZoneNodes ? secondaryRate : 0;
 
 /**
- * Limits evictions. They are slower in a zone with many broken nodes, and stop if all nodes of all zones look dead,
- * because then the problem is probably this controller's connection.
+ * Limits evictions. They slow down in a zone with many unready nodes. They stop if all nodes of all zones are unready,
+ * because the likely cause is then this controller's own network connection.
  */
 export function planEvictions(input: EvictionInput): EvictionPlan {
   const zones = grouped(input.nodes, zoneOf);

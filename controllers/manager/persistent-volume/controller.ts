@@ -83,8 +83,8 @@ export function persistentVolumeController(context: ControllerContext): Controll
       const claimBefore = claim && claims.get(name, namespace);
       if (claim && claimBefore) await write(client, persistentVolumeClaims, claimBefore, claim);
     } catch (error) {
-      // A deleted object needs no retry, because the watch reports the deletion. A conflict does need a retry, because
-      // the watch event for the conflicting write may have arrived already.
+      // A deleted object needs no retry, because the watch reports the deletion. A conflict does need a retry: we may
+      // have handled the conflicting write's event already, so no further event may come.
       if (isNotFound(error)) return;
       throw error;
     }

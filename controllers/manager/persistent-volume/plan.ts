@@ -22,8 +22,8 @@ export interface VolumeEvent {
 }
 
 /**
- * The wanted state of a volume and its claim. Absent fields stay unchanged.
- * The volume is written first, so if two claims compete for it, the first write of its claimRef wins.
+ * The desired state of a volume and its claim. If either is absent, that object stays unchanged. The volume is written
+ * before the claim, so if two claims compete for it, the first write of its claimRef wins.
  */
 export interface Binding {
   readonly volume?: PersistentVolume;
@@ -117,7 +117,7 @@ function planBound(claim: PersistentVolumeClaim, view: StorageView): Binding {
   return lost(claim, 'ClaimMisbound', message);
 }
 
-/** Plans the next step for a claim that names its volume. */
+/** Plans the next step for an unbound claim that sets `spec.volumeName`. */
 function planNamed(claim: PersistentVolumeClaim, name: string, view: StorageView): Binding {
   const waits = inPhase(claim, 'Pending');
   const volume = view.volume(name);

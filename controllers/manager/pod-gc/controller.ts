@@ -14,7 +14,7 @@ const orphaned: Disruption = { ...forced, reason: 'DeletionByPodGC', message: 'P
 
 /**
  * Deletes pods that no other component handles: pods on deleted nodes, terminating pods that are unscheduled or on
- * out-of-service nodes, and finished pods beyond `terminatedPodsMax`.
+ * out-of-service nodes, and finished pods in excess of `terminatedPodsMax`.
  */
 export function podGcController(context: ControllerContext): Controller {
   const { client, clock, settings, log } = context;

@@ -20,7 +20,7 @@ export interface PodGcPlan {
   readonly orphaned: Pod[];
   /** terminating pods that no kubelet will remove: they have no node, or their node is out of service */
   readonly abandoned: Pod[];
-  /** finished pods beyond the limit: evicted pods are chosen first, then the oldest */
+  /** finished pods to delete to stay within `terminatedPodsMax`: evicted pods first, then the oldest */
   readonly excess: Pod[];
 }
 

@@ -39,7 +39,7 @@ const costOf = (device: Device): string =>
     .sort()
     .join(',');
 
-/** Groups counter-consuming devices by partition type. Returns an error message for a missing type or unequal costs. */
+/** Groups counter-consuming devices by partition type. Returns a message if one has no type, or a type's costs vary. */
 function partitionsOf(
   { driver, name, slices }: DevicePool,
   attributeOf: (declared: string | undefined) => string | undefined,

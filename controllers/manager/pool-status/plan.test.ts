@@ -5,7 +5,7 @@ import { claims, requests, rules, slices } from './testing/pools.ts';
 const now = '2026-01-01T00:00:00Z';
 const devices = { slices, claims, rules };
 
-void t.test('poolsStatus counts the devices of the wanted pools', (t) => {
+void t.test('poolsStatus counts the devices of the requested pools', (t) => {
   const answer = (name: string, from = devices) =>
     poolsStatus(requests.find(({ metadata }) => metadata?.name === name)!.spec, from, now);
   const counts = (name: string) =>
@@ -28,7 +28,7 @@ void t.test('poolsStatus counts the devices of the wanted pools', (t) => {
   t.match(answer('few'), { poolCount: 6, pools: { length: 2 } });
   t.hasStrict(answer('other'), { poolCount: 0, pools: undefined, conditions: [{ type: 'Complete' }] });
   const published = slices.filter(({ metadata }) => metadata?.name !== 'new-2');
-  t.equal(answer('all', { ...devices, slices: published }), undefined, 'a pool is incomplete');
+  t.equal(answer('all', { ...devices, slices: published }), undefined, 'no status while a slice is missing');
   t.end();
 });
 

@@ -10,7 +10,7 @@ const capacityOf = ({ capacity = {} }: Device): QuantityList =>
 
 /**
  * Adds up the capacity of the devices that several claims can share.
- * Returns an error message if they have too many capacity keys, and undefined if the pool has no such devices.
+ * Returns an error message if the devices have too many capacity keys, and undefined if the pool has no such devices.
  */
 export function shareableSummary({
   driver,

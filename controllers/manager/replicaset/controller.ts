@@ -127,8 +127,8 @@ class Replicas {
   }
 
   /**
-   * Retries a status write once with the set's newest version, like Kubernetes. Conflicts are common because
-   * Deployments scale their sets. Our pod counts stay valid after such a change.
+   * Rereads the ReplicaSet and retries the status write once, like Kubernetes. Conflicts are common because Deployments
+   * scale their ReplicaSets. Scaling does not invalidate the pod counts in `status`.
    */
   async #writeStatusOfFresh(set: ReplicaOwner, status: ReplicaSetStatus): Promise<void> {
     const { name = '', namespace, uid } = set.metadata ?? {};

@@ -48,7 +48,7 @@ void t.test('podsToDelete picks pods in the same order as Kubernetes', (test) =>
     ['pending before unknown', pod('x', { phase: 'Pending' }), pod('a', { phase: 'Unknown' })],
     ['not ready before ready', pod('x', { readyFor: -1 }), pod('a')],
     ['lower deletion cost', pod('x', { cost: -5 }), pod('a', { cost: 0 })],
-    ['cost decides before readiness time', pod('x', { cost: 1, readyFor: 9999 }), pod('a', { cost: 2, readyFor: 1 })],
+    ['cost outranks time since ready', pod('x', { cost: 1, readyFor: 9999 }), pod('a', { cost: 2, readyFor: 1 })],
     ['ready for less time', pod('x', { readyFor: 10 }), pod('a', { readyFor: 10_000 })],
     ['more restarts', pod('x', { restarts: 3 }), pod('a', { restarts: 1 })],
     ['younger', pod('x', { age: 10 }), pod('a', { age: 10_000 })],
@@ -95,7 +95,7 @@ void t.test('planReplicas creates or deletes pods to reach the wanted number, at
   test.end();
 });
 
-void t.test('replicaSetStatus counts pods, and keeps the condition of a repeated failure unchanged', (test) => {
+void t.test('replicaSetStatus counts pods, and keeps ReplicaFailure unchanged if a failure repeats', (test) => {
   const pods = [pod('a'), pod('b', { readyFor: 5 }), pod('c', { readyFor: -5 })];
   const status = replicaSetStatus(set(3, 10), pods, undefined, nowMs, 'now');
   test.match(status, {
@@ -118,7 +118,7 @@ void t.test('replicaSetStatus counts pods, and keeps the condition of a repeated
   test.end();
 });
 
-void t.test('podFromTemplate returns a pod that its set owns', (test) => {
+void t.test('podFromTemplate returns a pod that is owned by the ReplicaSet', (test) => {
   test.hasStrict(podFromTemplate(replicaSets, set(1), set(1).spec?.template), {
     metadata: {
       generateName: 's-',
@@ -130,7 +130,7 @@ void t.test('podFromTemplate returns a pod that its set owns', (test) => {
   test.end();
 });
 
-void t.test('slowStart doubles its batches and stops after a failure', async (test) => {
+void t.test('slowStart doubles the batch size and stops after a failure', async (test) => {
   let calls = 0;
   test.strictSame(await slowStart(10, async () => void calls++), { succeeded: 10 });
   test.equal(calls, 10);

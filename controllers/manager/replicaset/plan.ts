@@ -63,7 +63,7 @@ function conditionsOf(
   const others = before.filter((condition) => condition.type !== 'ReplicaFailure');
   const current = before.find((condition) => condition.type === 'ReplicaFailure');
   if (!failure) return others;
-  // Like Kubernetes, keep an existing failure condition, because each write wakes all watchers.
+  // Like Kubernetes, do not update an existing failure condition, because each status write wakes all watchers.
   if (current) return [...before];
   return [...others, { type: 'ReplicaFailure', status: 'True', lastTransitionTime: now, ...failure }];
 }

@@ -38,7 +38,7 @@ function youngerFirst(a: number | undefined, b: number | undefined, podA: Pod, p
 }
 
 /**
- * Kubernetes' ActivePodsWithRanks. The first comparison that differs decides; negative means that `a` is deleted first.
+ * Kubernetes' ActivePodsWithRanks. The first result that is not 0 decides; negative means that `a` is deleted first.
  */
 const comparisons: readonly Comparison[] = [
   // not assigned to a node

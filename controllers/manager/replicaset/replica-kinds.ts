@@ -5,7 +5,7 @@ import type { LabelMatcher } from '../../../api/meta/labels.ts';
 import { replicaSets, replicationControllers } from '../../../client/resources.ts';
 import type { ResourceRef } from '../../../client/types.ts';
 
-/** The kinds that maintain a number of pods. They differ in their selectors, but share code, as in Kubernetes. */
+/** The kinds that keep a given number of pods running. They share controller code, but their selector types differ. */
 export type ReplicaOwner = ReplicaSet | ReplicationController;
 
 export interface ReplicaKind {

@@ -53,6 +53,6 @@ void t.test('isLeftOver finds claims of pods that have ended', (t) => {
   t.notOk(isLeftOver(owned, undefined));
   t.notOk(isLeftOver(claimOf([]), podOf('a', { status: { phase: 'Failed' } })), 'not created for a pod');
   t.ok(isLeftOver(owned, podOf('a', { status: { phase: 'Succeeded' } })));
-  t.ok(isLeftOver(owned, podOf('b')), 'another pod has the name now');
+  t.ok(isLeftOver(owned, podOf('b')), 'the owner was replaced by a pod of the same name');
   t.end();
 });

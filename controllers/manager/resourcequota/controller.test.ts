@@ -6,7 +6,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';
 
-/** slightly longer than the delay before the controller checks a quota again after a write to it */
+/** slightly longer than `secondCheckMs`, the delay after which the controller rechecks a quota that it has updated */
 const quietMs = 2500;
 
 void t.test('the controllers can stop while a quota waits for a list request that keeps failing', async (test) => {

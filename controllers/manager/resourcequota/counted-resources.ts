@@ -3,9 +3,9 @@ import { ResourceInformer } from '../../../client/informer.ts';
 import type { Informer, KubeObject, ResourceRef } from '../../../client/types.ts';
 import type { ControllerContext } from '../controller-context.ts';
 
-/** the minimum interval between API discoveries, which are triggered by unknown resources */
+/** the minimum interval between API discoveries; a quota that names an unknown resource triggers one */
 const refreshMsMin = 10_000;
-/** the timeout for an informer's initial list, which may never arrive; waiting blocks one of the few workers */
+/** the timeout for an informer's initial list, which may never arrive. It is short because the wait blocks a worker */
 const firstListMsMax = 2_000;
 
 interface Watched {

@@ -20,7 +20,7 @@ export function plannedStatus(quota: ResourceQuota, counted: QuantityList): Reso
   return { hard: quantityTexts(hard), used: quantityTexts(used) };
 }
 
-/** `count/deployments.apps` → group `apps`, resource `deployments`; undefined for other kinds of quota */
+/** `count/deployments.apps` → group `apps`, resource `deployments`; undefined if the name is not an object count */
 export function countedResource(name: string): { readonly group: string; readonly resource: string } | undefined {
   const alias = ['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets'].find((own) => own === name);
   if (alias !== undefined) return { group: '', resource: alias };

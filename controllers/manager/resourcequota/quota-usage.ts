@@ -15,7 +15,7 @@ import type { Enqueue, Source } from '../watch.ts';
 import { CountedResources } from './counted-resources.ts';
 import { countedResource } from './plan.ts';
 
-/** The delay before a quota's usage is recounted, because our caches may lack objects that admission has charged. */
+/** Usage is counted again after this delay, as our caches may not yet have objects that admission has charged. */
 export const secondCheckMs = 2_000;
 
 /**

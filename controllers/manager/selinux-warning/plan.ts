@@ -18,8 +18,8 @@ export interface Conflict {
 }
 
 /**
- * Returns an id of the storage behind a volume, if its driver can mount it with an SELinux label; undefined for other
- * volumes, whose files are labelled one by one.
+ * Returns an id of a volume's backing storage. Undefined if the driver cannot apply an SELinux label as a mount option,
+ * so that the volume's files are labelled one by one.
  */
 export function labelledVolume(
   { spec }: PersistentVolume,
@@ -74,7 +74,7 @@ function messageFor(property: string, own: string, otherValue: string, { pod }: 
   return `${property} "${own}" conflicts with ${who}. ${end}`;
 }
 
-/** Returns the events for two pods if they cannot use the same volume on one node. */
+/** Returns the warning events for two pods whose SELinux settings keep them from sharing a volume on one node. */
 export function conflictsOf(a: VolumeUse, b: VolumeUse): Conflict[] {
   const pairs = [
     [a, b],

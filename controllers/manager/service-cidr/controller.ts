@@ -12,8 +12,8 @@ import type { RangeStep } from './plan.ts';
 const isLeaving = ({ metadata }: ServiceCIDR): boolean => metadata?.deletionTimestamp !== undefined;
 
 /**
- * Sets each ServiceCIDR's Ready condition, which lets API servers allocate Service addresses from it. A finalizer keeps
- * a deleted range while a Service needs it.
+ * Sets each ServiceCIDR's Ready condition, which lets API servers allocate Service addresses from it. A finalizer
+ * delays the deletion of a ServiceCIDR while a Service needs it.
  */
 export function serviceCidrController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;
@@ -40,7 +40,7 @@ export function serviceCidrController(context: ControllerContext): Controller {
     name: 'servicecidrs',
     for: ranges,
     watches: [
-      // A new range may cover the addresses of a range that is being deleted, which can then be released.
+      // A range that is being deleted can lose its finalizer once a new range covers its allocated addresses.
       watch(ranges, { on: ['added'], wakes: (range) => rangesWhere((other) => rangesOverlap(range, other)) }),
       watch(addresses, {
         on: ['added', 'deleted'],

@@ -51,7 +51,7 @@ void t.test('planRange protects a range with a finalizer until it is deleted and
       { action: 'release' },
     ],
     [
-      'an address with another manager does not block the deletion',
+      'an address that another allocator manages does not block the deletion',
       range('old', '10.97.0.0/16', gone),
       [address('10.97.0.9', 'me')],
       { action: 'release' },

@@ -10,8 +10,8 @@ const noticeMs = 10_000;
 const blocksOf = ({ spec }: ServiceCIDR): IpBlock[] => (spec?.cidrs ?? []).flatMap((cidr) => IpBlock.parse(cidr) ?? []);
 
 /**
- * True if Services can get the address from the block: any address except the block's first and, in IPv4, its broadcast
- * address.
+ * True if the address is in the block and can be allocated to a Service. That excludes the block's first address and,
+ * in IPv4, its broadcast address.
  */
 function offers(block: IpBlock, address: string): boolean {
   const offset = block.offsetOf(address);

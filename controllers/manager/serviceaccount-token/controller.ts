@@ -72,7 +72,7 @@ class AccountTokens {
         await resource.update({ ...plan.secret, data: { ...plan.secret.data, ...token } });
       }
     } catch (error) {
-      // If the Secret was changed or deleted meanwhile, the watch reports that.
+      // If the Secret was changed or deleted meanwhile, its watch event triggers another reconcile.
       if (!isStale(error)) throw error;
     }
   }

@@ -32,7 +32,7 @@ export type TokenPlan =
   /** write the Secret, with a new token if it has none */
   | { readonly action: 'fill'; readonly secret: Secret; readonly needsToken: boolean };
 
-/** Plans the changes to a token Secret of `account`. `account` is undefined if it does not exist. */
+/** Plans the changes to a token Secret. `account` is undefined if the Secret's service account does not exist. */
 export function planToken(secret: Secret, account: ServiceAccount | undefined, rootCa: string | undefined): TokenPlan {
   const named = accountOf(secret);
   if (secret.type !== tokenSecretType || named.name === '' || secret.metadata?.deletionTimestamp)

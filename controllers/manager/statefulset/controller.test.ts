@@ -25,27 +25,27 @@ void t.test('a StatefulSet starts, updates, rolls back to its earlier revision, 
     return isNew && isDone && status?.observedGeneration === metadata?.generation;
   };
   const names = (): (string | undefined)[] => list(pods).map(({ metadata }) => metadata?.name);
-  await eventually('up', rolledOut('web:1'));
+  await eventually('the first rollout is done', rolledOut('web:1'));
   test.strictSame(names(), ['web-0', 'web-1']);
   const claims = (): string[] =>
     list(persistentVolumeClaims).map(
       ({ metadata }) => `${metadata?.name ?? ''} of ${metadata?.ownerReferences?.[0]?.name ?? 'nobody'}`,
     );
-  await eventually('claims', () => claims().join() === 'data-web-0 of web,data-web-1 of web');
+  await eventually('the set owns both claims', () => claims().join() === 'data-web-0 of web,data-web-1 of web');
 
   const label = 'statefulset.kubernetes.io/pod-name';
   patch(pods, 'web-0', { metadata: { labels: { [label]: 'changed' } } });
-  await eventually('labelled again', () => list(pods)[0]?.metadata?.labels?.[label] === 'web-0');
+  await eventually('the label is restored', () => list(pods)[0]?.metadata?.labels?.[label] === 'web-0');
 
   patch(statefulSets, 'web', { spec: { template: template('web:2') } });
-  await eventually('rolled', rolledOut('web:2'));
+  await eventually('the update is rolled out', rolledOut('web:2'));
   patch(statefulSets, 'web', { spec: { template: template('web:1') } });
   await eventually('rolled back', rolledOut('web:1'));
   const revisions = list(controllerRevisions).map(({ revision }: ControllerRevision) => revision);
   test.strictSame(new Set(revisions), new Set([2, 3]), 'the rollback renumbers revision 1 to 3');
 
   patch(statefulSets, 'web', { spec: { replicas: 1 } });
-  await eventually('smaller', () => names().join() === 'web-0');
+  await eventually('only web-0 is left', () => names().join() === 'web-0');
   test.equal(claims().length, 2, 'the claims stay');
 });
 
@@ -65,6 +65,6 @@ void t.test('a new claim gets its owner reference even if the claim informer lag
   };
   create(statefulSets, { metadata: { name: 'web' }, spec });
   const owners = () => list(persistentVolumeClaims)[0]?.metadata?.ownerReferences;
-  await eventually('owned', () => owners() !== undefined);
+  await eventually('the claim has an owner', () => owners() !== undefined);
   test.hasStrict(owners(), [{ kind: 'StatefulSet', name: 'web' }]);
 });

@@ -13,7 +13,7 @@ const identityLabels = (name: string, ordinal: number): Record<string, string> =
   'apps.kubernetes.io/pod-index': String(ordinal),
 });
 
-/** Returns the labels to restore if the pod-name label was changed; undefined if it is correct. */
+/** Returns both identity labels if the pod's pod-name label is wrong or missing; otherwise undefined. */
 export function identityLabelsToRestore({ metadata }: Pod, ordinal: number): Record<string, string> | undefined {
   const labels = identityLabels(metadata?.name ?? '', ordinal);
   const key = 'statefulset.kubernetes.io/pod-name';

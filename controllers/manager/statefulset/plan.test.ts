@@ -12,7 +12,7 @@ const setOf = (spec: Partial<StatefulSetSpec> = {}): StatefulSet => ({
   spec: { replicas: 3, template: {}, serviceName: 'svc', ...spec },
 });
 
-/** The digit is the ordinal: `0` is ready and up to date, `1o` old, `2x` not ready, `3d` terminating, `4f` failed */
+/** `text` is an ordinal plus flags: `0` ready and updated, `1o` old, `2x` not ready, `3d` terminating, `4f` failed */
 const podOf = (text: string): Pod => ({
   metadata: {
     name: `web-${Number.parseInt(text, 10)}`,
@@ -70,7 +70,7 @@ void t.test('planPods changes a StatefulSet’s pods one at a time, or all at on
   test.end();
 });
 
-void t.test('statefulSetStatus makes the update revision current once all pods have it', (test) => {
+void t.test('statefulSetStatus sets currentRevision to updateRevision once all pods are updated', (test) => {
   const during = statefulSetStatus(view(setOf(), '0o 1o 2x'), 0);
   test.hasStrict(during, { currentRevision: 'old', updateRevision: 'new', replicas: 3, readyReplicas: 2 });
   test.match(during, { currentReplicas: 2, updatedReplicas: 1 });

@@ -8,7 +8,7 @@ import { revisionLabel } from '../revision-history.ts';
 export interface SetView {
   readonly set: StatefulSet;
   readonly pods: readonly Pod[];
-  /** the names of the old and the new revision */
+  /** `current` is the name of the old revision, and `update` that of the new one */
   readonly current: string;
   readonly update: string;
   readonly nowMs: number;

@@ -68,7 +68,7 @@ class Simulation {
     return after < Math.min(before, least) ? `${after} pods are ready, expected at least ${least}` : undefined;
   }
 
-  /** True if all these deletions belong to a rolling update, which alone may delete several pods at once. */
+  /** True if all these deletions belong to a rolling update. Only a rolling update may delete several pods at once. */
   #isUpdating(doomed: readonly Pod[]): boolean {
     return doomed.every(
       (pod) => revisionOf(pod) !== `v${this.#version}` && isWanted(this.#set, ordinalOf(this.#set, pod) ?? 0),

@@ -12,7 +12,7 @@ import { changed, watch } from '../watch.ts';
 const type = 'Unused';
 const claimIndex = 'persistentVolumeClaim';
 
-/** Returns the claims that a pod references, whether or not it is scheduled. */
+/** Returns the keys of the claims that a pod references, even if the pod is not scheduled yet. */
 const claimKeysOf = (pod: Pod): string[] => claimNamesOf(pod).map((name) => `${pod.metadata?.namespace}/${name}`);
 
 /** True if the pod has finished, or is being deleted and runs no container. */
@@ -50,7 +50,7 @@ export function unusedClaimController(context: ControllerContext): Controller {
   return reconciler(context, {
     name: 'pvcunused',
     for: persistentVolumeClaims,
-    // Until a claim is bound, only the binder writes its status.
+    // Skip unbound claims, because only the volume binder may write their status.
     only: ({ metadata, status }) => status?.phase === 'Bound' && metadata?.deletionTimestamp === undefined,
     when: ({ status }) => !status?.conditions?.some((condition) => condition.type === type),
     watches: [watch(pods, { when: changed(isOver), wakes: claimKeysOf })],

@@ -1,13 +1,13 @@
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import type { VolumeAttributesClass } from '../../../api/types/storage-v1.ts';
 
-/** True if the pod waits only for finalizers: its kubelet has finished, or the deletion was forced. */
+/** True if only finalizers delay the pod's removal: its kubelet has stopped it, or the deletion was forced. */
 const isShutDown = ({ metadata }: Pod): boolean =>
   metadata?.deletionTimestamp !== undefined && metadata.deletionGracePeriodSeconds === 0;
 
 /**
- * Returns the claims that a pod protects.
- * Pods without a node protect none, because no kubelet starts a pod whose claim is being deleted.
+ * Returns the claims that cannot be deleted because this pod uses them. An unscheduled pod blocks no deletion, because
+ * no kubelet starts a pod whose claim is being deleted.
  */
 export function claimsOf(pod: Pod): string[] {
   if (!pod.spec?.nodeName) return [];

@@ -14,7 +14,7 @@ export function storageVersionCleanerController(context: ControllerContext): Con
   const { client, clock, informers } = context;
   const { lister } = informers.informer(storageVersions, { mayBeForbidden: true });
   return periodicController(context, periodMs, async () => {
-    // a server creates its Lease before its StorageVersion entries, so list the StorageVersions before the Leases
+    // list the Leases last: a server creates its Lease before its entries, so a new server is never taken for dead
     const versions = lister.list();
     if (versions.length === 0) return;
     const { items } = await client.resource(leases).list(servers);

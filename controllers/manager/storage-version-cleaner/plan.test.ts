@@ -4,7 +4,7 @@ import { cleanedStatus } from './plan.ts';
 const now = '2026-01-02T00:00:00Z';
 const report = (apiServerID: string, encodingVersion: string) => ({ apiServerID, encodingVersion });
 
-void t.test('cleanedStatus keeps the reports of live servers', (t) => {
+void t.test('cleanedStatus keeps only the entries of live API servers', (t) => {
   const known = [report('one', 'v1'), report('two', 'v2')];
   const differing = { type: 'AllEncodingVersionsEqual', status: 'False', reason: 'R', lastTransitionTime: 'before' };
   const clean = (...servers: string[]) =>

@@ -12,8 +12,7 @@ import { finalStatus, nextMigration, resourceKey, runningStatus, type Outcome } 
 
 const pageItems = 500;
 /**
- * How long after its creation a migration waits for the server to serve its resource. After this time, the migration
- * fails.
+ * A migration fails if the API server still does not serve its resource this long after the migration was created.
  */
 const unservedMsMax = 60_000;
 
@@ -98,7 +97,7 @@ class Migrator {
           // a no-op patch makes the server rewrite the object if its stored form is outdated
           await objects.patch(name, 'merge', { metadata: { uid, resourceVersion } }, namespace);
         } catch (error) {
-          // another client has just written or deleted it
+          // a conflict or a 404 is harmless: another client has just rewritten or deleted the object
           if (!isConflict(error) && !isNotFound(error)) throw error;
         }
       }

@@ -14,7 +14,7 @@ const isOver = (migration: StorageVersionMigration): boolean =>
 export const resourceKey = ({ spec }: StorageVersionMigration): string =>
   `${spec?.resource.resource ?? ''}.${spec?.resource.group ?? ''}`;
 
-/** The next migration of a resource: one that runs already, else the oldest. Only one runs at a time. */
+/** Returns the running migration, or else the oldest unfinished one. Only one runs per resource at a time. */
 export function nextMigration(migrations: readonly StorageVersionMigration[]): StorageVersionMigration | undefined {
   const open = migrations.filter((migration) => !isOver(migration));
   const age = ({ metadata }: StorageVersionMigration): string => `${metadata?.creationTimestamp} ${metadata?.name}`;

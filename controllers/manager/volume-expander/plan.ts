@@ -22,8 +22,7 @@ export interface Expander {
 }
 
 /**
- * Returns the component that expands a volume. It is never an in-tree plugin, because Kubernetes no longer has one that
- * expands volumes.
+ * Says which external component must expand a volume. Kubernetes no longer has any in-tree plugin that expands volumes.
  */
 export function expanderOf({ spec }: PersistentVolume): Expander {
   for (const [field, [plugin, driver]] of Object.entries(replacedPlugins)) {

@@ -117,7 +117,7 @@ export class PodBinder {
         this.#releaseResources(uid);
         waiting.remove(pod); // the pod was deleted; the watch will confirm it
       } else {
-        // After a conflict the pod is already bound, perhaps by this request if its answer was lost.
+        // A conflict means that the pod is already bound, perhaps by an earlier attempt whose response was lost.
         // The watch will report the binding.
         this.#failed(pod, node, error, isConflict(error));
       }

@@ -40,7 +40,7 @@ export class VolumeBinder implements ReservePlugin {
     return decisions.length === 0 ? undefined : { preBind: () => this.bind(pod, node, decisions) };
   }
 
-  /** Returns the writes that bind the pod's claims for the node; empty if all are bound. */
+  /** Decides how each unbound claim of the pod gets a volume on the node; empty if all are bound. */
   decide(pod: Pod, node: Node): readonly ClaimDecision[] {
     const found = podVolumesOf(pod, this.#storage);
     if (found === undefined || found.waiting.length === 0) return [];

@@ -14,7 +14,7 @@ export interface WaitingPodsOptions {
   readonly clock: Clock;
 }
 
-/** Pods without a node. A single pod is queued alone; a pod group is queued as a whole once `isGroupReady` holds. */
+/** Pods without a node. A pod group is queued as a whole once `isGroupReady` is true; other pods are queued singly. */
 export class WaitingPods {
   readonly #options: WaitingPodsOptions;
   /** the waiting pods of each group, by uid, in the order of their arrival; includes pods that are being bound */

@@ -223,7 +223,7 @@ export class ClusterCache implements ClusterView {
     if (members?.size === 0) this.#groups.delete(group);
   }
 
-  /** Pods may arrive before their node. A placeholder holds them, but is not offered for scheduling. */
+  /** A pod's event may arrive before its node's. The node then gets a placeholder entry, which is not schedulable. */
   #nodeInfo(name: string): NodePods {
     const known = this.#nodes.get(name);
     if (known) return known;

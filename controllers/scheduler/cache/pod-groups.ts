@@ -25,8 +25,8 @@ export const isGated = (pod: Pod): boolean =>
   (pod.spec?.schedulingGates?.length ?? 0) > 0 || entryWithoutClaim(pod) !== undefined;
 
 /**
- * True if the scheduler should try the group: it has waiting pods, none of them gated, and at least `minCount`
- * pods in total.
+ * True if the group is ready for scheduling: it has waiting pods, none of them is gated, and the waiting and the
+ * scheduled pods together number at least `minCount`.
  */
 export const isGroupReady = (group: PodGroup, waiting: readonly Pod[], scheduled: number): boolean =>
   waiting.length > 0 && waiting.length + scheduled >= minCountOf(group) && !waiting.some(isGated);

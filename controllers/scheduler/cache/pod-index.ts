@@ -22,7 +22,7 @@ interface CountedQuery {
 }
 
 /**
- * Counts the pods that match a query on each node, and finds the affinity terms that select a pod.
+ * Counts, per node, the pods that match a query, and finds the affinity terms that select a pod.
  * Adding or removing a pod updates the counts, so a repeated query takes the same time for any number of pods.
  *
  *     pod app=a added to node a1   →   "app=a" counts 1 more on a1, and in each topology domain of a1
@@ -83,11 +83,11 @@ export class PodIndex {
     }
   }
 
-  /** The matching pods by node and topology domain. */
+  /** Returns the number of matching pods per node and per topology domain. */
   count(query: PodQuery): TopologyCounts {
     const known = this.#queries.get(query.id);
     if (known) {
-      // move it to the end, because the map is in the order of the last use
+      // move the query to the end of the map, which is ordered from least to most recently used
       this.#queries.delete(query.id);
       this.#queries.set(query.id, known);
       return known.counts;
@@ -105,7 +105,7 @@ export class PodIndex {
     return counted.counts;
   }
 
-  /** Returns the affinity terms of other pods that select this pod. */
+  /** Returns those affinity terms that select this pod. The terms belong to other pods. */
   termsAbout({ traits }: PodInfo): readonly StatedTerm[] {
     return this.#termIndex.matching(traits, this.#namespaceLabels);
   }

@@ -10,7 +10,7 @@ export interface ExtenderSettings {
   readonly prioritizeVerb?: string;
   readonly preemptVerb?: string;
   readonly bindVerb?: string;
-  /** the factor for its scores, which range up to 10 */
+  /** the multiplier for the extender's node scores, which range from 0 to 10 */
   readonly weight: number;
   readonly timeoutMs: number;
   /** true if the extender caches the nodes, so the scheduler sends it only their names */
@@ -96,7 +96,7 @@ function readExtender(section: Section, folder: string): ExtenderSettings {
   return settings;
 }
 
-/** Names of files are relative to `folder`. */
+/** File paths in the configuration are relative to `folder`. */
 export function readExtenders(root: Section, folder: string): ExtenderSettings[] {
   const sections = root.sections('extenders');
   const extenders = sections.map((section) => readExtender(section, folder));

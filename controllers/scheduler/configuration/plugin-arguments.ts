@@ -151,7 +151,7 @@ function volumes(args: Section): ConfiguredPlugin {
 }
 
 function devices(args: Section): ConfiguredPlugin {
-  // accepted but ignored: our search for devices is limited by a number of attempts instead
+  // `filterTimeout` is accepted but ignored, because we limit the search for devices by attempts, not by time
   args.durationMs('filterTimeout', 0);
   const devicesBoundMs = args.durationMs('bindingTimeout', bindingMsDefault);
   if (devicesBoundMs < secondMs) args.fail('bindingTimeout', 'must be at least 1 second');

@@ -54,8 +54,8 @@ function chosenAt(everywhere: readonly Choice[], { enabled, disabled }: PluginSe
 }
 
 /**
- * Extension points that a file cannot change, each with the point to use instead. For example, a plugin that is enabled
- * at `filter` also runs its preFilter.
+ * Extension points that a file cannot change, each mapped to the one to configure instead. For example, a plugin that
+ * is enabled at `filter` also runs its preFilter.
  */
 const coveredBy: Readonly<Record<string, string>> = {
   preFilter: 'filter',
@@ -117,7 +117,7 @@ const percentMax = 100;
 export interface ProfileDefaults {
   readonly name: string;
   readonly percentageOfNodesToScore: number;
-  /** resources that only an extender counts */
+  /** resources that an extender manages and marks as `ignoredByScheduler` */
   readonly ignored: readonly string[];
 }
 

@@ -9,8 +9,8 @@ const isTrue = (conditions: readonly Condition[] | undefined, wanted: string): b
   conditions?.some(({ type, status }) => type === wanted && status === 'True') === true;
 
 /**
- * Returns whether the claim's devices are prepared. Some devices must be prepared before a pod may use them, for
- * example attached to the node. Their driver reports the result in the claim's status.
+ * Returns whether the claim's devices are prepared. Some devices must be prepared (for example, attached to the node)
+ * before a pod may use them. Their driver reports the result in the claim's status.
  */
 export function bindingState(
   { status }: ResourceClaim,

@@ -22,7 +22,7 @@ const claim = {
   spec: { devices: { requests: [{ name: 'r', exactly: { deviceClassName: 'gpu' } }] } },
 };
 
-void t.test('a pod’s devices are written to its claim, and its reservation is removed if binding fails', async (t) => {
+void t.test('a claim records the devices allocated to a pod, and is unreserved if binding the pod fails', async (t) => {
   const { server, get, isBound } = await scheduledCluster(t, ['n1', 'n2', 'n3']);
   const { store } = server;
   const claimNow = (): ResourceClaim => store.get(resourceClaims, 'default', 'gpu');

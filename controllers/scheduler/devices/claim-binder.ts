@@ -19,7 +19,7 @@ const conflictsMax = 5;
 /** how often to check whether device preparation has timed out */
 const recheckMs = 5_000;
 
-/** Writes the devices that a pod gets into the status of its claims, before the pod is bound. */
+/** Before a pod is bound, records its allocated devices in the status of its ResourceClaims. */
 export class ClaimBinder implements ReservePlugin {
   readonly name = 'DynamicResources';
   readonly #client: KubeClient;
@@ -42,7 +42,7 @@ export class ClaimBinder implements ReservePlugin {
     return this.#client.resource(resourceClaims);
   }
 
-  /** Call it after each change of a claim. */
+  /** Wakes the pods that wait for their devices. Must be called whenever a claim changes. */
   changed(): void {
     for (const wake of this.#waiting) wake();
   }
@@ -171,9 +171,7 @@ export class ClaimBinder implements ReservePlugin {
     });
   }
 
-  /**
-   * Removes the pod's reservation from the claim. Deletes a claim that the scheduler created for extended resources.
-   */
+  /** Removes the pod's reservation from the claim. If the scheduler created the claim, deletes it instead. */
   async #release(pod: Pod, claim: ResourceClaim): Promise<void> {
     const { name = '', namespace, uid } = claim.metadata ?? {};
     if (claim.metadata?.generateName?.endsWith('-extended-resources-')) {

@@ -31,14 +31,14 @@ const isPreferred = (a: DeviceClass, b: DeviceClass): boolean => {
   return made === other ? (a.metadata?.name ?? '') < (b.metadata?.name ?? '') : made > other;
 };
 
-/** The cluster's devices, and the claims of pods for them. */
+/** The scheduler's view of the cluster's devices, and of the ResourceClaims with which pods request them. */
 export class ClusterDevices {
   readonly #listers: DeviceListers;
   readonly #clock: Clock;
   /** allocations that the claim's status does not show yet, because the pod is still being bound; by claim UID */
   readonly #assumed = new Map<string, AllocationResult>();
   #slices: readonly ResourceSlice[] | undefined;
-  /** by extended resource */
+  /** the DeviceClass that provides each extended resource, by resource name */
   #providers: Map<string, DeviceClass> | undefined;
 
   constructor(listers: DeviceListers, clock: Clock) {
@@ -46,7 +46,7 @@ export class ClusterDevices {
     this.#clock = clock;
   }
 
-  /** Call it after each change of claims, classes, slices and taint rules. */
+  /** Drops the cached data. Call it whenever a claim, class, slice or taint rule changes. */
   changed(): void {
     this.#slices = undefined;
     this.#providers = undefined;
@@ -72,7 +72,7 @@ export class ClusterDevices {
     return (pod.spec?.resourceClaims ?? []).flatMap(({ name, resourceClaimName }) => {
       const made = pod.status?.resourceClaimStatuses?.find((status) => status.name === name);
       const claimName = resourceClaimName ?? made?.resourceClaimName;
-      // the controller has decided that the pod needs no claim
+      // without a name, the ResourceClaim controller has decided that this entry needs no claim
       if (claimName === undefined) return [];
       const claim = this.#listers.deviceClaims.get(claimName, namespace);
       if (claim === undefined) throw new Error(`resourceclaim.resource.k8s.io "${claimName}" not found`);

@@ -29,7 +29,7 @@ export class DeviceAllocator {
 
   /**
    * Returns the devices for each claim if the node has them, or else Kubernetes' failure message.
-   * Throws if a claim, or a class that it names, is invalid.
+   * Throws if a claim or one of its DeviceClasses is invalid.
    */
   allocate(node: Node, claims: readonly ResourceClaim[]): AllocationResult[] | string {
     const pools = this.#offered.poolsFor(node);

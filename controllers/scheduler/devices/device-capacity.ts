@@ -14,7 +14,7 @@ const nanoPerUnit = 1_000_000_000n;
 
 /**
  * Rounds a request up to the next step of the range.
- * Throws if the step is below the precision, which is 1, or 0.001 if min, max, step or the request is fractional.
+ * Throws if the step is below 1, or below 0.001 when any of min, max, step and the request is fractional.
  */
 function roundedUp(asked: Quantity, range: CapacityRequestPolicyRange): Quantity {
   const min = parseQuantity(range.min ?? '0');
@@ -30,7 +30,7 @@ function roundedUp(asked: Quantity, range: CapacityRequestPolicyRange): Quantity
 
 /**
  * Returns the capacity that a request consumes.
- * Without an amount, that is the policy's default, or else the whole capacity.
+ * If it names no amount, it gets the policy's default or, without a default, the whole capacity.
  */
 function taken(asked: string | undefined, { value, requestPolicy: policy }: DeviceCapacity): Quantity {
   if (asked === undefined) return parseQuantity(policy?.default ?? value);

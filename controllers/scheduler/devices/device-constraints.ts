@@ -30,8 +30,8 @@ export class ConstraintCheck {
   }
 
   /**
-   * Adds a chosen device, or returns false if it violates the constraint. `names` holds the name of the request (`gpu`)
-   * and, for a subrequest, its full name too (`gpu/large`).
+   * Adds a chosen device, or returns false if it violates the constraint. `names` identifies the request that the
+   * device is for: `['gpu']`, or `['gpu', 'gpu/large']` for a subrequest.
    */
   add(names: readonly string[], device: OfferedDevice): boolean {
     if (!this.#concerns(names)) return true;

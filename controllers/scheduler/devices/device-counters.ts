@@ -13,14 +13,14 @@ type Counters = Map<string, Quantity>;
  */
 export class PoolCounters {
   readonly #allocated: AllocatedDevices;
-  /** the remaining counters, by pool */
+  /** the remaining amount of each counter, by pool */
   readonly #left = new Map<string, Counters>();
 
   constructor(allocated: AllocatedDevices) {
     this.#allocated = allocated;
   }
 
-  /** Subtracts what the device consumes from the counters. If too little is left, changes nothing and returns false. */
+  /** Reduces the counters by the device's consumption. If too little is left, changes nothing and returns false. */
   take({ device, pool }: OfferedDevice): boolean {
     const left = this.#leftOf(pool);
     const uses = usesOf(device);

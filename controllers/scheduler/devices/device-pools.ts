@@ -20,7 +20,7 @@ export interface DevicePool {
   readonly state: 'usable' | 'updating' | 'invalid';
   /** the slices with devices that the node can use */
   readonly slices: readonly ResourceSlice[];
-  /** all of the pool's slices with devices, even those of other nodes, whose allocations also consume its counters */
+  /** the pool's slices with devices, on all nodes. Devices allocated on other nodes also consume the pool's counters */
   readonly allSlices: readonly ResourceSlice[];
   readonly counterSets: ReadonlyMap<string, CounterSet>;
 }

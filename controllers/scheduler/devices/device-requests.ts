@@ -21,7 +21,7 @@ export const devicesPerClaimMax = 32;
 
 /** One way to fulfil a request of a claim. */
 export interface RequestAlternative {
-  /** the request's name, such as `gpu`; for a subrequest of `firstAvailable`, such as `gpu/large` */
+  /** the request's name (`gpu`), or the full name of a subrequest in `firstAvailable` (`gpu/large`) */
   readonly name: string;
   /** identifies the request in messages */
   readonly place: string;

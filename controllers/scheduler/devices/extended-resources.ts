@@ -39,8 +39,8 @@ function needsFor(pod: Pod, resource: string, deviceClass: DeviceClass): Extende
     own.set(i, device);
     map(container, device.name);
   }
-  // init containers reuse the devices of later containers, and share one extra request for any further devices that
-  // they need
+  // init containers reuse the devices of later containers, and share one extra request if they need more devices than
+  // that
   let extra: Device | undefined;
   const sharing: ContainerExtendedResourceRequest[] = [];
   for (const [i, container] of containers.entries()) {

@@ -27,7 +27,7 @@ export interface PodDevices {
   readonly refusal?: string;
   readonly allocated: readonly ResourceClaim[];
   readonly open: readonly ResourceClaim[];
-  /** extended resources that devices can provide */
+  /** extended resources that DRA devices can provide, each with its device class */
   readonly extended: ReadonlyMap<string, DeviceClass>;
   /** extended resources that only device plugins provide */
   readonly pluginsOnly: readonly string[];
@@ -99,7 +99,7 @@ export const unavailableOn = (
     return (selector && !nodeMatchesSelector(node, selector)) || bindingState(claim, nowMs, boundMs) === 'failed';
   });
 
-/** Finds devices on the node, or returns the reason why it has none. Throws if a claim is invalid. */
+/** Finds devices for the pod on the node, or returns why that is impossible. Throws if a claim is invalid. */
 export function devicesOn(
   node: Node,
   { pod, open, extended, pluginsOnly, allocator }: PodDevices,

@@ -18,7 +18,7 @@ export interface DraftPlacementOptions {
   readonly log: Log;
 }
 
-/** Pods of a group that are tentatively assumed on nodes, until it is clear whether the whole group fits. */
+/** Places the pods of a PodGroup on nodes tentatively, in the cache, until it is clear whether the group fits. */
 export class DraftPlacement {
   readonly #options: DraftPlacementOptions;
   readonly #placed: PlacedPod[] = [];
@@ -31,7 +31,7 @@ export class DraftPlacement {
     return this.#placed;
   }
 
-  /** Runs the reserve plugins, and assumes the pod on the node. Throws if a reservation fails. */
+  /** Runs the reserve plugins, and adds the pod to the node in the cache. Throws if a reservation fails. */
   place(info: PodInfo, node: NodeInfo): void {
     const { cache, reservePlugins, clock, log } = this.#options;
     const reserved = Reservations.make(reservePlugins, info, node, clock, log);

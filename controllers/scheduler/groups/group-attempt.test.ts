@@ -9,7 +9,7 @@ interface Case {
   readonly scheduled?: number;
   readonly tried: number;
   readonly refusal?: string;
-  /** the messages of the first and the last pod */
+  /** the expected scheduling failure messages for the first and the last pod */
   readonly says?: readonly [string, string];
 }
 

@@ -1,4 +1,4 @@
-/** Decides whether enough pods of a group fit. This module has no side effects: its caller finds the nodes. */
+/** Decides whether enough pods of a group fit. It has no side effects: the caller finds and reserves the nodes. */
 import type { Unschedulable } from '../choose-node.ts';
 import type { PodInfo } from '../framework.ts';
 
@@ -23,8 +23,8 @@ function shortfall({ minCount, scheduled }: GroupCounts, remaining: number): str
 }
 
 /**
- * Yields one pod after another. The caller reserves room for the pod on a node, or passes the reason why no node fits
- * to `next()`. The attempt ends as soon as the group can no longer reach `minCount`:
+ * Yields one pod after another. The caller reserves room for the pod on a node, or else calls `next()` with the reason
+ * why no node fits. The attempt ends as soon as the group can no longer reach `minCount`:
  *
  *     minCount 3, room for one:  a → node, b → no room, c → no room, d is not tried
  */

@@ -25,7 +25,7 @@ export interface GroupAttempt {
   /** the number of pods that already have a node */
   readonly scheduled: number;
   readonly profile: Profile;
-  /** the first node to check */
+  /** the index of the first node to check */
   readonly startAt: number;
 }
 

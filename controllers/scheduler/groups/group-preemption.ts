@@ -18,7 +18,7 @@ export interface GroupPreemption {
   readonly planned: readonly PlannedPod[];
 }
 
-/** Tests whether the group fits in the current cache, and leaves the cache unchanged. */
+/** Tests whether the group fits on the nodes as the scheduler's cache shows them. Does not change the cache. */
 export interface GroupProbe {
   /** returns a node for each pod of the group, or why the group does not fit */
   place(): readonly PlannedPod[] | string;

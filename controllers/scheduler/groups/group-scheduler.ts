@@ -52,7 +52,7 @@ export class GroupScheduler {
     this.#options = options;
   }
 
-  /** Tries a group that was popped from the queue. */
+  /** Tries to schedule a pod group that was popped from the queue. */
   async schedule(group: PodGroup): Promise<void> {
     const { cache, queue, waiting, profiles, clock } = this.#options;
     const key = keyOf(group);

@@ -19,7 +19,7 @@ function devicesFor(node: Node, state: State): DeviceGrant | string {
   }
 }
 
-/** Accepts nodes that have the devices for the pod's claims. `boundMs` is the time limit for preparing a device. */
+/** Accepts nodes that have the devices for the pod's claims. `boundMs` is the timeout for a device to become ready. */
 export const dynamicResourcesFilter = (boundMs?: number): FilterPlugin<State> => ({
   name: 'DynamicResources',
   wakenBy: ['node-added', 'node-changed', 'devices-changed'],

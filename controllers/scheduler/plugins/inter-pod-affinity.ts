@@ -12,7 +12,7 @@ interface FilterState {
   readonly wanted: { readonly query: PodQuery; readonly tallies: readonly DomainTally[] } | undefined;
   /** the pods that match each anti-affinity term */
   readonly avoided: readonly { readonly query: PodQuery; readonly tally: DomainTally }[];
-  /** pods whose own anti-affinity excludes this one, by the id of the term */
+  /** the existing pods whose anti-affinity terms match the new pod, by term id */
   readonly forbidden: Map<string, DomainTally>;
 }
 
@@ -28,8 +28,8 @@ function wantedBy(pod: PodInfo, view: ClusterView): FilterState['wanted'] {
 }
 
 /**
- * Checks required affinity. If no pod matches the terms yet but this pod itself does, any node with the topology labels
- * passes.
+ * Checks required affinity. If no existing pod matches the terms but the new pod itself does, any node with the
+ * topology labels passes.
  */
 function affinityHolds({ wanted, pod, namespaceLabels }: FilterState, node: NodeInfo): boolean {
   if (wanted === undefined) return true;
@@ -91,7 +91,7 @@ interface Draw {
 }
 
 export interface AffinityScoring {
-  /** the score that a domain gets for each existing pod in it whose required affinity selects the new pod */
+  /** if an existing pod's required affinity matches the new pod, this score is added to that existing pod's domain */
   readonly requiredWeight: number;
   /** true to ignore the preferred terms of existing pods, unless the new pod has preferred terms too */
   readonly ignoresOthers: boolean;

@@ -9,7 +9,7 @@ const shareOf = (name: string, wanted: Amounts, { allocatable, requested }: Node
 
 /**
  * Returns a score from 50 to 100: the more evenly the node's resources are used, the higher.
- * Runs for each node, so it allocates no arrays.
+ * It avoids allocating arrays, because it runs for each node.
  */
 function balance(resources: readonly string[], wanted: Amounts, node: NodeInfo): number {
   let count = 0;

@@ -12,8 +12,8 @@ interface Need {
 type Needs = readonly Need[];
 
 /**
- * Returns all insufficient resources in a fixed order; undefined if there are none, which avoids an allocation in the
- * usual case.
+ * Returns a reason for each resource that the node has too little of, in a fixed order. If the pod fits, returns
+ * undefined, to avoid allocating an empty array.
  */
 function lacking(needs: Needs, { pods, allocatable, requested }: NodeInfo): string[] | undefined {
   let reasons: string[] | undefined;

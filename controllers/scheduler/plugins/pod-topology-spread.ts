@@ -18,7 +18,7 @@ interface Constraint {
   readonly maxSkew: number;
   readonly minDomains: number;
   readonly selector: LabelMatcher;
-  /** the pods to spread */
+  /** selects the pods that count toward the skew */
   readonly query: PodQuery;
   readonly honoursAffinity: boolean;
   readonly honoursTaints: boolean;
@@ -33,7 +33,7 @@ const selectorOf = ({ labelSelector, matchLabelKeys = [] }: TopologySpreadConstr
   );
 };
 
-/** Selects the pods to count, except terminating ones. An empty selector matches none, as in Kubernetes. */
+/** Selects the pods to count, except terminating ones. An empty selector matches no pod, as in Kubernetes. */
 const queryOf = (selector: LabelMatcher, pod: Pod): PodQuery =>
   podQuery([{ namespaces: [pod.metadata?.namespace ?? ''], selector: selector.empty ? nothing : selector }], true);
 
@@ -61,7 +61,7 @@ const systemDefaults: readonly TopologySpreadConstraint[] = [
   { topologyKey: zoneLabel, maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
-/** Returns the pod's constraints, or else the defaults. Those use the selectors of the pod's Services and owner. */
+/** Returns the pod's constraints, or else the defaults with the selectors of the pod's Services and owner. */
 function constraintsFor(
   pod: Pod,
   when: string,
@@ -78,7 +78,7 @@ function constraintsFor(
 
 type CountsNode = (constraint: Constraint, node: Node) => boolean;
 
-/** Returns a function that tells if a node's pods are counted, by the constraint's node affinity and taint policies. */
+/** Returns a function that tells if a constraint's nodeAffinityPolicy and nodeTaintsPolicy include a node. */
 function countsNodeFor(pod: Pod): CountsNode {
   const suits = nodeSelectionOf(pod);
   return ({ honoursAffinity, honoursTaints }, node) =>

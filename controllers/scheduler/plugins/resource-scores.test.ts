@@ -1,7 +1,7 @@
 import t from 'tap';
 import { shapeScore } from './resource-scores.ts';
 
-void t.test('shapeScore agrees with integer arithmetic for every rising line', (t) => {
+void t.test('shapeScore matches exact integer arithmetic for every linear shape that rises from zero', (t) => {
   const wrong: number[][] = [];
   for (let score = 1; score <= 10; score++) {
     for (let utilization = 1; utilization <= 100; utilization++) {

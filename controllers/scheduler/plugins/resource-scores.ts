@@ -16,7 +16,7 @@ export interface ShapePoint {
 }
 const shapeScoreMax = 10;
 
-/** Returns the function's value, from 0 to 100, for a resource's utilization in percent. */
+/** Interpolates the score, from 0 to 100, that `shape` gives to a utilization of `used` percent. */
 export function shapeScore(shape: readonly ShapePoint[], used: number): number {
   const scaled = (point: ShapePoint | undefined): number => (point?.score ?? 0) * (scoreMax / shapeScoreMax);
   const at = shape.findIndex(({ utilization }) => used <= utilization);
@@ -57,7 +57,7 @@ export interface CountedResource extends WeightedResource {
   readonly isAssumed: boolean;
 }
 
-/** Returns the pod's request for each resource, without extended resources that it does not need. */
+/** Returns the pod's request for each resource. Omits extended resources that the pod does not request. */
 export const countedFor = (
   resources: readonly WeightedResource[],
   { requests, assumedRequests }: PodInfo,

@@ -1,6 +1,6 @@
 /**
- * Tracks the number of pods in each domain and the minimum across domains. Adding or removing a pod takes constant
- * time, because we also track how many domains have each pod count.
+ * Tracks the number of pods in each topology domain and the minimum across domains. Adding or removing a pod takes
+ * constant time, because we also track how many domains have each pod count.
  *
  *     a: 3   b: 1   c: 1      →   one domain with 3, two with 1   →   least 1
  */

@@ -46,7 +46,7 @@ function usesOf(state: PodVolumes, node: Node): Use[] {
     const use = uses.get(storageClassOf(claim)) ?? { wanted: 0, capacity: 0 };
     uses.set(storageClassOf(claim), use);
     use.wanted += bytesOf(claim.spec?.resources?.requests?.['storage']);
-    // all claims share the capacity that a driver can provision, but the sizes of existing volumes add up
+    // count a driver's free capacity once, because all claims share it. For existing volumes, sum the sizes
     use.capacity = room ? bytesOf(room.capacity) : use.capacity + bytesOf(volume?.spec?.capacity?.['storage']);
   }
   return [...uses.values()];

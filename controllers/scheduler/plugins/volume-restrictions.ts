@@ -7,7 +7,7 @@ interface State {
   readonly claims: ReadonlySet<string>;
   /** the pod's disks, which it may share with other pods of its node only if all mounts are read-only */
   readonly disks: readonly Volume[];
-  /** the number of pods that use one of the claims */
+  /** the number of other pods that use any of `claims` */
   users: number;
 }
 

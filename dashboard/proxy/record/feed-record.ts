@@ -16,7 +16,7 @@ import { oldestVersion } from './oldest-version.ts';
 import { changedMs, readPast } from './read-past.ts';
 import type { HasAllObjects } from '../../../diagnosis/record/record-view.ts';
 
-/** The kinds that reveal problems. They are loaded first. */
+/** The kinds that are loaded first, because most problems of a cluster show in them. */
 const urgent = new Set(['pods', 'nodes', 'deployments.apps', 'replicasets.apps', 'events']);
 const definitions = new Set(['customresourcedefinitions.apiextensions.k8s.io', 'apiservices.apiregistration.k8s.io']);
 /**
@@ -90,7 +90,7 @@ class KindFeed implements Follower<AnyObject> {
   #importObjects(objects: readonly AnyObject[]): void {
     if (this.#kind.id === 'events') for (const event of objects) this.#record.putEvent(event);
     else if (!this.isListed) this.#record.putListed(this.#kind.id, objects);
-    // after a relist, only the object's own timestamps tell when it changed
+    // a relist means that we missed watch events, so take the time of each change from the object's own timestamps
     else for (const object of objects) this.#record.put(this.#kind.id, object, changedMs(object) || undefined);
   }
 }
@@ -103,7 +103,7 @@ export interface FeedState {
   /** false until all kinds are listed or have timed out */
   readonly isReady: boolean;
   readonly knows: HasAllObjects;
-  /** false until the changes from before the dashboard started have been read, or found to be unavailable */
+  /** false until the feed has read the history from before the dashboard's start, or has found it unavailable */
   readonly hasPast: boolean;
   /** the number of pods; 0 until the first page of pods has arrived */
   readonly pods: number;

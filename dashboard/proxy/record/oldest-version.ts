@@ -2,7 +2,7 @@ import { isExpired } from '../../../client/api-errors.ts';
 import type { KubeList, KubeObject } from '../../../client/types.ts';
 import type { ApiAccess } from '../api-access.ts';
 
-/** We skip this oldest fraction of the history, because the store may compact it while we read. */
+/** The fraction of the history that we skip at its old end, because the store may compact that part while we read. */
 const spare = 0.15;
 const stepsMax = 40;
 

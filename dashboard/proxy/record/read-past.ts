@@ -7,14 +7,14 @@ import { ClusterRecord } from '../../../diagnosis/record/cluster-record.ts';
 const pageItems = 200;
 /**
  * The timeout of the watch that replays the history.
- * An idle server sends the whole history at once, but a busy one may have sent only a part by then, or nothing.
+ * A busy server may not send the whole history in this time, so the watch is repeated up to `watchesMax` times.
  */
 const watchSeconds = 1;
 const watchesMax = 20;
 const attemptsMax = 3;
 /** This API server error names the oldest version from which a watch may begin. */
 const tooOld = /^too old resource version: \d+ \((\d+)\)/;
-/** Stores compact old versions after five minutes. */
+/** The maximum age of the history: the store compacts versions that are older than five minutes. */
 const historyMsMax = 300_000;
 
 /** Returns the time of an object's last write, from its managedFields or creation time; 0 if it has neither. */
@@ -105,7 +105,7 @@ async function firstVersions(request: PastRequest, wanted: Set<string>): Promise
   return found;
 }
 
-/** Reads the changes to the objects of a kind before the first list, as far back as the server's history goes. */
+/** Reads how the objects of a kind changed before the dashboard first listed them, as far back as the history goes. */
 export async function readPast(request: PastRequest, attempt = 1): Promise<ClusterRecord> {
   try {
     return await readFrom(request);

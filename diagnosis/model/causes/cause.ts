@@ -17,17 +17,17 @@ export interface Cause {
   readonly field?: string;
   /** the container whose last log lines give more detail */
   readonly log?: { readonly container: string; readonly previous: boolean };
-  /** true if the cause only says that a program has failed; its log and its settings may say why */
+  /** true if the cause only says that a program has failed; the program's log and settings may say why */
   readonly isVague?: boolean;
   /** true for a note that also explains why the object is not in its wanted state, such as a paused rollout */
   readonly explainsState?: boolean;
   /** true if a mistake found in the container's log must not change the advice */
   readonly isAdviceFinal?: boolean;
-  /** the end of the advice. It is kept when the advice for a mistake in the log or the settings replaces the rest */
+  /** the last sentence of `advice`. It stays when a mistake found in the log or the settings replaces the advice */
   readonly lastAdvice?: string;
   /** RFC 3339; when the problem began, if the object's conditions do not show that */
   readonly since?: string;
-  /** true for an unscheduled pod; the reason why each node rejects it then gives more detail */
+  /** true for an unscheduled pod, so that the report adds why each node rejects it */
   readonly wantsNode?: boolean;
   /**
    * Marks the cause as a symptom. The object is then reported under the problem of an object that it owns, or of an
@@ -65,7 +65,7 @@ export const guess = (advice: string): string =>
   isGuess(advice) ? advice : guessMark + advice.replace(/^[A-Z](?=[a-z ])/, (letter) => letter.toLowerCase());
 
 /**
- * Downgrades a cause to a note. For causes that are inferred from settings alone, without an observed failure, because
+ * Downgrades a cause to a note. Use it for a cause that is inferred from settings alone, without an observed failure:
  * healthy clusters have such settings too.
  */
 export const downgradeToNote = (cause: Cause): Cause => ({
@@ -77,7 +77,7 @@ export const downgradeToNote = (cause: Cause): Cause => ({
 
 export const suspicion = (...parts: Parameters<typeof note>): Cause => downgradeToNote(note(...parts));
 
-/** An event of the API, shortened. */
+/** The main fields of a Kubernetes Event. */
 export interface EventNote {
   readonly reason: string;
   readonly message: string;
@@ -98,7 +98,7 @@ export const lastEvent = (events: readonly EventNote[], ...reasons: readonly str
  */
 export type Rule = readonly [pattern: RegExp, what: string, advice: string, field?: string];
 
-/** Returns the cause of the first rule that matches. `prefix` comes before its description. */
+/** Returns the cause of the first rule that matches. `prefix` is prepended to the rule's description. */
 export function causeByRules(rules: readonly Rule[], prefix: string, message: string): Cause | undefined {
   for (const [pattern, what, advice, field] of rules) {
     const groups = pattern.exec(message);

@@ -27,7 +27,7 @@ export function nodeCause(node: AnyObject): Cause | undefined {
     const machine = node.metadata?.labels?.['kuorum.dev/machine'];
     return bad(
       'does not answer',
-      'The cluster has not heard from this node for a while. Its pods start on other nodes after five minutes.',
+      'The cluster has not heard from this node for a while. After five minutes, its pods are replaced on other nodes.',
       machine === undefined
         ? `Check that the machine is up and reachable. In Kuorum, run \`kuorum start ${nameOf(node)}\`.`
         : `Check that the machine ${machine} is up and reachable. Run \`kuorum status\` there.`,

@@ -16,7 +16,7 @@ export interface WithMetadata {
  */
 export interface ClusterView {
   readonly nowMs: number;
-  /** False if the objects of this kind could not be read. An object that seems to be missing may then exist. */
+  /** False if the objects of this kind could not be read. If so, an object that `get` does not find may exist. */
   knows(kind: string, namespace: string): boolean;
   links(kind: string, namespace: string): readonly ObjectLink[];
   // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type
@@ -26,7 +26,7 @@ export interface ClusterView {
    * as duplicates, and only one of them is returned.
    */
   pods(namespace: string, selector: LabelMatcher): readonly Pod[];
-  /** Returns the top owner of an object, or the object itself. */
+  /** Returns the object's top-level owner, or the object itself if it has no owner. */
   rootOf(object: WithMetadata): ObjectLink;
   /** Returns an object's events, oldest first. If `container` is given, omits events about other containers. */
   events(object: WithMetadata, container?: string): readonly EventNote[];
@@ -134,8 +134,8 @@ export function missingCause(effect: string, reference: Reference, cluster: Clus
 }
 
 /**
- * Checks a cause that reports a missing object, because the event or status behind it may be outdated.
- * If the object exists by now, returns a cause that says so.
+ * If `cause` reports a missing object that exists by now, returns a cause that says so; otherwise returns `cause`. The
+ * event or status from which a cause is derived may be outdated.
  */
 export function rechecked(cause: Cause, namespace: string, cluster: ClusterView): Cause {
   const [, word = '', name = ''] = /the (\w+) (\S+) does not exist$/.exec(cause.what) ?? [];

@@ -28,7 +28,7 @@ const startMsMax = 60_000;
  */
 const stableMs = 120_000;
 const crashMsMax = 600_000;
-/** The kubelet's pause before a restart doubles from 10 s to this. */
+/** The kubelet's restart back-off starts at 10 s and doubles up to this limit. */
 const pauseMsMax = 300_000;
 
 /** Rules that match the error of a container that cannot start. Their `field` paths are relative to the container. */
@@ -108,7 +108,7 @@ const programName = /(?<=exec: )"[^"]*"(: stat [^:]*)?|(?<=executable file )`[^`
 function startCause({ pod, path, cluster }: PodContainer, message: string): Cause {
   const cause =
     causeByRules(startRules, 'cannot start: ', message.replace(programName, '')) ??
-    bad('cannot start: the node could not create its container', message, 'Fix the problem in the message.');
+    bad('cannot start: the node could not create its container', message, 'Fix what the message describes.');
   const source = /find key \S+ in \w+ (?:\S+\/)?(\S+)/.exec(message)?.[1];
   const reference = requiredBy(pod.spec, namespaceOf(pod)).find(
     ({ name, field }) => name === source && field?.startsWith(path),
@@ -138,8 +138,8 @@ function hookCause({ container, path }: PodContainer, why: string): Cause {
 
 /**
  * Estimates when a container began to crash. The API does not record that: a status keeps only the last run, and
- * conditions change with each run. Returns the pod's start time if the restarts can account for all the time since
- * then. Otherwise it returns the time of the last exit minus the sum of the restart back-offs.
+ * conditions change with each run. Returns the pod's start time if the container has restarted often enough to have
+ * been crashing ever since. Otherwise returns the time of the last exit minus the sum of the restart back-offs.
  */
 function crashingSince({ pod, status }: PodContainer): string | undefined {
   const { startedAt, finishedAt } = status.state?.terminated ?? status.lastState?.terminated ?? {};

@@ -12,7 +12,7 @@ import { usersOf } from './volume-causes.ts';
 /** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
 /**
- * A deletion gets a note if more than this much of its grace period remains. It counts as broken if it is overdue by
+ * A deletion is reported as slow if more than this much of its grace period remains, and as stuck once it is overdue by
  * this much.
  */
 const graceMsMax = 120_000;

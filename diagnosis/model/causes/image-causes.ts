@@ -60,7 +60,7 @@ export const imageReasons: ReadonlySet<string> = new Set([
   'RegistryUnavailable',
 ]);
 
-/** Returns why an image is not pulled. `status` is the reason and the message of the waiting container. */
+/** Returns why an image cannot be pulled. `status` is the reason and the message of the waiting container. */
 export function imageCause(pod: Pod, image: string, field: string, status: string, cluster: ClusterView): Cause {
   const pull = cluster.events(pod).findLast(({ message }) => message.startsWith(`Failed to pull image "${image}"`));
   const why = pull?.message ?? status;

@@ -35,7 +35,7 @@ export function jobCause(job: Job, cluster: ClusterView): Cause | undefined {
     return bad(
       `has failed: it took longer than ${spec?.activeDeadlineSeconds} s`,
       failed.message ?? '',
-      `Raise activeDeadlineSeconds, or find out why it is slow. ${repeatAdvice}`,
+      `Raise activeDeadlineSeconds, or find out why the Job is slow. ${repeatAdvice}`,
       { field: 'spec.activeDeadlineSeconds' },
     );
   }

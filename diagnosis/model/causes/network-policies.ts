@@ -31,7 +31,7 @@ const allows = (ports: readonly NetworkPolicyPort[] = [], { number, name, protoc
       : port === undefined || port === name;
   });
 
-/** False if a NetworkPolicy's peer certainly selects no pod. */
+/** True unless we can be sure that this `from` entry of a NetworkPolicy selects no pod. */
 function mayExist(
   { ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer,
   own: string,

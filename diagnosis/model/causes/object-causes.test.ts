@@ -55,7 +55,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   'a target port that appears only in the container arguments': [
     [service({ targetPort: 9090 }), pod('web', { args: ['--listen=:9090'] })],
   ],
-  'a target port, with a pod that declares no ports': [[service({ targetPort: 9090 }), pod('web', { ports: [] })]],
+  'any target port, if the pod declares no ports': [[service({ targetPort: 9090 }), pod('web', { ports: [] })]],
   'a Service with a different protocol than its pod': [
     [service({ protocol: 'UDP' }), pod()],
     'good web sends to port 8080/UDP, which its pods do not declare',
@@ -97,7 +97,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [service({}, { selector: undefined })],
     'good web has no endpoints: it has no selector',
   ],
-  'an ExternalName in the cluster': [
+  'an ExternalName that points to a missing Service': [
     [service({}, { externalName: 'db.data.svc.cluster.local' })],
     'bad web does not resolve: the Service db does not exist',
   ],
@@ -186,7 +186,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   ],
   'a suspended CronJob': [[cronJob({ suspend: true })], 'good backup is suspended'],
   'a failed last run': [[cronJob({}), failedJob], 'bad backup has failed, because its pods kept failing'],
-  'a failed run before a successful one': [[cronJob({}, { lastSuccessfulTime: ago(60) }), failedJob]],
+  'a failed run followed by a successful one': [[cronJob({}, { lastSuccessfulTime: ago(60) }), failedJob]],
   'a run that blocks the next': [
     [cronJob({}), eventOf('CronJob/backup', 'JobAlreadyActive', '', 'Normal')],
     'good backup skips runs, because its last Job has not ended',

@@ -22,7 +22,7 @@ import { workloadCause } from './workload-causes.ts';
 /** An object that has not been ready for this long counts as broken, even without a known cause. */
 const readyMsMax = 300_000;
 
-/** Operators report these reasons for a resource that is not ready on purpose. */
+/** Operators report these reasons for a resource that was deliberately stopped or has finished. */
 const restReasons = /^(Paused|Suspended|Hibernat(ed|ing)|Stopped|Scaled(ToZero|Down)|Completed)$/;
 
 function claimSizeCause({ spec }: PersistentVolumeClaim): Cause | undefined {
@@ -62,8 +62,8 @@ const checks: Readonly<Record<string, (object: never, cluster: ClusterView) => C
 const typeOf = (object: AnyObject): string => `${groupOf(object)}/${object.kind}`;
 
 /**
- * False if the object can be skipped unless it has a Warning event. That holds for healthy pods, which make up most of
- * a large cluster.
+ * True if the object must be checked even without a Warning event. False for healthy pods, which make up most of a
+ * large cluster.
  */
 export function needsCheck(object: AnyObject): boolean {
   if (briefOf(object).level !== 'good') return true;
@@ -94,7 +94,7 @@ function isAtRest(object: AnyObject, cluster: ClusterView): boolean {
   return (object.kind === 'Job' || phase === 'Failed') && isSuperseded(object, cluster);
 }
 
-/** Returns the fallback cause for an object that is not in its wanted state, if no check finds the reason. */
+/** Returns a generic cause. It is used if an object is not in its desired state and no check finds the reason. */
 function unknownCause(object: AnyObject, cluster: ClusterView): Cause {
   const { level, text } = briefOf(object);
   const forMs = msSince(brokenSince(object), cluster);

@@ -9,7 +9,7 @@ import { containersIn } from './spec-references.ts';
 const valueAt = (object: unknown, path: string): unknown =>
   path.split('.').reduce((value, key) => (value as Record<string, unknown> | undefined)?.[key], object);
 
-/** The parts of a container that neither admission nor the StatefulSet's controller usually changes. */
+/** Container fields that a pod usually copies from its template, unchanged by admission or the controller. */
 const programFields = ['image', 'command', 'args', 'env', 'envFrom', 'workingDir', 'securityContext'];
 
 /** True if the template differs from the pod in the part that the cause blames. */

@@ -162,7 +162,7 @@ const cases: readonly Case[] = [
     field: 'spec.volumes.1',
   },
   {
-    name: 'a pull after a mount that failed at first',
+    name: 'an image pull that began after a temporary mount failure',
     pod: { spec: { containers: [], nodeName: 'n1' } },
     state: waiting('ContainerCreating'),
     events: [
@@ -193,7 +193,7 @@ const cases: readonly Case[] = [
     what: 'is not ready yet',
   },
   {
-    name: 'a root user',
+    name: 'an image that runs as root despite runAsNonRoot',
     state: waiting('CreateContainerConfigError', 'container has runAsNonRoot and image will run as root'),
     what: 'cannot start: it has runAsNonRoot, but would run as root',
   },

@@ -65,7 +65,7 @@ const failureRules: readonly Rule[] = [
   [
     /^(NodeAffinity|NodePorts|PodOS\w+|AppArmor|TaintToleration|UnexpectedAdmissionError)/,
     'was refused by its node ($1)',
-    'Fix the problem in the message, or remove nodeName so that the scheduler chooses a node.',
+    'Fix what the message describes, or remove nodeName so that the scheduler chooses a node.',
     'spec',
   ],
   [/^(Terminated|NodeShutdown|Shutdown)/, 'was ended by the shutdown of its node', 'Delete the pod to dismiss this.'],
@@ -93,7 +93,7 @@ const sandboxRules: readonly Rule[] = [
   [
     /^/,
     "the node cannot create the pod's sandbox",
-    "Fix the problem in the message, or check the node's container runtime.",
+    "Fix what the message describes, or check the node's container runtime.",
   ],
 ];
 

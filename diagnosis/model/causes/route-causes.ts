@@ -28,7 +28,7 @@ export const routesOf = ({ spec }: Ingress): IngressRoute[] => [
     : []),
 ];
 
-/** Picks one cause: a fault of the object itself, else a symptom of another object's fault, else a note. */
+/** Picks the worst cause. A fault of the object itself ranks first, then a symptom of another fault, then a note. */
 const worstOf = (causes: readonly (Cause | undefined)[]): Cause | undefined =>
   causes.find((cause) => cause !== undefined && cause.follows === undefined && cause.level !== 'good') ??
   causes.find((cause) => cause !== undefined && cause.level !== 'good') ??
@@ -148,7 +148,7 @@ export function gatewayCause(object: AnyObject, cluster: ClusterView): Cause | u
       bad(
         `is refused by its controller (${refusal.reason})`,
         refusal.message ?? '',
-        'Fix the problem in the message. A backend in another namespace needs a ReferenceGrant. A Gateway in another namespace must allow the route in allowedRoutes.',
+        'Fix what the message describes. A backend in another namespace needs a ReferenceGrant. A Gateway in another namespace must allow the route in allowedRoutes.',
       ),
   ]);
 }

@@ -63,7 +63,7 @@ function requestCause(
   cluster: ClusterView,
 ): Cause | undefined {
   const { spec } = autoscaler;
-  // a LimitRange may give the pods resource requests that their template lacks, so prefer an existing pod
+  // a LimitRange may give the pods resource requests that their template lacks, so check an existing pod if any
   const [running] = cluster.pods(namespaceOf(autoscaler), matcherOfSelector(target?.spec?.selector));
   const pod = running?.spec ?? target?.spec?.template?.spec;
   return firstCause(spec?.metrics, ({ resource }) => {

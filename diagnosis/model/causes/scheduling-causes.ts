@@ -10,7 +10,7 @@ import type { Cause, Rule } from './cause.ts';
 import { listOf, missingCause, msSince, nameOf, abbreviatedList, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 
-/** A running scheduler responds within this time. */
+/** A running scheduler binds a new pod, or marks it unschedulable, within this time. */
 const answerMsMax = 10_000;
 const effect = 'cannot start: ';
 
@@ -179,7 +179,7 @@ export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined 
     const taint = untoleratedTaint(node.spec?.taints, pod.spec?.tolerations, ['NoSchedule', 'NoExecute']);
     return taint === undefined ? [] : [{ node, taint }];
   });
-  // if a selected node has no such taint, taints are not why the pod is unscheduled
+  // taints are not the cause if the pod tolerates all taints of some selected node
   if (tainted.length < selected.length) return undefined;
   // prefer to report a taint of a worker node, because few pods are meant for the control plane
   const others = tainted.filter((each) => !each.taint.key.startsWith('node-role.kubernetes.io/'));

@@ -47,7 +47,7 @@ export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: 
       return selector.matches(spec?.template?.metadata?.labels);
     });
 
-/** Matches keys of role labels. Operators set these on running pods, so at times no pod has the selected role. */
+/** Matches label keys such as `role` or `leader`. Operators set them on running pods, so at times no pod matches. */
 const roleLabel = /role|active|standby|leader|primary|master/i;
 
 /** True if the Service looks like one that often has no pods on purpose. */
@@ -146,7 +146,7 @@ function portCause(ports: readonly ServicePort[], pods: readonly Pod[], cluster:
       "Correct targetPort and protocol, or declare the port in the pods' container.",
       { field: `spec.ports.${wrong}` },
     );
-    // this is a fault only if the port is named and some pod serves none of the Service's ports. Otherwise it is a
+    // report a problem only if targetPort is a name and some pod serves none of the Service's ports. Otherwise give a
     // note: a program may listen on an undeclared port, and charts often list ports of disabled features
     return isNamed && podWithoutPort !== undefined ? cause : downgradeToNote(cause);
   }

@@ -45,7 +45,7 @@ export function requiredBy(spec: PodSpec | undefined, namespace: string, withOpt
   return found;
 }
 
-/** Returns the strings with which a container is configured: its command, arguments and variables. */
+/** Joins a container's command, arguments and environment values into one string. */
 export const settingsOf = ({ command = [], args = [], env = [] }: Container): string =>
   [...command, ...args, ...env.map(({ value }) => value ?? '')].join(' ');
 

@@ -13,7 +13,7 @@ import { containersIn, requiredBy, servicesIn, settingsOf } from './spec-referen
 import { podSubPathCause } from './sub-path-causes.ts';
 
 /**
- * After this many replacements by its controller, a pod counts as failing. No rollout replaces a pod so often.
+ * A pod counts as failing once its controller has replaced it this many times. No rollout replaces a pod that often.
  */
 const replacementsMax = 10;
 
@@ -86,7 +86,7 @@ const refusalRules: readonly Rule[] = [
   [/being terminated/, 'the namespace is being deleted', 'Wait until it is gone, and create it again.'],
   [/already exists/, 'an object with the same name exists', 'Delete or rename the object that the message names.'],
   [/ is invalid/, 'they are invalid', 'Correct the field that the message names.', 'spec'],
-  [/^/, 'the API server refuses them', 'Fix the problem in the message.', 'spec'],
+  [/^/, 'the API server refuses them', 'Fix what the message describes.', 'spec'],
 ];
 
 /**
@@ -209,7 +209,7 @@ function ownCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
   return object.kind === 'DaemonSet' ? daemonSetCause(object as DaemonSet, cluster) : undefined;
 }
 
-/** For Deployments, ReplicaSets, ReplicationControllers, StatefulSets and DaemonSets. */
+/** Finds what is wrong with a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet. */
 export function workloadCause(object: AnyObject, cluster: ClusterView): Cause | undefined {
   const isHealthy = briefOf(object).level === 'good';
   const refusal = isHealthy ? undefined : refusalCause(object, cluster);

@@ -61,7 +61,7 @@ function hasReadyPod(service: Service, { cluster }: Suspect): boolean | undefine
     .some((pod) => publishNotReadyAddresses === true || briefOf(pod as AnyObject).level === 'good');
 }
 
-/** Returns advice for a name that does not resolve, although `hostMistakes` has found nothing wrong with it. */
+/** Returns advice for an unresolvable host name in which `hostMistakes` found no mistake. */
 export function unresolvedAdvice(suspect: Suspect): string {
   const { pod, cluster } = suspect;
   const [host = ''] = unresolvedHosts(suspect);
@@ -74,7 +74,7 @@ export function unresolvedAdvice(suspect: Suspect): string {
   if (/^(Default|None)$/.test(dnsPolicy) || (hostNetwork && dnsPolicy === 'ClusterFirst'))
     return `Set dnsPolicy to ClusterFirst${hostNetwork ? 'WithHostNet' : ''}, so that the pod asks the cluster's nameserver.${exists}`;
   if (service.spec?.clusterIP === 'None' && hasReadyPod(service, suspect) === false)
-    return `Look at the pods of the headless Service ${nameOf(service)}. It exists, but has no address while no pod is ready.`;
+    return `Look at the pods of the headless Service ${nameOf(service)}. The Service exists, but its name has no address while no pod is ready.`;
   if (service.spec?.externalName) return `Correct the externalName ${service.spec.externalName}.${exists}`;
   return `The name did not exist yet when the program looked it up, or the cluster's nameserver does not answer.${exists}`;
 }
@@ -158,7 +158,7 @@ export function connectionMistakes(suspect: Suspect): Mistake[] {
         host === nameOf(each) ||
         `${host}.`.startsWith(`${nameOf(each)}.${namespaceOf(pod)}.`),
     );
-    // a headless or external Service does not translate ports
+    // skip headless and ExternalName Services, because clients of those are not limited to the Service's ports
     if (!service?.spec?.clusterIP || service.spec.clusterIP === 'None' || portsOf(service).includes(Number(port)))
       return [];
     const advice = 'Use a port of the Service.';

@@ -12,7 +12,7 @@ export function splitMistakes(suspect: Suspect): Mistake[] {
   const [program = '', flag = '', script = '', next] = words;
   const field = `${path}.${container.args?.length ? 'args' : 'command'}`;
   if (container.command?.[0]?.startsWith('-')) {
-    const why = `command replaces the program of the image, so ${program} is run as a program.`;
+    const why = `The command field replaces the image's ENTRYPOINT, so ${program} is run as a program.`;
     return [{ why, advice: 'Move the options to args.', field: `${path}.command` }];
   }
   const pasted = words.find((word) => /^[–—“‘]\S/.test(word));
@@ -102,7 +102,7 @@ export function referenceMistakes(suspect: Suspect): Mistake[] {
   );
 }
 
-/** Returns why a container that should keep running ends without an error. */
+/** Returns mistakes that make a container exit with code 0 although it should keep running. */
 export function endMistakes({ pod, container, path }: Suspect): Mistake[] {
   const status = pod.status?.containerStatuses?.find(({ name }) => name === container.name);
   if ((status?.state?.terminated ?? status?.lastState?.terminated)?.exitCode !== 0) return [];

@@ -29,7 +29,7 @@ export function scriptMistakes(suspect: Suspect): Mistake[] {
       return { why: `${script} does not begin with #!.`, advice, field };
     }
     if (!logContains(suspect, `exec ${name}: no such file`)) return [];
-    const advice = 'Name an interpreter that the image has. Small images often have /bin/sh, but no bash.';
+    const advice = 'After #!, name an interpreter that the image has. Small images often have /bin/sh, but no bash.';
     return { why: `${script} exists, but the image lacks the interpreter that its first line names.`, advice, field };
   });
 }
@@ -48,7 +48,7 @@ export const subPathMistakes = (suspect: Suspect): Mistake[] =>
 function absentPaths({ lines, container }: Suspect): string[] {
   const paths = lines
     .filter((line) => absence.test(line))
-    // drop prefixes such as `/run.sh: line 3`, which name a script that does exist
+    // drop prefixes such as `/run.sh: line 3`, because they name the running script, not the missing file
     .map((line) => line.replaceAll(/(?<!\S)\S+:( line)? ?\d+\b/g, ''))
     .flatMap((line) => line.match(/(?<![\w:/.])\.?\/[\w./@+-]*\w/g) ?? []);
   return paths.map((path) => (path.startsWith('.') ? (container.workingDir ?? '.') + path.slice(1) : path));
@@ -84,7 +84,7 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
       const group =
         suspect.pod.spec?.securityContext?.fsGroup === undefined ? "the pod's securityContext.fsGroup, or " : '';
       const advice = guess(`Set ${group}runAsUser to the owner of the files.`);
-      return { why: `The user of the container may not use ${title} at ${mountPath}.`, advice, field };
+      return { why: `The container's user lacks permission for ${title} at ${mountPath}.`, advice, field };
     }
     const path = absent.find((each) => each.startsWith(`${mountPath}/`) && !isInInner(each, mountPath));
     const inside = path?.slice(mountPath.length + 1) ?? '';
@@ -92,7 +92,7 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
     const similar = names && closest(inside, names);
     if (similar)
       return {
-        why: `${path} does not exist: ${title} has ${similar}.`,
+        why: `${path} does not exist, but ${title} has ${similar}, which is similar.`,
         advice: guess('Correct the path or the key.'),
         field,
       };
@@ -143,7 +143,7 @@ export const modeMistakes = (suspect: Suspect): Mistake[] =>
     return {
       why: `The files of ${title} have the mode 0${mode.toString(8)}${isDecimal ? `, because ${mode} without a leading 0 is decimal` : ''}.`,
       advice: guess(
-        'Set defaultMode: 0755 for scripts, or 0444 for files that a user other than root reads. The files are read-only.',
+        'Set defaultMode: 0755 for scripts, or 0444 for files that a non-root user reads. The files are never writable.',
       ),
       field: `spec.volumes.${suspect.pod.spec?.volumes?.indexOf(volume)}.${type}`,
     };

@@ -17,7 +17,7 @@ interface Case {
 const ended = (exitCode: number, more = {}) => ({ lastState: { terminated: { exitCode, ...more } } });
 const running = { ready: true, restartCount: 0, state: { running: {} }, lastState: {} };
 
-/** Diagnoses a pod that crashes, unless `status` says otherwise. */
+/** Returns the findings for a test pod. Its container is in a crash loop, unless `status` overrides that. */
 async function findingsOf({
   metadata,
   container,
@@ -291,7 +291,7 @@ void t.test('diagnose finds sizes with a wrong unit', async (t) => {
   t.equal((await findingsOf({ status: running, objects: [claim] }))[0]?.what, 'has a storage request of only 10 bytes');
 });
 
-void t.test('a crash loop is dated from the pod’s start, and its log excerpt includes the error line', async (t) => {
+void t.test('a crash loop’s `since` is the pod’s start, and its log excerpt includes the error line', async (t) => {
   for (const seconds of [200, 3]) {
     const status = ended(1, { startedAt: ago(seconds + 1), finishedAt: ago(seconds) });
     const [finding] = await findingsOf({ status, log: `up\nTypeError: x\n${'    at f (a.js)\n'.repeat(40)}bye` });

@@ -33,7 +33,7 @@ const checks = [
 
 /**
  * Returns the mistake that best explains why a container fails.
- * For a started container, it falls back to a suspicious configuration value, an error from the log, or both combined.
+ * If no check finds one and the container has started, returns a suspicious setting, a logged error, or both.
  */
 export function findMistake(whole: Suspect, hasStarted: boolean): Mistake | undefined {
   const lines = whole.lines.filter((line) => !isStackFrame(line)).slice(-linesMax);

@@ -8,7 +8,7 @@ const refusal =
 const has = (list: readonly string[] | undefined, wanted: string): boolean =>
   list?.some((each) => each === wanted || each === '*') ?? false;
 
-/** Returns advice, based on the current RBAC bindings, for a log line with a ServiceAccount's "forbidden" error. */
+/** Returns advice for a log line in which a ServiceAccount was denied access. It checks the current RBAC bindings. */
 export function grantAdvice({ cluster }: Suspect, line: string): string | undefined {
   const [, home, account, verb = '', resource = '', group = '', namespace] =
     refusal.exec(line.replaceAll('\\"', '"')) ?? [];

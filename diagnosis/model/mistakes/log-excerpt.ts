@@ -8,7 +8,7 @@ const errorLine = /^\S*(Error|Exception)\b|^(Caused by|Exception in|panic|fatal 
 export const isStackFrame = (line: string): boolean => /^\s+(at |File "|from |\.\.\. \d+ )|^\t\//.test(line);
 
 /**
- * Returns the last lines of a log, at most `count`. If the last error is further up, the result begins with that error.
+ * Returns at most `count` lines: the end of the log, preceded by the log's last error if that error is further up.
  */
 export function excerptOfLog(lines: readonly string[], count: number): readonly string[] {
   const at = lines.findLastIndex((line) => errorLine.test(line));

@@ -22,7 +22,7 @@ const bindAdvice: Advise = ({ container }, line) => {
 };
 
 const heapAdvice: Advise = ({ container }) =>
-  `Raise the size of its heap${container.resources?.limits?.['memory'] ? ", and the container's memory limit with it" : ''}.`;
+  `Raise its heap size${container.resources?.limits?.['memory'] ? ", and the container's memory limit with it" : ''}.`;
 
 const loginAdvice: Advise = (_, line) =>
   `Check the user and the password.${/for user/i.test(line) ? ' A database still uses the password from its first start, which is stored in its volume.' : ''}`;
@@ -55,7 +55,7 @@ const rules: readonly Rule[] = [
   ],
   [
     / is forbidden: |403.{1,3}Forbidden.*\/apis?\/|Reason: Forbidden/,
-    'The API server forbids a request of the program.',
+    'The API server denies a request from the program.',
     'Grant the permission to the ServiceAccount of the pod with a Role and a RoleBinding.',
   ],
   [
@@ -63,7 +63,7 @@ const rules: readonly Rule[] = [
     'The pod has no ServiceAccount token.',
     tokenAdvice,
   ],
-  [/(listen|bind).*(permission denied|EACCES)/i, 'The user of the container may not listen on its port.', bindAdvice],
+  [/(listen|bind).*(permission denied|EACCES)/i, 'The program lacks permission to listen on its port.', bindAdvice],
   [
     /EADDRNOTAVAIL|(cannot|can't) assign requested address/i,
     'The program listens on an address that the pod does not have.',
@@ -77,7 +77,7 @@ const rules: readonly Rule[] = [
   ],
   [
     /authentication failed|access denied for user|WRONGPASS|NOAUTH|invalid (password|credentials)/i,
-    'A server refuses the login of the program.',
+    'The program fails to log in to a server.',
     loginAdvice,
   ],
   [
@@ -87,7 +87,7 @@ const rules: readonly Rule[] = [
   ],
   [
     /cannot find (module|package)|No module named|ClassNotFoundException|error (while )?loading shared librar/i,
-    'The image lacks a module or library of the program.',
+    'The image lacks a module or library that the program needs.',
     'Correct the command or workingDir, or add what is missing to the image.',
   ],
   [/read-only file system/i, 'The program writes to a read-only file system.', readOnlyAdvice],
@@ -99,7 +99,7 @@ const rules: readonly Rule[] = [
   ],
   [
     /permission denied|EACCES|operation not permitted/i,
-    'The user of the container lacks a permission.',
+    'The user that the container runs as lacks a permission.',
     'Check runAsUser, fsGroup, capabilities and the modes of files.',
   ],
   [/no space left/i, 'A volume is full.', 'Enlarge it, or write less.'],
@@ -141,7 +141,7 @@ const rules: readonly Rule[] = [
 
 /**
  * Returns the common failures that appear in the log, the most recent first. The advice is only a guess, because a
- * program may keep running after any of them.
+ * logged failure may not be what stopped the program.
  */
 export const logMistakes = (suspect: Suspect): Mistake[] =>
   suspect.lines.toReversed().flatMap((line) =>

@@ -17,7 +17,7 @@ export interface Suspect {
   readonly container: Container;
   /** the container's field path in the pod, such as `spec.containers.0` */
   readonly path: string;
-  /** the end of its log, or the runtime's message if it did not start; without values of Secrets */
+  /** the container's last log lines, or the runtime's message if it did not start; Secret values are removed */
   readonly lines: readonly string[];
   /** the ConfigMaps and Secrets that could be read */
   readonly sources: readonly Source[];
@@ -28,7 +28,7 @@ export interface Suspect {
 export interface Mistake {
   readonly why: string;
   readonly advice: string;
-  /** the path of the wrong field in the Pod object */
+  /** the path of the Pod field that has the mistake */
   readonly field?: string;
 }
 
@@ -52,7 +52,7 @@ const settingIn = (source: Source | undefined, key: string, name: string, field:
   from: source && { source, key },
 });
 
-/** Returns a suffix such as ` (key password of the Secret db)`, or '' if no ConfigMap or Secret is the source. */
+/** Returns a suffix such as ` (key password of the Secret db)`, or '' if the value is from no ConfigMap or Secret. */
 export const originOf = ({ from }: Setting): string =>
   from === undefined ? '' : ` (key ${from.key} of the ${from.source.kind} ${from.source.name})`;
 

@@ -6,8 +6,8 @@ import { mountedFilesOf, originOf, logContains, variablesOf } from './suspect.ts
 import type { Mistake, Suspect } from './suspect.ts';
 
 /**
- * Returns a mistake if the log shows a variable that Kubernetes sets for a Service, such as
- * `SHOP_PORT=tcp://10.96.0.7:80`.
+ * Returns a mistake if the log shows that the program took a Service link variable, such as
+ * `SHOP_PORT=tcp://10.96.0.7:80`, for a setting of its own.
  */
 export function linkMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
@@ -37,7 +37,7 @@ const absences = [
   String.raw`(?:[Mm]issing|[Uu]ndefined|[Uu]nset|KeyError|[Mm]ust (?:set|specify)|[Pp]lease set)(?: (?:required|env\w*|var\w*|the|config\w*|key))*:? ${variable}`,
 ].map((text) => new RegExp(text));
 
-/** Returns the variables that the log reports as missing. */
+/** Returns a mistake for each environment variable that the log reports as missing. */
 export function absenceMistakes(suspect: Suspect): Mistake[] {
   const variables = variablesOf(suspect);
   const names = suspect.lines
@@ -67,7 +67,7 @@ export function absenceMistakes(suspect: Suspect): Mistake[] {
 /** Linux refuses to start a program if one `NAME=value`, with its final zero byte, is longer than this. */
 const variableBytesMax = 131_072;
 
-/** Returns the variables that are too large for any program. */
+/** Returns a mistake for each environment variable that exceeds Linux's size limit. */
 export function sizeMistakes(suspect: Suspect): Mistake[] {
   if (suspect.lines.length > 0 && !logContains(suspect, /argument list too long|E2BIG/i)) return [];
   return variablesOf(suspect).flatMap((setting): Mistake | [] => {
@@ -87,7 +87,7 @@ function isEncodedText(value: string): boolean {
   return /^[ -~\r\n]+$/.test(atob(value)) && btoa(atob(value)) === value;
 }
 
-/** Returns values that look wrong. These are guesses: the container's failure may have another cause. */
+/** Finds variables and Secret files whose values look wrong. These are guesses: the failure may have another cause. */
 export function valueMistakes(suspect: Suspect): Mistake[] {
   const variables = variablesOf(suspect);
   const files = mountedFilesOf(suspect).filter(({ from }) => from?.source.kind === 'Secret');

@@ -75,7 +75,7 @@ const template = (spec: object) => ({
 const titled = (prefix: string, rows: Readonly<Record<string, Changes>>): Record<string, Changes> =>
   Object.fromEntries(Object.entries(rows).map(([title, changes]) => [`${prefix}: ${title}`, changes]));
 
-/** Cases for the Pod Security Standards, which the labels of a namespace select. */
+/** Cases for the Pod Security Standards. A namespace's labels select the standard that applies. */
 export const podSecurityGroup: KindGroup = {
   name: 'pod-security',
   cases: [

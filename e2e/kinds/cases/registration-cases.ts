@@ -9,7 +9,7 @@ const bindings = new ResourceCases(`${api}/validatingadmissionpolicybindings`);
 const mutatingPolicies = new ResourceCases(`${api}/mutatingadmissionpolicies`);
 const mutatingBindings = new ResourceCases(`${api}/mutatingadmissionpolicybindings`);
 
-/** A rule for a group that does not exist, so the webhooks never get a request. */
+/** A rule for an API group that does not exist, so the webhooks never get a request. */
 const rule = { operations: ['CREATE'], apiGroups: ['never.io'], apiVersions: ['v1'], resources: ['things'] };
 const hook = {
   name: 'a.b.c',

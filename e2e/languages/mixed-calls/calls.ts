@@ -1,4 +1,4 @@
-// Rounds of ten calls by the official Node.js client.
+// Calls the API with the official Node.js client, ten calls per round.
 // The arguments are the number of rounds and the sizes of the objects.
 import { deepStrictEqual } from 'node:assert';
 import { CoreV1Api, KubeConfig, Watch, type V1ConfigMap } from '@kubernetes/client-node';

@@ -1,7 +1,7 @@
 import { group } from '../parity-case.ts';
 import type { ParityCase } from '../parity-case.ts';
 
-// a JavaScript number can represent both exactly
+// near the limits of int64; a JavaScript number can represent both values exactly
 const largest = 2 ** 62;
 const lowest = -(2 ** 63);
 

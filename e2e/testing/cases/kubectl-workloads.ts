@@ -29,7 +29,7 @@ const env = "kubectl get deploy app -o jsonpath='{.spec.template.spec.containers
 export const deploymentSteps: readonly Step[] = [
   [withStdin(manifest(), 'kubectl apply -f -'), /^deployment.apps\/app created$/],
   [withStdin(manifest(), 'kubectl apply -f -'), /^deployment.apps\/app unchanged$/],
-  // wait, because the controller must see each revision
+  // wait for the rollout, or the controller could miss this revision and leave it out of the history
   rolledOut,
   { line: withStdin(manifest(without), 'kubectl diff -f -'), fails: /- {4}team: a\n\+ {4}team: b\n/ },
   [withStdin(manifest(without), 'kubectl apply --dry-run=server -f -'), /configured \(server dry run\)/],

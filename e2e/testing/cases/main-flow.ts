@@ -24,7 +24,7 @@ function watching(options: SessionOptions, args: readonly string[]) {
   };
 }
 
-/** Hooks into the flow, for example to disturb the cluster during a rolling update. */
+/** Callbacks that `mainFlow` runs, for example to disturb the cluster during a rolling update. */
 export interface MainFlowOptions {
   readonly duringUpdate?: () => Promise<void>;
 }
@@ -44,7 +44,7 @@ export async function mainFlow(
   await createNamespace(new ShellSession(options), namespace);
   const watch = watching(own, ['get', 'deployment', '-w', '--output-watch-events']);
   t.teardown(watch.stop);
-  // the watch does not report its start, so wait for its first event
+  // kubectl does not report when its watch has started, so cause an event and wait for it
   await session.ok('kubectl create deployment first --image=nginx:1 --replicas=0');
   await watch.sees(/ADDED +first/);
   await session.ok('kubectl delete deployment first');

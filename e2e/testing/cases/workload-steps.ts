@@ -24,7 +24,7 @@ export const jobSteps: readonly Step[] = [
   [applyYaml(job('broken', 'backoffLimit: 0', '[sh, -c, "exit 3"]')), /created/],
   ['kubectl wait --for=condition=failed job/broken --timeout=150s', /condition met/],
   [
-    // events are written in the background
+    // poll, because events are written asynchronously
     untilMatches('kubectl describe job broken', 'BackoffLimitExceeded +.* reached'),
     /BackoffLimitExceeded +\S+ +job-controller +Job has reached the specified backoff limit/,
   ],

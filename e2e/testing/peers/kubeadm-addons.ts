@@ -1,4 +1,4 @@
-/** Replaces a cluster's proxy or nameserver with the upstream one, which kubeadm installs as in any other cluster. */
+/** Installs the real kube-proxy or CoreDNS with kubeadm, in place of Kuorum's own Service proxy or nameserver. */
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -43,7 +43,7 @@ const images: readonly Image<typeof layers>[] = [
 /** Builds the images of both addons from the installed programs. Resolves with the path of an OCI image layout. */
 export const buildAddonImages = (folder: string): Promise<string> => buildImages(folder, layers, images);
 
-/** Returns kubeadm's configuration, in which pods reach the API at `apiAddress`. */
+/** Returns a kubeadm configuration for the cluster. It tells the addons to reach the API server at `apiAddress`. */
 function kubeadmConfig({ apiAddresses: [apiAddress], config }: ReturnType<typeof loadState>): string {
   const { podCidr, serviceCidr } = config.network;
   const all = [
@@ -65,7 +65,7 @@ function kubeadmConfig({ apiAddresses: [apiAddress], config }: ReturnType<typeof
 
 const workloadOf = { 'kube-proxy': 'daemonset/kube-proxy', coredns: 'deployment/coredns' } as const;
 
-/** Runs `kubeadm init phase addon`, and waits until the addon's pods are ready. Their images must be loaded. */
+/** Runs `kubeadm init phase addon`, and waits until the addon's pods are ready. Load the addon's image first. */
 export async function installAddon(cluster: LocalCluster, addon: Addon): Promise<void> {
   const file = join(cluster.dataDir, 'kubeadm.yaml');
   await writeFile(file, kubeadmConfig(loadState(cluster.dataDir)));

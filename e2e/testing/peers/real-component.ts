@@ -4,7 +4,7 @@ import { findPeer } from '../../../testing/peers.ts';
 /** `E1218 14:58:12.1 7 source.go:12] message` */
 const klogLines = /^[WEF]\d{4} \S+ +\d+ ([^:\]]+)[^\]]*\] (.*)$/gm;
 
-/** A real program (tools/install-peers.sh) that logs in klog's format. */
+/** An upstream binary (installed by tools/install-peers.sh) that logs in klog's format. */
 export class RealComponent extends LoggedProcess {
   /** Returns klog's warnings and errors, without time and line number. */
   readonly complaints = (): string[] =>

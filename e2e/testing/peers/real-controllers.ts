@@ -134,7 +134,7 @@ async function startRealControllers(node: OneNode, types: ContentTypes): Promise
 }
 
 /**
- * Runs workloads of most kinds with the real kube-controller-manager and kube-scheduler on our API server and kubelet.
+ * Runs most workload kinds, using the real kube-controller-manager and kube-scheduler with our API server and kubelet.
  */
 export async function playRealControllers(t: Test, types: ContentTypes): Promise<void> {
   const node = await startOneNode(t);

@@ -5,7 +5,7 @@ export interface EtcdRelease {
   readonly name: string;
   readonly etcd: string;
   readonly etcdctl: string;
-  /** the program with `snapshot status` and `snapshot restore` */
+  /** the program that has the commands `snapshot status` and `snapshot restore`: etcdutl or etcdctl */
   readonly offline: string;
   /** the reason to skip its tests, or false */
   readonly skip: string | false;

@@ -8,7 +8,7 @@ import { ImageStore } from '../image-store.ts';
 import { makeImage, named, pointerTo, writeLayout } from '../testing/images.ts';
 import { librariesIn, machineFiles } from './machine-files.ts';
 
-void t.test('kuorum.dev/hello is in every store, even after remove or prune', async (t) => {
+void t.test('kuorum.dev/hello is in every image store, even after remove or prune', async (t) => {
   const store = await ImageStore.open(join(t.testdir(), 'store'), { nodeName: 'node-7' });
   const names = async (): Promise<string[]> => (await store.list()).flatMap((image) => image.names);
   t.strictSame(await names(), ['kuorum.dev/hello:latest']);

@@ -51,7 +51,7 @@ export const machineFiles = (): Promise<ImageMount[]> => (files ??= findFiles(pr
 async function findFiles(program: string): Promise<ImageMount[]> {
   const found = (await Promise.all(tools.map(findTool))).filter((tool) => tool !== undefined);
   const programs = [program, ...found.map(({ source }) => source)];
-  // ldd fails if one program is linked statically, but still lists the others' libraries
+  // ldd fails if any of the programs is linked statically, but still lists the libraries of the others
   const output = await run('ldd', programs).then(
     ({ stdout }) => stdout,
     (error: { stdout?: string }) => error.stdout ?? '',

@@ -28,8 +28,8 @@ function filesIn(folder: string): string[] {
 }
 
 /**
- * Returns the PEM of all CAs that this machine trusts. By default Node.js uses only its built-in CAs, but companies add
- * their CAs to the system's trust store.
+ * Returns the PEM of all CAs that this machine trusts. Node.js's built-in CAs are not enough, because companies add
+ * their own to the system's trust store.
  */
 export function trustedAuthorities(environment: NodeJS.ProcessEnv = process.env): string[] {
   const { SSL_CERT_FILE, SSL_CERT_DIR = '', NODE_EXTRA_CA_CERTS } = environment;

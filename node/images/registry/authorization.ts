@@ -11,8 +11,8 @@ export interface Challenge {
 }
 
 /**
- * Reads a header with one challenge, such as `Bearer realm="https://auth.example.com/token",service="example.com"` (RFC
- * 9110, section 11.6.1).
+ * Parses a WWW-Authenticate header with one challenge, such as `Bearer
+ * realm="https://auth.example.com/token",service="example.com"` (RFC 9110, section 11.6.1).
  */
 export function parseChallenge(header: string): Challenge {
   const scheme = /^\s*([A-Za-z]+)/.exec(header)?.[1]?.toLowerCase() ?? '';
@@ -23,7 +23,7 @@ export function parseChallenge(header: string): Challenge {
   return { scheme, parameters };
 }
 
-/** Returns the value of a Basic header. Undefined without credentials. */
+/** Returns the `Authorization` header for Basic authentication; undefined if there are no credentials. */
 function basicOf({ username, password, auth }: PullAuth = {}): string | undefined {
   if (username !== undefined && username !== '')
     return `Basic ${Buffer.from(`${username}:${password ?? ''}`).toString('base64')}`;

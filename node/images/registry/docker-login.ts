@@ -67,7 +67,7 @@ function loginIn({ auths = {} }: DockerConfig, repository: string): PullAuth | u
   return undefined;
 }
 
-/** Asks the program `docker-credential-NAME`, which fails if it has no login. */
+/** Gets a login from the credential helper `docker-credential-NAME`. Undefined if the helper fails or has none. */
 async function askHelper(name: string, key: string): Promise<PullAuth | undefined> {
   const child = spawn(`docker-credential-${name}`, ['get'], {
     stdio: ['pipe', 'pipe', 'ignore'],

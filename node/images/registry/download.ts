@@ -133,7 +133,7 @@ export async function download(
       await sleep(pauseMs * failures);
     }
   } catch (error) {
-    // keep the partial file only after a temporary failure, to resume later. Otherwise it just wastes disk space
+    // after a temporary failure, keep the partial file to resume later. After any other failure it is useless
     if (!(error instanceof ImageError) || error.code !== 'unavailable') await partial.discard();
     throw error;
   } finally {

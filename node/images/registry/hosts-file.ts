@@ -9,7 +9,7 @@ import { ImageError } from '../image-error.ts';
 
 /** One server in a `hosts.toml` (containerd's docs/hosts.md). */
 export interface HostSettings {
-  /** the root of its API with a final `/`; undefined for the registry itself */
+  /** the base URL of the server's API, with a trailing `/`; undefined to use the registry's own address */
   readonly base: URL | undefined;
   /** False for a mirror that may only answer requests for digests, not for tags. */
   readonly resolvesTags: boolean;
@@ -86,7 +86,7 @@ async function parseHosts(text: string, folder: string): Promise<RegistryHosts> 
   };
 }
 
-/** Reads a folder without `hosts.toml`, which may contain certificates named by Docker's convention. */
+/** Reads the certificates in a folder that has no `hosts.toml`. Their file names follow Docker's convention. */
 async function certificatesIn(folder: string, names: readonly string[]): Promise<RegistryHosts> {
   const ending = (end: string): string[] => names.filter((name) => name.endsWith(end)).sort();
   const client = ending('.cert').map((cert) => [cert, cert.replace(/cert$/, 'key')]);

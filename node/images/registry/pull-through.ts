@@ -12,7 +12,7 @@ export interface PullRequest {
   readonly auth?: PullAuth;
 }
 
-/** The answer, also one line. */
+/** The response to a `PullRequest`, also one line of JSON. */
 export type PullOutcome = { readonly id: string } | { readonly code: ImageErrorCode; readonly message: string };
 
 /**

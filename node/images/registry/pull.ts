@@ -101,7 +101,7 @@ export async function imageOf(
   };
 }
 
-/** Returns the endpoints to try for an image. Those without credentials from the pull get the user's saved login. */
+/** Returns the endpoints to try for an image. An endpoint that has no credentials gets the user's saved login. */
 export async function endpointsFor(
   reference: ImageReference,
   folders: readonly string[],
@@ -140,7 +140,7 @@ export async function tryEndpoints<T>(
         refusal = new ImageError(code, `${message} (with the login in ${endpoint.loginSource})`, { cause: error });
         continue;
       }
-      // only `unavailable` moves on to the next endpoint, which may be this registry with TLS instead of plain HTTP
+      // try the next endpoint only after `unavailable`. It may be the same registry with TLS instead of plain HTTP
       if (code !== 'unavailable') throw (code === 'unauthorized' ? refusal : undefined) ?? error;
       reasons.add(message);
     }

@@ -35,7 +35,7 @@ void t.test('pulling a stored image needs only HEAD, but also works if the regis
   t.equal((await store.pull(name)).id, id);
 });
 
-void t.test('a registry behind a redirect gets its own token, and not the pull’s credentials', async (t) => {
+void t.test('the target of a redirect is sent its own token, and not the pull’s credentials', async (t) => {
   const gateway = await registryWithImage(t);
   const registry = await registryWithImage(t);
   const store = await storeIn(t);

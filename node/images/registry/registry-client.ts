@@ -67,7 +67,7 @@ export class RegistryClient {
     this.#authorizations.set(url.origin, await authorizationFor(this.#http, challenge, this.#repository, own));
   }
 
-  /** Answers the challenge in `answer`, unless another request has already replaced the refused token. */
+  /** Gets a new token for the 401 response `answer`, unless another request has already replaced the `refused` one. */
   async #authorize(answer: Answer, refused: string | undefined): Promise<void> {
     const { origin } = answer.url;
     if (this.#authorizations.get(origin) !== refused) return;
@@ -76,7 +76,7 @@ export class RegistryClient {
     await renewal;
   }
 
-  /** Sends a request. After a 401 it authorizes and sends the request again, at most once per origin. */
+  /** Sends a request. After a 401 it gets a token and sends the request again, at most once per origin. */
   async #send(path: string, headers: Readonly<Record<string, string>>, method?: 'HEAD'): Promise<Answer> {
     const { base, namespace } = this.#endpoint;
     const url = new URL(`${this.#repository}/${path}`, base);
@@ -118,8 +118,8 @@ export class RegistryClient {
   }
 
   /**
-   * Asks for a manifest's digest by HEAD, which Docker Hub does not count as a pull.
-   * Undefined if the registry does not report it.
+   * Gets a manifest's digest with a HEAD request, which Docker Hub does not count as a pull. Returns undefined if the
+   * registry does not report the digest.
    */
   async digestOf(reference: string): Promise<string | undefined> {
     const { statusCode, headers, body } = await this.#send(`manifests/${reference}`, { accept: manifestTypes }, 'HEAD');
@@ -128,7 +128,7 @@ export class RegistryClient {
     return statusCode === 200 && typeof digest === 'string' && isDigest(digest) ? digest : undefined;
   }
 
-  /** Gets a manifest by its tag or digest, and checks its content. */
+  /** Gets a manifest by its tag or digest, and verifies its content against the expected digest, if there is one. */
   async manifest(reference: string): Promise<{ bytes: Buffer; digest: string }> {
     const answer = await this.#get(`manifests/${reference}`, { accept: manifestTypes });
     const bytes = await readBounded(answer, documentBytesMax, 'the manifest');

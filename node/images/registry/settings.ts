@@ -7,7 +7,7 @@ export interface PullAuth {
   readonly password?: string;
   /** `username:password` in base64, as in Docker's configuration */
   readonly auth?: string;
-  /** a token to exchange for an access token */
+  /** a refresh token, which is exchanged for an access token */
   readonly identityToken?: string;
   /** an access token */
   readonly registryToken?: string;
@@ -55,7 +55,7 @@ export function endpointsOf(
   const secure = new URL(`https://${hosts[registry] ?? registry}/v2/`);
   if (!isLoopback(secure)) return [...first, configured(secure, server, false)];
   // most registries on loopback use plain HTTP, so try that first.
-  // Those with TLS rarely have a certificate from a trusted CA, so it is not verified
+  // For HTTPS, skip certificate verification, because such registries rarely have a trusted certificate
   const plain = new URL(secure.href.replace('https:', 'http:'));
   const unverified = { ...server, skipsVerification: true };
   return [...first, configured(plain, server, false), configured(secure, unverified, false)];

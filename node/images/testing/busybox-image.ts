@@ -5,7 +5,7 @@ import type { MadeImage } from './images.ts';
 
 const applets = 'sh sleep true false echo cat env httpd wget test kill mkdir id ls ps hostname nc touch rm'.split(' ');
 
-/** An image of this machine's static busybox. It runs `sh`. */
+/** Builds an image from this machine's statically linked busybox. Its default command is `sh`. */
 export async function busyboxImage(): Promise<MadeImage> {
   const busybox = { path: 'bin/busybox', content: await readFile('/bin/busybox'), mode: 0o755 };
   const links = applets.map((applet) => symlinkTo(`bin/${applet}`, 'busybox'));

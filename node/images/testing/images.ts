@@ -18,7 +18,7 @@ export interface MadeImage {
 export const ociManifest = 'application/vnd.oci.image.manifest.v1+json';
 export const ociIndex = 'application/vnd.oci.image.index.v1+json';
 
-/** Builds an image from a list of files per layer. A file given as a string contains its own path. */
+/** Builds an image from a list of files per layer. For a string entry, the string is both the path and the content. */
 export function makeImage(
   layers: readonly (readonly (string | ArchiveEntry)[])[],
   {
@@ -55,7 +55,7 @@ export function makeImage(
   return { config: described, layers: packed, manifest, blobs };
 }
 
-/** Returns an image's descriptor for an index. */
+/** Returns the descriptor by which an OCI image index refers to the image. */
 export const pointerTo = ({ manifest }: MadeImage, more: object = {}): object => ({
   mediaType: ociManifest,
   digest: digestOf(manifest),

@@ -5,8 +5,8 @@ import { ImageError } from '../image-error.ts';
 import { ImageStore } from '../image-store.ts';
 
 /**
- * Tests run this as a separate process. It loads each archive into an image store, or pulls the argument if it begins
- * with `127.0.0.1:`. After each, it prints the result and how many layers, temporary files and leases remain.
+ * Tests run this as a separate process. Its arguments are an image store's folder, then archives to load or images to
+ * pull (`127.0.0.1:…`). After each, it prints the result and how many layers, temporary files and leases remain.
  */
 const [folder = '', ...archives] = process.argv.slice(2);
 const store = await ImageStore.open(folder);

@@ -11,7 +11,7 @@ export interface TestRegistry {
   readonly host: string;
   /** a line per request, such as `GET /v2/app/manifests/latest`, followed by its Authorization header, if any */
   readonly requests: string[];
-  /** Called first for each request. Returns true if it has handled the request. */
+  /** Called before the registry answers a request. Return true if the hook has answered it instead. */
   intercept: (request: IncomingMessage, response: ServerResponse) => boolean;
   /** stores a manifest under a tag or digest, in every repository */
   put(reference: string, manifest: Buffer): void;

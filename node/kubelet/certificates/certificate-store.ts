@@ -58,8 +58,8 @@ const renewedAfterMin = 0.7;
 const renewedAfterSpread = 0.2;
 
 /**
- * Returns a time between 70 and 90 % of the certificate's lifetime, so that not all nodes renew at once. `jitter` is a
- * random number from 0 to 1.
+ * Returns when to renew: after 70 to 90 % of the certificate's lifetime, so that not all nodes renew at once. `jitter`
+ * is a random number from 0 to 1.
  */
 export const renewalMs = ({ fromMs, untilMs }: Lifetime, jitter: number): number =>
   fromMs + (untilMs - fromMs) * (renewedAfterMin + renewedAfterSpread * jitter);

@@ -21,7 +21,7 @@ export interface RotatingCertificateOptions {
 
 const retryMsFirst = 2000;
 const retryMsMax = 5 * 60_000;
-/** The longest single sleep. The due time is then checked again, because the wall clock may have jumped. */
+/** The longest single sleep. After each sleep we check the renewal time again, as the wall clock may have jumped. */
 const waitMsMax = 60 * 60_000;
 
 /** Renews a certificate before it expires. */

@@ -5,7 +5,7 @@ import type { CgroupRoots } from './pod-cgroups.ts';
 
 const textOf = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
 
-/** Finds the folders for new cgroups. Our runtime creates the containers' cgroups in the same folders. */
+/** Finds the folders under which the kubelet creates cgroups. Kuorum's container runtime uses the same folders. */
 export async function cgroupRoots(): Promise<CgroupRoots> {
   const mounts = cgroupMountsIn(await textOf('/proc/self/mountinfo'));
   const { base, controllers } = await findCgroupParent(mounts, ownCgroupIn(await textOf('/proc/self/cgroup')));

@@ -48,7 +48,7 @@ async function removeTree(folder: string): Promise<void> {
   });
 }
 
-/** Creates a cgroup for each pod below that of its QoS class, like Kubernetes' kubelet. */
+/** Creates a cgroup for each pod, as a child of the cgroup of the pod's QoS class, like Kubernetes' kubelet. */
 export class PodCgroups {
   readonly #options: PodCgroupsOptions;
   #parentsReady: Promise<boolean> | undefined;

@@ -139,7 +139,7 @@ export const withoutEffect: ReadonlySet<string> = new Set([
   'volumeStatsAggPeriod',
 ]);
 
-/** Unsupported fields with Kubernetes' defaults, which are the only accepted values. */
+/** Unsupported fields, each with its Kubernetes default. Only that value is accepted. */
 export const unsupported: ReadonlyMap<string, unknown> = new Map<string, unknown>(
   Object.entries({
     cgroupRoot: '/',

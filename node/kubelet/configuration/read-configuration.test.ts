@@ -4,7 +4,7 @@ import { readConfiguration, shownSettings } from './read-configuration.ts';
 
 const head = 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n';
 
-void t.test('readConfiguration reads durations, sizes and nested fields, and keeps other defaults', (t) => {
+void t.test('readConfiguration reads durations, sizes and nested fields, and defaults the rest', (t) => {
   const { settings, given } = readConfiguration(
     `${head}imageMinimumGCAge: 1m30s\ncontainerLogMaxSize: 1Ki\nevictionHard: { memory.available: 5% }\n` +
       'authentication:\n  webhook: { cacheTTL: 10s }\ncrashLoopBackOff: { maxContainerRestartPeriod: 5s }\n',
@@ -55,7 +55,7 @@ staticPodPath: /etc/kubernetes/manifests
   t.end();
 });
 
-void t.test('readConfiguration names fields that it cannot use', (t) => {
+void t.test('readConfiguration refuses invalid or unsupported fields, and names them', (t) => {
   const cases: Record<string, [text: string, message: RegExp]> = {
     'a field that is not supported': ['cpuManagerPolicy: static', /^cpuManagerPolicy is not supported/],
     'an unknown field': ['maxPod: 3', /^unknown field "maxPod"/],

@@ -21,7 +21,7 @@ type Values = Readonly<Record<string, unknown>>;
 const apiVersion = 'kubelet.config.k8s.io/v1beta1';
 const kind = 'KubeletConfiguration';
 
-/** True for a zero value other than `false`. These count as unset, because kubeadm writes them for unset fields. */
+/** True for Go's zero values except `false`. They count as unset, because kubeadm writes them for unset fields. */
 const isEmpty = (value: unknown): boolean =>
   value === null ||
   value === '' ||

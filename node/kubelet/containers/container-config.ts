@@ -20,9 +20,9 @@ export interface ContainerConfigInput {
   /** the runtime's reference to the pulled image */
   readonly imageRef: string;
   readonly environment: ReadonlyMap<string, string>;
-  /** the path on the host for each of its volumeMounts, in order */
+  /** the path on the host for each of the container's volumeMounts, in order */
   readonly hostPaths: readonly string[];
-  /** the path on the host for each of its volumeDevices, in order */
+  /** the path on the host for each of the container's volumeDevices, in order */
   readonly devicePaths?: readonly string[];
   /** for each image volume, by volume name: the runtime's reference to its image */
   readonly imageVolumes?: ReadonlyMap<string, string>;
@@ -33,7 +33,7 @@ export interface ContainerConfigInput {
   /** true if an OOM kill ends all processes of the container, which needs cgroup v2 */
   readonly killsWholeContainer?: boolean;
   readonly round: number;
-  /** the container whose processes this one can see */
+  /** for an ephemeral container: the container whose processes it can see */
   readonly targetId?: string;
   readonly userNamespace?: UserNamespace;
   readonly imageUser?: number | string;

@@ -87,7 +87,7 @@ const devicePathsOf = ({ volumeDevices = [] }: Container, volumes: ReadonlyMap<s
     return path;
   });
 
-/** Returns the path of each volume that a container mounts; '' for images, which the runtime mounts. */
+/** Returns the host path of each volume that a container mounts; '' for image volumes, which the runtime mounts. */
 async function hostPathsOf(
   { volumeMounts = [] }: Container,
   volumes: ReadonlyMap<string, string>,
@@ -108,7 +108,7 @@ async function hostPathsOf(
   return paths;
 }
 
-/** Pulls the images that a container mounts. Returns the runtime's name of each image, by volume name. */
+/** Pulls the images of a container's image volumes. Returns the runtime's reference to each image, by volume name. */
 async function imageVolumesOf(context: PullContext): Promise<Map<string, string>> {
   const { pod, container } = context;
   const images = new Map<string, string>();

@@ -35,7 +35,7 @@ function runtime() {
   const clock = new ManualClock();
   const calls: string[] = [];
   const ends = new Map<string, () => void>();
-  /** calls stay pending until the test ends them by name */
+  /** A fake CRI call. It stays pending until the test calls `end` with its name. */
   const call = (method: string, request: { containerId: string; timeout: number; cmd?: string[] }) => {
     const name = method === 'ExecSync' ? `hook ${request.containerId}` : request.containerId;
     calls.push(method === 'ExecSync' ? name : `${name} ${request.timeout} s`);
@@ -75,7 +75,7 @@ void t.test('containers get SIGTERM in order, within the shared grace period', a
   t.equal(clock.waiting, 0);
 });
 
-void t.test('SIGTERM waits until no Service routes to the pod, but only if the pod is deleted', async (t) => {
+void t.test('SIGTERM waits for Services to stop routing to a deleted pod, but not on a restart', async (t) => {
   const { clock, calls, options, end } = runtime();
   let release = (): void => {};
   const untilUnused = (): Promise<void> => new Promise((resolve) => (release = resolve));

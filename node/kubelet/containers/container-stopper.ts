@@ -9,8 +9,8 @@ import type { ProbeTarget } from '../probes/probe-runner.ts';
 /** extra time for StopContainer after the grace period */
 const stopSlackMs = 30_000;
 /**
- * the minimum time that a container gets after SIGTERM, even if its hook or earlier containers have used up the grace
- * period
+ * the minimum time that a container gets after SIGTERM, even if its preStop hook or the wait for other containers has
+ * used up the grace period
  */
 const leastGraceMs = 2000;
 
@@ -32,7 +32,7 @@ export interface StopInput {
   readonly event: EventSink;
 }
 
-/** Stops containers: all preStop hooks run at once, then the containers get SIGTERM in order. */
+/** Stops containers: all preStop hooks run concurrently, then the containers get SIGTERM in order. */
 export class ContainerStopper {
   readonly #options: StopperOptions;
   readonly #closing: AbortSignal;
@@ -99,7 +99,7 @@ export class ContainerStopper {
   async #run(hook: LifecycleHandler, target: ProbeTarget, event: EventSink): Promise<void> {
     const failure = await runHook(hook, target, this.#options, this.#closing);
     if (this.#closing.aborted) return;
-    // The event omits the hook's output, which may be secret, because more people can read events than logs.
+    // The event omits the hook's output: it may contain secrets, and more people can read events than logs.
     if (failure !== undefined) event('Warning', 'FailedPreStopHook', 'PreStopHook failed');
   }
 }

@@ -57,7 +57,7 @@ void t.test('dnsConfigOf uses the host’s settings if the cluster has no DNS', 
   t.end();
 });
 
-void t.test('dnsConfigOf removes values that resolvers ignore, and reports them', (t) => {
+void t.test('dnsConfigOf drops nameservers and search domains beyond the limits, and reports that', (t) => {
   const domains = Array.from({ length: 40 }, (_, i) => `${i}.${'a'.repeat(60)}.example`);
   const more = { nameservers: ['192.0.2.3', '192.0.2.4'], searches: ['b'.repeat(254), ...domains] };
   const pod = { spec: { containers: [], dnsPolicy: 'Default', dnsConfig: more } };

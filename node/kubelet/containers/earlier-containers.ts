@@ -25,7 +25,7 @@ function ended(container: Container, attempt: number, end: ContainerStateTermina
 }
 
 /**
- * Returns a container's last run and the one before. While it waits for its next start, the last run is in `lastState`.
+ * Returns a container's last two runs. For a waiting container, only the run in `lastState` is known.
  */
 function runsOf(container: Container, status: ContainerStatus): EarlierContainer[] {
   const { state = {}, lastState, restartCount } = status;
@@ -40,7 +40,7 @@ function runsOf(container: Container, status: ContainerStatus): EarlierContainer
 }
 
 /**
- * Returns the simulated containers of a pod's status.
+ * Returns the runs of simulated containers that a pod's status records.
  * The kubelet uses them to resume a pod that was restored from a snapshot, with its old container ids.
  */
 export function earlierContainers({ spec, status = {} }: Pod): EarlierContainer[] {

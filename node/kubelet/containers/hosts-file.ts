@@ -21,7 +21,7 @@ function aliasLines({ spec }: Pod): string[] {
   ];
 }
 
-/** Returns the text of a pod's /etc/hosts. Its comments tell programs that Kubernetes manages the file. */
+/** Returns the text of a pod's /etc/hosts. Programs read its first line to see that Kubernetes manages the file. */
 export async function hostsFile(pod: Pod, podIps: readonly string[], domain: string): Promise<string> {
   if (pod.spec?.hostNetwork) {
     const ofNode = await readFile('/etc/hosts', 'utf8').catch(() => '');

@@ -143,7 +143,7 @@ void t.test('volumes become folders of files', async (t) => {
   for (const [volume, message] of refused) await t.rejects(prepare(volume), { message });
 });
 
-void t.test('a running pod’s volume follows its source, and keeps its files if the source is deleted', async (t) => {
+void t.test('a running pod’s volume is updated from its source, and keeps its files if that is deleted', async (t) => {
   const podDir = await mkdtemp(join(tmpdir(), 'kuorum-volumes-'));
   t.teardown(() => rm(podDir, { recursive: true }));
   let settings: Record<string, string> | undefined = { a: '1', b: '2' };

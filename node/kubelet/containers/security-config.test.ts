@@ -90,14 +90,14 @@ void t.test('setHostnameAsFQDN sets the FQDN, or refuses one that is too long fo
   t.end();
 });
 
-void t.test('the groups of persistent volumes are added to supplementalGroups without duplicates', (t) => {
+void t.test('the GIDs of persistent volumes are added to supplementalGroups without duplicates', (t) => {
   const pod = podWith({ securityContext: { supplementalGroups: [7], fsGroup: 8 } });
   const { linux } = containerConfigOf({ ...input(pod, { name: 'a' }), volumeGroups: [7, 9] });
   t.strictSame(linux?.securityContext?.supplementalGroups, [7, 8, 9]);
   t.end();
 });
 
-void t.test('the kernel is asked to kill all processes of a container that has used up its memory', (t) => {
+void t.test('killsWholeContainer sets memory.oom.group, so that an OOM kill ends all processes', (t) => {
   const unifiedOf = (killsWholeContainer: boolean) =>
     containerConfigOf({ ...input(podWith({}), { name: 'c' }), killsWholeContainer }).linux?.resources?.unified;
   t.strictSame([unifiedOf(true), unifiedOf(false)], [{ 'memory.oom.group': '1' }, undefined]);

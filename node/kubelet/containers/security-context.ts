@@ -38,7 +38,7 @@ export const namespaceOptionsOf = ({ spec }: Pod, userNamespace?: UserNamespace)
   ...(userNamespace && { usernsOptions: userNamespace }),
 });
 
-/** Converts an AppArmor or seccomp profile. `folder` contains the seccomp profile files. */
+/** Converts an AppArmor or seccomp profile to its CRI form. `folder` contains the seccomp profile files. */
 export function profileOf(
   profile: SeccompProfile | AppArmorProfile | undefined,
   folder = '',

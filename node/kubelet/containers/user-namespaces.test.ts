@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { UserNamespaces } from './user-namespaces.ts';
 
-void t.test('each pod has its own range of ids, and keeps it across a restart of the kubelet', async (t) => {
+void t.test('each pod has its own range of user ids, and keeps it across a restart of the kubelet', async (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'kuorum-userns-'));
   t.teardown(() => rmSync(dir, { recursive: true, force: true }));
   const all = [{ first: 0, count: 2 ** 32 - 1 }];

@@ -45,7 +45,7 @@ export class UserNamespaces {
     return { mode: namespaceMode.pod, uids: [mapping], gids: [mapping] };
   }
 
-  /** Resolves with the reason why pods cannot have a user namespace here, and the fix; '' if they can. */
+  /** Resolves with advice on how to get more ids if there are too few for a pod's user namespace, and else with ''. */
   async missing(): Promise<string> {
     const ids = await this.#existingIds();
     return podRanges(ids, 1).length > 0 ? '' : howToGetIds(ids);

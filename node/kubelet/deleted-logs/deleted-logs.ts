@@ -10,7 +10,7 @@ import { folderUsage } from '../stats/folder-usage.ts';
 import { keptMs, planRetention } from './plan-retention.ts';
 import type { KeptLogs } from './plan-retention.ts';
 
-/** A deleted pod whose logs are still here. Clients get this as JSON. */
+/** A deleted pod whose logs are still on this node. Clients get this as JSON. */
 export interface DeletedPod {
   readonly metadata: Pick<ObjectMeta, 'namespace' | 'name' | 'uid' | 'labels' | 'ownerReferences'>;
   /** RFC 3339 */

@@ -18,9 +18,9 @@ export interface EvictionManagerOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: KubeletSettings;
-  /** returns the resource usage of the node and its pods. Disk usage may be up to `maxAgeMs` old (default: a minute) */
+  /** returns the resource usage of the node and its pods. Disk figures may be `maxAgeMs` old (default: a minute) */
   readonly usage: (maxAgeMs?: number) => Promise<Summary>;
-  /** returns the pods that run here and have not ended */
+  /** returns this node's pods that have not terminated */
   readonly pods: () => readonly Pod[];
   readonly evict: (pod: Pod, message: string, graceMs: number, signal: string) => void;
   readonly warn: (reason: string, message: string) => void;

@@ -55,7 +55,7 @@ export function evictionMessage(
 
 const storage = 'ephemeral-storage';
 
-/** Returns the disk limit of a whole pod in bytes; 0 if it has none. */
+/** Returns a pod's total ephemeral storage limit in bytes; 0 if it has none. */
 function storageLimitOf(pod: Pod): number {
   const limit = podQuantities(pod, 'limits', { overhead: true }).get(storage);
   return limit === undefined ? 0 : Number(unitsOf(limit));

@@ -79,7 +79,7 @@ const using = (bytes: number, more: Partial<PodStats> = {}): PodStats => ({
   ...more,
 });
 
-void t.test('rankPods skips critical pods, and orders by: over requests, lowest priority, largest excess', (t) => {
+void t.test('rankPods skips critical pods, and sorts by exceeded requests, then priority, then excess', (t) => {
   const within = { containers: [container('c', { memory: '1Gi' })] };
   const candidates = [
     { pod: pod('critical', { priority: 2_000_000_000 }), stats: using(900 * Mi) },

@@ -5,8 +5,8 @@ import type { PressureType, Threshold } from './thresholds.ts';
 /** The result of the last check. */
 export interface EvictionState {
   /**
-   * the active thresholds with the time at which each was crossed.
-   * They stay active until their minimum reclaim is reached
+   * when each active threshold was crossed. A threshold stays active until the available amount has risen to the
+   * threshold plus its `minimumReclaim`
    */
   readonly since: ReadonlyMap<Threshold, number>;
   /** when each type of pressure was last seen */

@@ -47,7 +47,7 @@ const summary = (cpuSeconds: number, pods: readonly string[]): Summary => {
   };
 };
 
-void t.test('UsageHistory computes rates, averages five minutes, and survives a restart', async (t) => {
+void t.test('UsageHistory computes rates and five-minute averages, and survives a restart', async (t) => {
   const dir = await mkdtemp(join(tmpdir(), 'kuorum-history-'));
   t.teardown(() => rm(dir, { recursive: true }));
   let nowMs = Date.parse('2026-01-02T03:00:00Z');

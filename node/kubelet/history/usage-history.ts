@@ -162,7 +162,7 @@ export class UsageHistory {
     series.rings.day.memory.set(nowMs, sums.bytes / sums.count);
   }
 
-  /** Drops containers that have been gone for a day, and those gone the longest if there are too many. */
+  /** Drops the series that have had no sample for a day. If too many remain, drops the least recently sampled ones. */
   #forgetOld(nowMs: number): void {
     const dayMs = usageRanges.day.periodMs * usageRanges.day.slots;
     for (const [key, { lastMs }] of this.#series) if (nowMs - lastMs > dayMs) this.#series.delete(key);

@@ -96,7 +96,7 @@ export class ImageGarbage {
     warn('FreeDiskSpaceFailed', `Failed to garbage collect required amount of images. ${found}`);
   }
 
-  /** Removes every unused image of any age, because of disk pressure. */
+  /** Removes every unused image, regardless of its age. Called under disk pressure. */
   async removeAllUnused(): Promise<void> {
     await this.#remove(await this.#removable(0), Infinity);
   }

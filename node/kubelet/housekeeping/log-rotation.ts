@@ -15,7 +15,7 @@ export interface LogRotationOptions {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: KubeletSettings;
-  /** returns true for simulated containers, whose logs are short */
+  /** returns true for simulated containers, whose logs are too short to need rotation */
   readonly isSimulated: (containerId: string) => boolean;
 }
 
@@ -27,8 +27,8 @@ export const rotatedName = (path: string, nowMs: number): string =>
   `${path}.${new Date(nowMs).toISOString().slice(0, 19).replaceAll(/[-:]/g, '').replace('T', '-')}`;
 
 /**
- * Returns the name of the next rotated file. It sorts after all `parts` (the earlier rotated files) even if the clock
- * was set back, because readers order them by name.
+ * Returns the name of the next rotated file. Readers order the files by name, so the new name sorts after all `parts`
+ * (the earlier rotated files), even if the clock was set back.
  */
 export function nextPartName(path: string, parts: readonly string[], nowMs: number): string {
   const stamp = /\.(\d{4})(\d\d)(\d\d)-(\d\d)(\d\d)(\d\d)(?:\.gz)?$/.exec(parts.at(-1) ?? '');
@@ -88,7 +88,7 @@ export class LogRotation {
     await this.#startNewFile(containerId, logPath);
   }
 
-  /** Deletes the oldest parts, so that there is room for a new one, and compresses the others. */
+  /** Deletes the oldest rotated files to make room for a new one, and compresses the remaining ones. */
   async #makeRoom(logPath: string): Promise<void> {
     const folder = dirname(logPath);
     const { parts, leftovers } = partsOf(basename(logPath), await readdir(folder));

@@ -68,7 +68,7 @@ void t.test('image collection keeps an image that a container mounts as a volume
   t.strictSame(removed, [{ image: { image: 'unused' } }]);
 });
 
-void t.test('image collection does not count an expired image again when it frees disk space', async (t) => {
+void t.test('image collection does not count an expired image’s size twice as freed space', async (t) => {
   let images = [image('old', { size: 2 ** 60 })];
   let nowMs = 0;
   const imageFilesystems: object[] = [];

@@ -4,7 +4,7 @@ import type { CriClient } from '../../cri/client.ts';
 import { checkArrivedImages } from './arrived-images.ts';
 import { newRecord } from '../plan/pod-record.ts';
 
-void t.test('a container starts as soon as its image arrives', async (t) => {
+void t.test('the pull back-off of a container ends once its missing image appears on the node', async (t) => {
   const record = newRecord('u');
   record.pod = {
     spec: {

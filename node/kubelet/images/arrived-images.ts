@@ -7,7 +7,7 @@ export const pullErrors: ReadonlySet<string> = new Set(['ErrImagePull', 'ImagePu
 const recheckMs = 10_000;
 
 /**
- * Ends the pull back-off of containers whose images have arrived another way, for example by `kuorum image load`. It
+ * Ends a container's pull back-off if its image has appeared without a pull, for example by `kuorum image load`. It
  * ignores an image that was already present when the pull failed. Resolves with the time of the next check, or
  * Infinity.
  */

@@ -24,7 +24,7 @@ const pullTimeoutMs = 15 * 60_000;
 export const referencePattern =
   /^([a-zA-Z0-9.-]+(:\d+)?\/)?[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*(:[\w][\w.-]{0,127})?(@[a-z0-9+._-]+:[0-9a-fA-F]{32,})?$/;
 
-/** Returns the pull policy. By default, images with the tag `latest` are always pulled. */
+/** Returns the pull policy. The default is `Always` for the tag `latest`, and `IfNotPresent` otherwise. */
 export function pullPolicyOf(container: Container): string {
   if (container.imagePullPolicy) return container.imagePullPolicy;
   const image = container.image ?? '';

@@ -57,7 +57,7 @@ void t.test('all matching credentials are tried, the most specific first', (t) =
   t.end();
 });
 
-void t.test('both formats of a pull secret are read, and runtimes get no server address', (t) => {
+void t.test('both formats of a pull secret are read, and the credentials omit the server address', (t) => {
   const old: Secret = {
     data: { '.dockercfg': base64(JSON.stringify({ 'ghcr.io': { username: 'u', password: 'p' } })) },
   };
@@ -69,7 +69,7 @@ void t.test('both formats of a pull secret are read, and runtimes get no server 
   t.end();
 });
 
-void t.test('errors of a pull secret do not show its content', (t) => {
+void t.test('errors about an invalid pull secret do not show its content', (t) => {
   const broken = { metadata: { name: 's' }, data: { '.dockerconfigjson': base64('{"auths": hidden}') } };
   const message = 'pull secret "s": .dockerconfigjson is not valid JSON';
   t.throws(() => credentialsFor('a', [broken]), { message });

@@ -64,9 +64,7 @@ function parts(key: string): Server {
   };
 }
 
-/**
- * `*` matches any string and `?` any character. It backtracks only to the last `*`, so that no pattern is slow.
- */
+/** `*` matches any string and `?` any character. Backtracks only to the last `*`, to avoid exponential time. */
 export function matchesWildcards(pattern: string, text: string): boolean {
   let at = 0;
   let i = 0;
@@ -103,8 +101,8 @@ function authOf({ username, password, auth }: Login): AuthConfig {
 }
 
 /**
- * Returns the credentials for an image, most specific first. It returns all matches, because some may be outdated.
- * `serverAddress` is omitted: runtimes compare it with the registry's host name, and for Docker Hub the two differ.
+ * Returns the credentials for an image, most specific first. Returns all matches, as some logins may be outdated. Omits
+ * `serverAddress`: runtimes compare it with the registry's host, but Docker Hub's logins name another host.
  */
 export function credentialsFor(image: string, secrets: readonly Secret[]): AuthConfig[] {
   const logins = secrets.flatMap((secret) =>

@@ -7,8 +7,8 @@ import { sizeText } from '../../images/size-text.ts';
 const eventMs = 15_000;
 
 /**
- * Reports the progress of a long pull regularly, until the caller calls the returned function.
- * Only our own runtime provides the progress.
+ * Reports the progress of an image pull every `everyMs`. Returns a function that stops the reports. Progress is known
+ * only with Kuorum's own container runtime.
  */
 export function reportPullProgress(image: string, report: (message: string) => void, everyMs = eventMs): () => void {
   const checkProgress = async (): Promise<void> => {

@@ -44,15 +44,15 @@ export class KubeletActivity {
   readonly operations = new Map<string, OperationCounts>();
   readonly probes = new Map<string, Counted>();
   readonly terminations = new Map<string, Counted>();
-  /** the duration of relists of the runtime's pods, and the intervals between them */
+  /** how long each relist (a listing of all pods in the runtime) takes, and the intervals between relists */
   readonly relists = new DurationHistogram();
   readonly relistIntervals = new DurationHistogram();
   /** the duration of pod worker steps */
   readonly podSteps = new DurationHistogram();
-  /** the time from a pod's arrival until it ran */
+  /** the time from when the kubelet first saw a pod until the pod was running */
   readonly podStarts = new DurationHistogram();
   #relistedMs: number | undefined;
-  /** the number of evictions by signal */
+  /** the number of evictions for each eviction signal, such as `memory.available` */
   readonly evictions = new Map<string, number>();
   readonly #clock: Clock;
 

@@ -25,7 +25,7 @@ export interface NodeAgentOptions {
   readonly input: () => NodeInput;
   /** called with the Node object as read from the API server */
   readonly observed: (node: Node) => void;
-  /** how often to check the status. It is written after changes, and every five minutes */
+  /** how often to check the status. The status is written when it has changed, and at least every five minutes */
   readonly statusUpdateMs: number;
   readonly leaseMs: number;
 }
@@ -34,8 +34,8 @@ export const leaseDurationSeconds = 40;
 export const leaseNamespace = 'kube-node-lease';
 
 /**
- * Returns the time until the next multiple of the period, skipping one that is less than a quarter period away. So all
- * nodes of a machine write at the same instant, and the store's members wake up only once for all these writes.
+ * Returns the time until the next multiple of the period that is at least a quarter period away. This makes all nodes
+ * of a machine write at the same instant, so the store's members wake up only once for all these writes.
  */
 function untilNext(periodMs: number, nowMs: number): number {
   const restMs = periodMs - (nowMs % periodMs);

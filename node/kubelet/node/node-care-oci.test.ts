@@ -75,7 +75,7 @@ else {
       });
       t.ok(reasons().includes('EvictionThresholdMet'));
       await eventually('the disk pressure clears', async () => (await pressure()) === 'False');
-      t.equal(phase('modest'), 'Running', 'other pods stay');
+      t.equal(phase('modest'), 'Running', 'other pods keep running');
       const cri = createCriClient(node.kubelet.runtimeEndpoint);
       const { images } = await cri.call('ListImages', {}).finally(() => cri.close());
       t.strictSame(

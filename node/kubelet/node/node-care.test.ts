@@ -4,7 +4,7 @@ import { testNodeHousekeeping } from '../testing/node-care.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-void t.test('the kubelet maintains a node with containerd', { skip: containerdMissing() ?? false }, async (t) => {
+void t.test('node housekeeping works with containerd', { skip: containerdMissing() ?? false }, async (t) => {
   const containerd = await startContainerd();
   t.teardown(() => containerd.close());
   await testNodeHousekeeping(t, containerd.endpoint);

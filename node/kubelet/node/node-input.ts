@@ -29,7 +29,7 @@ export interface NodeInput {
   readonly images: readonly ContainerImage[];
   /** why pods cannot run now; undefined if they can */
   readonly notReady: string | undefined;
-  /** why the node simulates pods although the user did not ask for it */
+  /** why the node fell back to simulated pods, if the user did not choose them */
   readonly simulationNote?: string;
   /** the features that real containers lack on this machine, one sentence for each */
   readonly limitations?: readonly string[];

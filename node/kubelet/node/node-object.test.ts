@@ -11,7 +11,7 @@ const status = (...addresses: string[]): NodeStatus => ({
 const dual = status('InternalIP 10.95.0.2', 'InternalIP fd00::2', 'Hostname node-1');
 const external = { type: 'ExternalIP', address: '127.25.43.1' };
 
-void t.test('nodeStatusPatch replaces dual-stack addresses only if they have changed', (t) => {
+void t.test('nodeStatusPatch replaces the address list of a dual-stack node, but only if it has changed', (t) => {
   t.strictSame(nodeStatusPatch(status('InternalIP 10.95.0.2')), { status: status('InternalIP 10.95.0.2') });
   t.strictSame(nodeStatusPatch(dual), { status: { addresses: [...dual.addresses!, { $patch: 'replace' }] } });
   t.strictSame(nodeStatusPatch(dual, { addresses: dual.addresses!.toReversed() }), { status: {} }, 'order is ignored');

@@ -124,12 +124,12 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
   addresses.map(({ type, address }) => `${type} ${address}`).toSorted();
 
 /**
- * Returns a strategic merge patch. Addresses merge by type, so a list with two of one type must be replaced as a whole.
- * That could remove an address that a cloud provider has just added, so the patch omits such a list if it is the same
- * as in `before`.
+ * Returns a strategic merge patch. Addresses merge by type, so a list with two addresses of one type must be replaced
+ * as a whole. Replacing it could remove an address that a cloud provider has just added, so the patch omits such a list
+ * if it has not changed since `before`.
  */
 export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): object {
-  // null removes an extended resource that has left the capacity
+  // null removes an extended resource from `allocatable` once it is no longer in `capacity`
   const removed = Object.fromEntries(extendedIn(before.allocatable).map(([name]) => [name, null]));
   const status = { ...wanted, ...(wanted.allocatable && { allocatable: { ...removed, ...wanted.allocatable } }) };
   // omit other components' conditions: `nodeStatus` copied them from `before`, so they may be outdated

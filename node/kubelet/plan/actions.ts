@@ -16,7 +16,7 @@ export interface StopAction {
 
 export type Action =
   | { readonly type: 'mount-volumes' }
-  /** restarts a simulated pod with real containers: removes its sandboxes and resets its back-offs */
+  /** switches a pod from simulated to real containers: removes its sandboxes and resets its back-offs */
   | { readonly type: 'start-anew' }
   | { readonly type: 'create-sandbox'; readonly attempt: number }
   | {
@@ -41,6 +41,6 @@ export interface Plan {
   readonly wakeAtMs: number;
   /** true if the pod is being terminated and all its containers and sandboxes have stopped */
   readonly finished: boolean;
-  /** true if no container will run again, so the pod's sidecars must stop too */
+  /** true if no regular container will run again, so the pod's sidecars must stop too */
   readonly isOver?: boolean;
 }

@@ -80,7 +80,7 @@ const newestFirst = <T extends PodSandboxStatus | ContainerStatus>(a: T, b: T): 
 export const finishedMsOf = ({ endedMs, finishedAt, createdAt }: ObservedContainer): number =>
   endedMs ?? (finishedAt || createdAt) / 1e6;
 
-/** Adds each exit time on the `elapsedMs` clock. Back-offs count from the exit, and must ignore wall-clock jumps. */
+/** Sets `endedMs` on exited containers. Restart back-offs count from it, so it must ignore wall-clock jumps. */
 export const withEndTimes = (observed: ObservedPod, correct: CorrectTime, clock: Clock): ObservedPod => ({
   ...observed,
   containers: observed.containers.map((each) =>

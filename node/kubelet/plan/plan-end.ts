@@ -7,7 +7,7 @@ import type { Action, Plan, StopAction } from './actions.ts';
 import type { PodRecord } from './pod-record.ts';
 
 export interface EndInput {
-  /** undefined if only the runtime knows the pod */
+  /** undefined for an orphaned pod, which exists only in the runtime */
   readonly pod: Pod | undefined;
   readonly observed: ObservedPod;
   readonly record: Pick<PodRecord, 'stoppedSandboxes'>;

@@ -161,7 +161,7 @@ void t.test('an exit code can restart all containers, init containers first', (t
   t.end();
 });
 
-void t.test('a container starts when the postStart hook of the previous container has ended', (t) => {
+void t.test('a container starts only after the postStart hook of the previous one has ended', (t) => {
   const hooked = container('a', { lifecycle: { postStart: { exec: {} } } });
   const spec = { containers: [hooked, container('b')] };
   const startHooks = new Set(['a-0']);

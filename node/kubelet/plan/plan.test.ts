@@ -39,7 +39,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     observed([found('i1', exited, { exitCode: 1 })]),
     [],
   ],
-  ['init containers do not run again after garbage collection', inits, observed([found('c', running)]), []],
+  ['init containers do not run again after they are garbage-collected', inits, observed([found('c', running)]), []],
   [
     'containers wait until a sidecar counts as started',
     { initContainers: [side] },

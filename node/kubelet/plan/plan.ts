@@ -201,7 +201,7 @@ function runInitContainers(planner: Planner, input: PlanInput, containersStarted
   return true;
 }
 
-/** Removes old containers and sandboxes, except the two newest containers of each name, which the status shows. */
+/** Removes old containers and sandboxes, but keeps each container's last two runs, which the pod status shows. */
 function outdated(observed: ObservedPod): Action[] {
   const seen = new Map<string, number>();
   const actions: Action[] = [];

@@ -16,7 +16,7 @@ export interface Waiting {
   /** a reason such as `ErrImagePull` */
   readonly reason: string;
   readonly message: string;
-  /** when to try the failed step again */
+  /** when to retry the step that failed, such as an image pull */
   readonly retryAtMs: number;
   /** true if the image was absent at the last check */
   readonly lacksImage?: boolean;
@@ -78,7 +78,7 @@ export interface PodRecord {
   readonly startHooks: Set<string>;
   /** the ids of containers that the kubelet stopped and must restart, whatever their exit code */
   readonly replaced: Set<string>;
-  /** the current resources of containers by id */
+  /** the requests and limits that are in effect for each container, by container id */
   readonly resources: Map<string, ResourceRequirements>;
   /** the pod-level resources that are in effect for each container, by container id */
   readonly podResources: Map<string, ResourceRequirements>;

@@ -3,10 +3,10 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import type { PodRecord } from './pod-record.ts';
 import { allocatedPod } from './resize.ts';
 
-/** A pod that holds resources of the node. */
+/** A pod to which the node has allocated resources. */
 export type Holder = Pick<PodRecord, 'resizePending' | 'resizeWaitsSinceMs'> & { readonly pod: Pod };
 
-/** Returns the pod with the resources that it holds now. */
+/** Returns the pod with its currently allocated resources in place of the desired ones. */
 export const heldBy = ({ pod, resizePending }: Holder): Pod => allocatedPod(pod, resizePending);
 
 const priorityOf = ({ pod }: Holder): number => pod.spec?.priority ?? 0;

@@ -23,7 +23,7 @@ interface ResizeInput {
   readonly record: Pick<PodRecord, 'resources' | 'podResources'>;
 }
 
-/** Returns a container's current resources from the kubelet's memory, or after a kubelet restart, from the status. */
+/** Returns a container's current resources from the kubelet's record or, after a kubelet restart, the pod's status. */
 export function resourcesNow(
   { pod, record }: ResizeInput,
   container: Container,
@@ -96,7 +96,7 @@ export function asksForResize(input: ResizeInput, observed: ObservedPod): boolea
   });
 }
 
-/** Returns the pod with the resources that these statuses show for its containers. */
+/** Returns a copy of the pod in which each container's resources are taken from its entry in `statuses`. */
 export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]): Pod {
   const { spec } = pod;
   if (spec === undefined) return pod;
@@ -110,8 +110,8 @@ export function withResourcesOf(pod: Pod, statuses: readonly ContainerStatus[]):
 }
 
 /**
- * Returns the pod with its allocated resources. While a resize is pending, these are the resources in its status.
- * Container restarts and the admission of other pods use them.
+ * Returns the pod with its allocated resources. While a resize is pending, they come from its status, not its spec. The
+ * kubelet uses them when it restarts a container or admits another pod.
  */
 export function allocatedPod(pod: Pod, pending: ResizePending | undefined): Pod {
   const { spec, status = {} } = pod;
@@ -140,7 +140,7 @@ export function resizePending(pod: Pod, others: readonly Pod[], allocatable: Amo
   return undefined;
 }
 
-/** Returns an error if a new memory limit is below usage. The kernel would reject it, or kill the container. */
+/** Returns an error if a new memory limit is below usage. The kernel would reject the limit or kill the container. */
 export async function memoryInUse(
   input: ResizeInput,
   observed: ObservedPod,

@@ -19,7 +19,7 @@ export function backoffLeftMs(entry: BackoffEntry | undefined, failedMs: number,
   return valid ? Math.max(0, failedMs + valid.delayMs - nowMs) : 0;
 }
 
-/** Returns the entry after another try. The delay starts at 10 s and doubles up to `maxMs`, by default 5 min. */
+/** Returns the entry updated for a new attempt. The delay starts at 10 s and doubles up to `maxMs` (default 5 min). */
 export function nextBackoff(entry: BackoffEntry | undefined, nowMs: number, maxMs = restartDelayMsMax): BackoffEntry {
   const valid = current(entry, nowMs);
   const delayMs = Math.min(maxMs, valid ? valid.delayMs * 2 : restartDelayMsFirst);

@@ -5,7 +5,7 @@ import { newestOf } from './observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from './observed-pod.ts';
 
 /**
- * A container that exits may restart all containers of its pod in place: https://kep.k8s.io/5532
+ * The exit of one container may trigger a restart of all containers of its pod in place: https://kep.k8s.io/5532
  * Each such restart begins a new round. An annotation on each container records its round, so that a restarted kubelet
  * continues where the last one stopped.
  *

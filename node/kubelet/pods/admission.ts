@@ -8,7 +8,7 @@ import type { Node, Pod } from '../../../api/types/core-v1.ts';
 import { isCritical } from '../eviction/rank-pods.ts';
 import type { Failure } from '../plan/pod-record.ts';
 
-/** Returns why a node refuses a pod, from the checks that do not depend on the node's other pods. */
+/** Returns why a node refuses a pod. Runs only the checks that do not depend on the node's other pods. */
 export function nodeFailure(pod: Pod, node: Node): Failure | undefined {
   if (!nodeMatchesPod(node, pod)) {
     return { reason: 'NodeAffinity', message: 'Pod was rejected: Predicate NodeAffinity failed' };
@@ -42,8 +42,8 @@ export function pressureFailure(pod: Pod, pressures: ReadonlySet<string>): Failu
 }
 
 /**
- * Returns why a pod does not fit on this node with the other pods, with the same reason as Kubernetes. The kubelet
- * checks this itself, because the scheduler may have had stale data, or a user may have set `nodeName`.
+ * Returns why a pod does not fit on this node next to the other pods. The reasons match those of Kubernetes. The
+ * kubelet checks this itself, because the scheduler may have had stale data, or a user may have set `nodeName`.
  */
 export function admissionFailure(
   pod: Pod,

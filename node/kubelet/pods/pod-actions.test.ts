@@ -31,13 +31,13 @@ void t.test('a failed container stop is retried after a delay, with only one eve
     });
   };
   stop();
-  await eventually('it pauses', () => pauses.length === 1);
+  await eventually('the retry delay begins', () => pauses.length === 1);
   stop();
-  t.strictSame(seen, { stops: 1, events: 1, wakes: 0 }, 'nothing happens before the pause ends');
+  t.strictSame(seen, { stops: 1, events: 1, wakes: 0 }, 'nothing happens before the delay ends');
   pauses[0]?.();
   await eventually('a new sync of the pod is requested', () => seen.wakes === 1);
   stop();
-  await eventually('it pauses again', () => pauses.length === 2);
+  await eventually('the second retry delay begins', () => pauses.length === 2);
   t.strictSame(seen, { stops: 2, events: 1, wakes: 1 });
 });
 

@@ -69,7 +69,7 @@ type Start = Extract<Action, { type: 'start-container' }>;
 
 const mountRetryMsFirst = 500;
 const mountRetryMsMax = 10_000;
-/** How long a container's restart waits for the refresh of its ConfigMap and Secret volumes. */
+/** The longest time that a container's restart waits for the pod's ConfigMap and Secret volumes to be refreshed. */
 const refreshMsMax = 3000;
 /** The delay before the next try after background work has failed. */
 const failurePauseMs = 2000;
@@ -117,8 +117,8 @@ export class PodActions {
   }
 
   /**
-   * Resumes a simulated pod that was restored from a snapshot. The pod's status lists containers that the runtime does
-   * not know. This method recreates them in the runtime and returns them.
+   * Resumes a simulated pod that was restored from a snapshot. Its status lists containers that the runtime lacks, so
+   * this method recreates them in the runtime and returns them.
    */
   async resume(record: PodRecord, pod: Pod): Promise<EarlierContainer[]> {
     const { resume, simulates, features, machineMemory } = this.#options;
@@ -166,7 +166,7 @@ export class PodActions {
     this.#run(() => this.refreshVolumes(pod), record.uid);
   }
 
-  /** Unmounts the volumes of a pod that has ended. Rejects if a driver cannot do that yet. */
+  /** Unmounts the volumes of a pod that has ended. Rejects if a CSI driver cannot unmount one yet. */
   async releaseVolumes(uid: string): Promise<void> {
     await this.#options.csi?.unpublishAll(this.#options.files.podDir(uid));
   }
@@ -204,7 +204,7 @@ export class PodActions {
     });
   }
 
-  /** Returns the pod's user namespace. Throws if the pod requests one and none is available. */
+  /** Returns the pod's own user namespace if it has `hostUsers: false`. Throws if none is available. */
   async #userNamespaceOf(pod: Pod, handler: string): Promise<UserNamespace | undefined> {
     if (pod.spec?.hostUsers !== false) return undefined;
     const { features, userNamespaces } = this.#options;
@@ -244,7 +244,7 @@ export class PodActions {
     this.#eventsOf(pod)('Normal', 'SimulationEnded', 'The pod was simulated, and starts again with real containers');
   }
 
-  /** If missing images force a pod to be simulated instead of run, records an event and returns the reason. */
+  /** If a pod must be simulated because its images are missing, records an event and returns the reason. */
   async #simulatedBecause(pod: Pod, event: EventSink): Promise<string | undefined> {
     const { missingImages, simulates } = this.#options;
     const reason = simulates(pod) ? undefined : await missingImages?.reasonFor(pod);

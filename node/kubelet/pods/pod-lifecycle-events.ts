@@ -40,7 +40,7 @@ export class PodLifecycleEvents {
     return this.#problem;
   }
 
-  /** Returns the uids of all pods in the last list. */
+  /** Returns the uids of all pods that the last relist found. */
   uids(): string[] {
     return [...this.#seen.keys()];
   }

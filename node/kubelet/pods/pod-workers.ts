@@ -52,11 +52,11 @@ export interface PodWorkersOptions {
   readonly lookAtNode: (pod: Pod) => Promise<void>;
   /** returns why a pod cannot run on this node alongside `others`, or undefined if it can */
   readonly admit: (pod: Pod, others: readonly Pod[]) => Failure | undefined;
-  /** returns why a pod cannot get its requested resources now, or undefined */
+  /** returns why an in-place resize of a pod must wait, or undefined if it can proceed */
   readonly resizePending: (pod: Pod, others: readonly Pod[]) => ResizePending | undefined;
 }
 
-/** The number of simultaneous workers. Each pod has at most one. */
+/** The number of concurrent workers. At most one of them syncs a given pod at a time. */
 const workers = 64;
 const orphanGraceMs = 2000;
 /** How often to retry a pending resize, because other pods may have freed resources. */
@@ -66,7 +66,7 @@ const isFinal = (status: PodStatus | undefined): boolean => status?.phase === 'S
 
 /**
  * Brings each pod to its desired state step by step: it observes the runtime, reports the status, plans, and acts.
- * Long steps, such as a container's grace period, continue in the background and wake the pod when they end.
+ * Long steps, such as a container's grace period, continue in the background and requeue the pod when they end.
  */
 export class PodWorkers {
   readonly #options: PodWorkersOptions;
@@ -129,7 +129,7 @@ export class PodWorkers {
   }
 
   /**
-   * Fails a pod permanently, as in an eviction. Returns false if the pod is unknown, has ended or has failed.
+   * Fails a pod permanently, as in an eviction. Returns false if the pod is unknown, or has already ended or failed.
    */
   disrupt(uid: string, failure: Required<Failure>): boolean {
     const record = this.#records.get(uid);
@@ -275,7 +275,7 @@ export class PodWorkers {
         probes.forget(found.id);
         continue;
       }
-      if (record.startHooks.has(found.id)) continue; // probes begin only after the hook
+      if (record.startHooks.has(found.id)) continue; // probes begin only after the postStart hook
       const [podIp = ''] = podIpsOf(pod, readySandbox(observed), this.#options.hostIps);
       probes.watch({ pod, container, containerId: found.id, podIp }, found.startedAt / 1e6);
     }
@@ -301,7 +301,7 @@ export class PodWorkers {
   /** Writes the pod's status if it differs from the API server's. */
   async #report(record: PodRecord, pod: Pod, status: PodStatus): Promise<void> {
     const patch = statusPatch(pod.status, status);
-    // skip deleted pods: the pod may have been restored with the same uid, and this status belongs to the old instance
+    // do not report a deleted pod: a restore may have brought it back with the same uid, and this is the old status
     if (patch === undefined || record.deleted) return;
     recordBackoffEvents(this.#options.recorder, pod, status);
     if (status.phase === 'Running' && pod.status?.phase === 'Pending') {
@@ -322,7 +322,7 @@ export class PodWorkers {
       record.pod = uid === record.uid ? written : { ...pod, status: written.status };
     } catch (error) {
       if (!isNotFound(error) && !isConflict(error)) throw error;
-      // the pod is gone or replaced, and the watch will report it
+      // the pod is gone or replaced, and the watch will deliver that change
     }
   }
 
@@ -335,7 +335,7 @@ export class PodWorkers {
     if (next.actions.some((action: Action) => action.type !== 'stop-container')) this.#queue.add(record.uid);
   }
 
-  /** Ends the pod. If it is being deleted, removes it from the API server and from memory once nothing runs. */
+  /** Stops the pod. If it is being deleted, removes it from the API server and from memory once no container runs. */
   async #end(record: PodRecord, observed: ObservedPod, graceMs: number, unreported?: unknown): Promise<void> {
     const { pod, deleted } = record;
     const isDeleting = deleted || pod?.metadata?.deletionTimestamp !== undefined;

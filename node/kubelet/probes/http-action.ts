@@ -11,7 +11,7 @@ import { withSingleLength } from './single-length.ts';
 
 export class UnknownPortError extends Error {}
 
-/** Returns a port by its number or its name in the container. */
+/** Resolves `port`, which is a number or the name of one of the container's ports, to a number. */
 export function portOf(port: number | string | undefined, container: Container): number {
   if (typeof port === 'number') return port;
   const named = container.ports?.find(({ name }) => name === port)?.containerPort;
@@ -34,8 +34,8 @@ const headerBytesMax = 10 * 1024 * 1024;
 const bodyBytesMax = 10 * 1024;
 
 /**
- * Drops the URL fragment, and escapes spaces and non-ASCII or control characters as Go does, because Node.js refuses
- * them in a path.
+ * Drops the URL fragment. Like Go, it also escapes spaces, control characters and non-ASCII characters, which Node.js
+ * refuses in a path.
  */
 const escaped = (path: string): string =>
   `/${path}`

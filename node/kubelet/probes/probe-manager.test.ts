@@ -5,8 +5,8 @@ import { systemClock } from '../../../base/clock.ts';
 import { ProbeManager } from './probe-manager.ts';
 
 /**
- * Probes a container for 35 s. Its server answers from `upMs` on. Returns each probe with its time in seconds, and each
- * change of the results.
+ * Probes a container for 35 simulated seconds. Probes fail before `upMs`, and succeed from then on. Returns each probe
+ * with its time in seconds, and each change of the results.
  */
 async function play(probesOf: Partial<Container>, upMs: number, pod: Pod = {}): Promise<string[]> {
   let nowMs = 0;

@@ -12,7 +12,7 @@ export interface ProbeManagerOptions {
   readonly run: ProbeRunner;
   /** called when a container's probe results have changed */
   readonly changed: (podUid: string) => void;
-  /** called for a failure or a warning */
+  /** called when a probe fails, or succeeds with a warning */
   readonly failed: (target: ProbeTarget, kind: ProbeKind, outcome: ProbeOutcome) => void;
 }
 
@@ -24,7 +24,7 @@ interface Worker {
 }
 interface Watched {
   target: ProbeTarget;
-  /** when the container started, by the monotonic clock like all times here */
+  /** when the container started. Like all times here, it is on the monotonic clock */
   readonly startedMs: number;
   readonly workers: Partial<Record<ProbeKind, Worker>>;
 }
@@ -40,7 +40,7 @@ const probeOf: Record<ProbeKind, (container: Container) => Probe | undefined> = 
  * A probe in that first second counts if it succeeds, and is retried silently if it fails.
  */
 const earlyMs = 1000;
-/** Timers may fire this much too early. */
+/** A tolerance for timers, which may fire up to this much too early. */
 const slackMs = 50;
 
 const periodMsOf = ({ periodSeconds = 10 }: Probe): number => periodSeconds * 1000;
@@ -129,7 +129,7 @@ export class ProbeManager {
     const { kind, probe } = worker;
     // only readiness matters for a terminating pod
     if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
-    // Only the startup probe runs until it succeeds. It then schedules the other probes, and never runs again.
+    // Until the startup probe succeeds, no other probe runs. It then schedules the others, and never runs again.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
     const beganMs = clock.monotonicMs();
     await this.#probe(watched, worker, beganMs);

@@ -52,7 +52,7 @@ function probeTcp(host: string, port: number, timeoutMs: number): Promise<ProbeO
   });
 }
 
-/** Returns a runner for real containers, which probes over the network or inside the container. It never rejects. */
+/** Returns a runner that probes real containers, over the network or with exec. The runner never rejects. */
 export function realProbeRunner(cri: CriClient): ProbeRunner {
   return async (probe, target) => {
     const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000;
@@ -67,7 +67,7 @@ export function realProbeRunner(cri: CriClient): ProbeRunner {
         return await probeGrpc(hostPort(target.podIp, port), service, timeoutMs);
       }
       if (!probe.exec) return ok;
-      // as in Kubernetes, `$(NAME)` in the command expands only to a variable's literal `value`, not to its `valueFrom`
+      // as in Kubernetes, `$(NAME)` in the command uses only a variable's literal `value`; `valueFrom` is ignored
       const variables = new Map(target.container.env?.map(({ name, value = '' }) => [name, value]));
       const cmd = (probe.exec.command ?? []).map((word) => expand(word, variables));
       const request = { containerId: target.containerId, cmd, timeout: timeoutMs / 1000 };

@@ -24,7 +24,7 @@ interface Target {
   readonly image?: { readonly annotations?: StringMap };
 }
 
-/** The methods whose lists contain the pods or containers of both runtimes. */
+/** The list methods whose results from both runtimes are merged, each with the response field that holds the list. */
 const listFields: Partial<Record<CriMethodName, string>> = {
   ListPodSandbox: 'items',
   ListContainers: 'containers',
@@ -45,7 +45,7 @@ function isForSimulator(request: Target, simulator: SimulatorPart): boolean {
 }
 
 /**
- * Merges the event streams, and ends when either ends, so that the caller reconnects to a restarted runtime.
+ * Merges both runtimes' events. Ends when either stream ends, so that the caller reconnects to a restarted runtime.
  */
 async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): AsyncGenerator<ContainerEvent> {
   const queue = new MessageQueue<ContainerEvent>();
@@ -69,7 +69,7 @@ const updateFor = (podCidr: string): ConfigUpdate => ({ runtimeConfig: { network
 
 /**
  * Joins a runtime of real containers with the simulator. The simulator runs the pods whose sandbox has an annotation
- * that requests simulation. The real runtime handles all calls about the node. `rangesOf` divides the node's pod
+ * that requests simulation. The real runtime handles all node-level calls. `rangesOf` divides the node's pod
  * addresses between the two.
  */
 export function joinRuntimes(

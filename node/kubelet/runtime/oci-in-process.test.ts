@@ -25,7 +25,7 @@ else {
       await eventually(`the ${name} pod runs`, () => node.phase(name) === 'Running');
       t.match(node.statusOf(name)?.containerID, prefix);
       const hasPrinted = async (): Promise<boolean> => (await node.logOf(name)).endsWith('stdout F hello\n');
-      await eventually(`the ${name} pod has printed`, hasPrinted);
+      await eventually(`the ${name} pod has logged hello`, hasPrinted);
     }
     t.equal(node.statusOf('simulated')?.ready, false, 'the annotation sets the result of the probe');
     const lastOctet = (name: string): number =>
@@ -53,20 +53,20 @@ else {
     const why = /no registry has answered this cluster yet, and image "kuorum\.test\/busybox:1" is not here \(.+\)/;
     const condition = () => node.get('web')?.status?.conditions?.find(({ type }) => type === 'kuorum.dev/Simulated');
     t.match(condition(), { status: /^True$/, reason: /^ImagesMissing$/, message: why });
-    await eventually('it has printed', async () => (await node.logOf('web')).includes('hello'));
+    await eventually('the simulator has logged hello', async () => (await node.logOf('web')).includes('hello'));
     t.match(await node.logOf('web'), why);
     await eventually('there is an event', () => node.reasons().includes('Simulated'));
 
     await node.restart();
     await node.load(image);
     await eventually('the pod is real', () => ofReal.test(node.statusOf('web')?.containerID ?? ''));
-    await eventually('it has printed again', async () => (await node.logOf('web')).includes('hello'));
+    await eventually('the real container has logged hello', async () => (await node.logOf('web')).includes('hello'));
     t.notMatch(await node.logOf('web'), why);
     t.not(condition()?.status, 'True');
     await node.end('web');
   });
 
-  void t.test('once a registry has answered, a pod waits for its image', options, async (t) => {
+  void t.test('once a registry has answered, a pod waits for its image and is not simulated', options, async (t) => {
     const node = await startOciNode(t, { simulatesOfflineSinceMs: 1 });
     const registry = await startRegistry();
     t.teardown(() => registry.close());

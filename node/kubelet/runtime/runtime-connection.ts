@@ -49,8 +49,7 @@ export interface RuntimeConnection {
 export interface RuntimeConnectionOptions {
   readonly runtimeEndpoint: RuntimeEndpoint;
   /**
-   * for the `oci` runtime: `own` (default) gives pods a separate network, and `current` connects them to this process's
-   * network
+   * for `oci` only: `own` (default) gives pods a separate network; `current` connects them to this process's network
    */
   readonly podNetwork?: 'own' | 'current';
   /** how long containers of the `oci` runtime may take to exit when this process stops. If absent, they keep running */

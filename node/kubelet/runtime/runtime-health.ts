@@ -14,7 +14,7 @@ export interface RuntimeHealth {
 const imagesMax = 50;
 /**
  * The conditions that determine readiness.
- * Runtimes report others, too, such as deprecated settings, which do not affect pods.
+ * Other conditions that runtimes report, such as deprecation warnings, do not affect pods.
  */
 const decisive = [
   { type: 'RuntimeReady', what: 'container runtime' },

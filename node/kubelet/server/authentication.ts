@@ -27,7 +27,7 @@ function callerByCertificate({ socket }: IncomingMessage, nowMs: number): Caller
   const tls = socket as TLSSocket;
   if (!tls.authorized) return undefined;
   const { subject, valid_to: end } = tls.getPeerCertificate();
-  // a connection may live longer than its certificate
+  // check the expiry on each request, because a connection may outlive its certificate
   if (!subject?.CN || nowMs > Date.parse(end)) return undefined;
   const organizations: string | string[] | undefined = subject.O;
   return { name: [subject.CN].flat().at(-1) ?? '', groups: [...[organizations ?? []].flat(), authenticated] };

@@ -24,7 +24,7 @@ export interface KubeletServerSettings {
   readonly renewed?: () => { readonly cert: string; readonly key: string } | undefined;
 }
 
-/** A node for which the server answers. */
+/** A node whose kubelet API this server serves. */
 export interface ServedNode {
   readonly nodeName: string;
   readonly cri: Pick<CriClient, 'call'>;

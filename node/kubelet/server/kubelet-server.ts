@@ -35,7 +35,7 @@ const podList = async ({ options, response }: KubeletRequest): Promise<void> =>
 
 const logs = ({ response }: KubeletRequest): void => answerText(response, 405, 'logs endpoint is disabled.\n');
 
-/** The handlers by the first part of the path. */
+/** The handlers, keyed by the first segment of the URL path. */
 const handlers: ReadonlyMap<string, Handler> = new Map(
   Object.entries({
     healthz,

@@ -8,7 +8,7 @@ function podWith(status: Partial<ContainerStatus>): Pod {
 }
 const ended = (containerID: string): ContainerState => ({ terminated: { containerID, exitCode: 0 } });
 
-void t.test('logContainerId finds the container of a log', async (t) => {
+void t.test('logContainerId returns the id of the container whose log is requested', async (t) => {
   const running = podWith({
     containerID: 'containerd://now',
     state: { running: {} },

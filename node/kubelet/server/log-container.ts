@@ -14,7 +14,7 @@ const pullMessages: Readonly<Record<string, string>> = {
 export const runtimeIdOf = (containerId: string): string => containerId.slice(containerId.indexOf('://') + 3);
 
 /**
- * Returns the runtime's id of the container whose log the client wants: the running one, or else the last that ran.
+ * Returns the CRI id of the container whose log the client wants: the running one, or else the last that ran.
  * If none has run yet, it throws with Kubernetes' message.
  */
 export function logContainerId(pod: Pod, name: string, previous: boolean): string {

@@ -71,7 +71,7 @@ export class LineReader {
     this.#offset = start;
   }
 
-  /** Returns undefined at the current end of the file. */
+  /** Returns the next complete lines, or undefined at the current end of the file. */
   async next(): Promise<Buffer[] | undefined> {
     const { bytesRead } = await this.#file.read(this.#chunk, 0, chunkBytes, this.#offset);
     if (bytesRead === 0) return undefined;

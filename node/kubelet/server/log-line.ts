@@ -9,7 +9,7 @@ export interface LogLine {
 
 const space = 0x20;
 
-/** Returns undefined for other formats. `raw` has no line break. */
+/** Returns undefined if the line is not in CRI's format. Pass `raw` without its line break. */
 export function parseLogLine(raw: Buffer): LogLine | undefined {
   const first = raw.indexOf(space);
   const second = raw.indexOf(space, first + 1);

@@ -5,7 +5,7 @@ export interface LogOptions {
   readonly timestamps: boolean;
   readonly tailLines?: number;
   readonly limitBytes?: number;
-  /** the time of the first line to return, in milliseconds since 1970 */
+  /** return only lines from this time on, in milliseconds since 1970 */
   readonly sinceMs?: number;
 }
 

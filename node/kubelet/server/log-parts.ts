@@ -7,7 +7,7 @@ import { compressed, partsOf } from '../housekeeping/log-rotation.ts';
 import { LineSplitter } from './log-file.ts';
 import type { LogFile } from './log-file.ts';
 
-/** Returns the full paths of a log's rotated parts, oldest first. */
+/** Returns the full paths of a log's parts (the files that log rotation has left), oldest first. */
 async function listParts(path: string): Promise<string[]> {
   const names = await readdir(dirname(path)).catch(() => []);
   return partsOf(basename(path), names).parts.map((name) => join(dirname(path), name));
@@ -24,7 +24,7 @@ export interface OpenLog {
 
 const openTriesMax = 10;
 
-/** Opens the newest part of a log. Rejects if there is none. */
+/** Opens the current log file, and lists the rotated parts before it. Rejects if the file does not exist. */
 export async function openNewest(path: string): Promise<OpenLog> {
   for (let tries = 1; ; tries++) {
     const before = await listParts(path);
@@ -37,7 +37,7 @@ export async function openNewest(path: string): Promise<OpenLog> {
   }
 }
 
-/** Returns the rotated parts that are newer than the open file; usually none. Call it once that file was rotated. */
+/** Returns the rotated parts that are newer than the open file; usually none. Call it after that file's rotation. */
 export async function partsAfter(path: string, { older }: OpenLog): Promise<string[]> {
   const known = new Set(older.map(identityOf));
   const [, ...later] = (await listParts(path)).filter((part) => !known.has(identityOf(part)));

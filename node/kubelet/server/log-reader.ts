@@ -31,7 +31,7 @@ interface Progress {
   isNewLine: boolean;
 }
 
-/** Formats lines for the client until its limits are reached. */
+/** Formats lines for the client until the request's byte or line limit is reached. */
 function* shown(lines: readonly Buffer[], options: LogOptions, left: Progress): Generator<Buffer> {
   for (const raw of lines) {
     if (left.lines <= 0 || left.bytes <= 0) return;
@@ -106,7 +106,7 @@ async function* linesOfFile(
   return wasReplaced;
 }
 
-/** Returns all lines of a log, including those in rotated files, and continues after a rotation. */
+/** Yields a log's lines, including those in rotated files. If the log rotates meanwhile, reads the new file too. */
 async function* linesOf(source: LogSource, options: LogOptions): AsyncGenerator<Buffer[], void, void> {
   const { tailLines, follow } = options;
   let log = await openLog(source);

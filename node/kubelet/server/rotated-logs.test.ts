@@ -49,7 +49,7 @@ void t.test('readLog also reads rotated files', async (t) => {
   for (const [name, options, out] of cases) t.equal(await read(path, options), out, name);
 });
 
-void t.test('readLog follows a log across rotations, even if the reader missed one', async (t) => {
+void t.test('readLog follows a log across rotations, even if it rotates twice between reads', async (t) => {
   const path = await rotatedLog(t);
   let checks = 0;
   const rotate = async (name: string, next: string): Promise<void> => {

@@ -82,7 +82,7 @@ const openAttach: Opener = async ({ options, parts, query }) => {
     const full = `${pod.metadata?.name}_${pod.metadata?.namespace}`;
     throw new StreamingError(500, `container ${name} not found in pod ${full}`);
   }
-  // the container's definition decides whether its process has a terminal
+  // the container's spec, not the request, decides whether its process has a terminal
   const spec = [pod.spec?.containers, pod.spec?.initContainers, pod.spec?.ephemeralContainers]
     .flatMap((list) => list ?? [])
     .find((each) => each.name === name);

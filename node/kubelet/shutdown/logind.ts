@@ -1,4 +1,4 @@
-/** Delays the machine's shutdown. systemd-logind announces it, and waits for processes that hold an inhibitor lock. */
+/** Holds an inhibitor lock: after systemd-logind announces a shutdown, it waits until the lock is released. */
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -20,7 +20,7 @@ export function isShutdownSignal(line: string): boolean {
   }
 }
 
-/** Delays the shutdown of this machine until `act` resolves. Without systemd, it only logs that this is impossible. */
+/** Calls `act` when the machine shuts down, and delays the shutdown until it resolves. Warns if systemd is missing. */
 export function watchShutdown(act: () => Promise<void>, log: Log): ShutdownWatch {
   const children: ChildProcess[] = [];
   const start = (program: string, args: readonly string[]): ChildProcess => {

@@ -15,7 +15,7 @@ export interface NodeShutdownOptions {
   readonly end: (pod: Pod, failure: Required<Failure>) => void;
   /** returns true if no process of the pod is left */
   readonly hasEnded: (pod: Pod) => boolean;
-  /** called when the node begins to refuse pods, so that its status shows it */
+  /** called when the node begins to refuse pods, so that the kubelet updates the node's status */
   readonly changed: () => void;
 }
 
@@ -50,7 +50,7 @@ export class NodeShutdown {
     return this.#running && rejection;
   }
 
-  /** Resolves when all pods have ended, or after their time limit. */
+  /** Starts the shutdown. Resolves when all pods have ended or have run out of time. */
   begin(): Promise<void> {
     this.#running ??= this.#endPods();
     return this.#running;

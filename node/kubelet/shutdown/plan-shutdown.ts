@@ -35,7 +35,7 @@ export function shutdownGraces(settings: ShutdownSettings): readonly PriorityGra
 export const shutdownMs = (settings: ShutdownSettings): number =>
   shutdownGraces(settings).reduce((sum, { shutdownGracePeriodSeconds }) => sum + shutdownGracePeriodSeconds * 1000, 0);
 
-/** Plans the steps. A pod joins the step with the highest priority not above its own, or else the first step. */
+/** Puts each pod in the last step whose priority is at most the pod's, or in the first step if there is none. */
 export function planShutdown(pods: readonly Pod[], settings: ShutdownSettings): ShutdownStep[] {
   const graces = shutdownGraces(settings);
   const stepOf = ({ spec }: Pod): number =>

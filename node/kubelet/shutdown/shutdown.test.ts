@@ -53,7 +53,7 @@ void t.test('NodeShutdown stops pods one priority group at a time, and refuses n
 });
 
 void t.test(
-  'NodeShutdown waits for the status report of a pod that is killed when its grace period ends',
+  'if a pod is killed at the end of its grace period, NodeShutdown still waits for its final status',
   async (t) => {
     const stubborn = pod('stubborn');
     let endedAtMs = Infinity;
@@ -75,7 +75,7 @@ void t.test('isShutdownSignal recognizes logind’s signal', (t) => {
   const signal = (begins: boolean): string =>
     JSON.stringify({ type: 'signal', member: 'PrepareForShutdown', payload: { type: 'b', data: [begins] } });
   t.ok(isShutdownSignal(signal(true)));
-  t.notOk(isShutdownSignal(signal(false)), 'the machine was not shut down after all');
+  t.notOk(isShutdownSignal(signal(false)), 'this signal reports a cancelled shutdown');
   t.notOk(isShutdownSignal('Monitoring bus message stream.'));
   t.end();
 });

@@ -37,7 +37,7 @@ const issued = (): PodCertificateRequest['status'] => ({
   beginRefreshAt: rfc3339(startMs + hourMs),
 });
 
-void t.test('a certificate is requested for each kind of key, and renewed when its signer says so', async (t) => {
+void t.test('a certificate is requested for each key type, and renewed at its beginRefreshAt', async (t) => {
   for (const keyType of ['ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519', 'RSA3072']) {
     const { made, certificates, pass } = startSigner(issued);
     const source = { signerName: 'example.com/s', keyType };
@@ -46,7 +46,7 @@ void t.test('a certificate is requested for each kind of key, and renewed when i
     const stub = new Pkcs10CertificateRequest(Buffer.from(made[0]?.spec.stubPKCS10Request ?? '', 'base64'));
     t.ok(await stub.verify(), keyType);
     const ownKey = createPublicKey(createPrivateKey(first.key)).export({ type: 'spki', format: 'der' });
-    t.strictSame(ownKey, Buffer.from(stub.publicKey.rawData), 'the pod has the key of the request');
+    t.strictSame(ownKey, Buffer.from(stub.publicKey.rawData), 'the pod’s key matches the request’s public key');
     pass(hourMs - 1);
     t.equal((await certificates.get(pod, 'v/0', source)).key, first.key);
     pass(1);

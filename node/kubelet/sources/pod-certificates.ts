@@ -15,7 +15,7 @@ export interface PodCredentials {
   readonly chain: string;
 }
 
-/** The maximum number of cached certificates, which is more than a node's pods will mount. */
+/** The maximum number of cached certificates. It exceeds the number that a node's pods are expected to mount. */
 const certificatesMax = 1_024;
 /** how long a mount waits for the signer, and how often it polls */
 const timeoutMs = 8_000;
@@ -64,7 +64,7 @@ interface PendingRequest {
   readonly askedMs: number;
 }
 interface Kept {
-  /** the pod's current certificate; undefined until the first certificate */
+  /** the pod's current certificate; undefined until the first one is issued */
   readonly current?: PodCredentials & { readonly refreshAtMs: number };
   /** the pending request */
   readonly asked?: PendingRequest;
@@ -158,7 +158,7 @@ export class PodCertificates {
     return { name: made.metadata?.name ?? '', key, askedMs: this.#clock.monotonicMs() };
   }
 
-  /** Returns the request once it has an outcome or `waitMs` has passed. Undefined if it is gone. */
+  /** Polls the request until it has an outcome or `waitMs` has passed. Returns undefined if it no longer exists. */
   async #awaitOutcome(pod: Pod, { name }: PendingRequest, waitMs: number): Promise<PodCertificateRequest | undefined> {
     const endMs = this.#clock.monotonicMs() + waitMs;
     for (;;) {

@@ -115,7 +115,7 @@ interface TokenAnswer {
   readonly status?: { readonly token?: string; readonly expirationTimestamp?: string };
 }
 
-/** Reads the token's real lifetime, because servers may change the requested one. */
+/** Returns the lifetime that the server granted to the token, which may differ from the requested lifetime. */
 export function tokenLifeMs({ spec, status }: TokenAnswer, askedSeconds: number, nowMs: number): number {
   if (!status?.expirationTimestamp) return (spec?.expirationSeconds ?? askedSeconds) * 1000;
   return Math.max(0, parseTime(status.expirationTimestamp).seconds * 1000 - nowMs);

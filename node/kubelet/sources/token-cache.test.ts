@@ -38,7 +38,7 @@ void t.test('TokenCache renews a token after four fifths of its life', async (t)
   nowMs += 25 * hourMs;
   t.equal(await get('u', 1_000_000), 'token 5', 'a token is renewed after a day at the latest');
   setByMs = -3 * hourMs;
-  t.equal(await get('u', 1_000_000), 'token 6', 'renewed if the clock is set back to before it was issued');
+  t.equal(await get('u', 1_000_000), 'token 6', 'a token is renewed if the clock goes back past its issue time');
   nowMs += 25 * hourMs;
   setByMs -= 20 * hourMs;
   t.equal(await get('u', 1_000_000), 'token 7', 'setting the clock back does not delay the renewal');

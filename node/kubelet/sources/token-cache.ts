@@ -21,7 +21,7 @@ interface Kept extends IssuedToken {
   readonly receivedMs: number;
 }
 
-/** The maximum number of cached tokens, which is more than a node's pods need. */
+/** The maximum number of cached tokens. The pods of one node need fewer than this. */
 const tokensMax = 4_096;
 /** A token is renewed after this fraction of its lifetime, or after a day at the latest. */
 const renewalFraction = 0.8;
@@ -52,8 +52,8 @@ export class TokenCache {
   };
 
   /**
-   * The API server checks tokens by its wall clock, which may or may not jump together with ours.
-   * So this measures the age with both the wall clock and the monotonic clock, and takes the larger result.
+   * Returns the token's age by the wall clock or by the monotonic clock, whichever is larger. The API server checks
+   * tokens by its own wall clock, and if ours jumps, we cannot know whether the server's has jumped too.
    */
   #ageMs({ issuedMs, receivedMs }: Kept): number {
     return Math.max(machineTimeMs(this.#clock) - issuedMs, this.#clock.monotonicMs() - receivedMs);

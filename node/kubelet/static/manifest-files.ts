@@ -13,7 +13,7 @@ export interface ReadManifests {
   readonly problems: ReadonlyMap<string, string>;
 }
 
-/** Lists the files. Skips hidden ones, which editors and copy tools use for unfinished files. */
+/** Lists a folder's files, or `path` itself if it is a file. Skips dotfiles, such as editors' temporary files. */
 async function filesIn(path: string): Promise<string[]> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return [];

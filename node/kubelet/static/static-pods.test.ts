@@ -60,7 +60,7 @@ void t.test('readManifests accepts a BOM and CRLF, and skips hidden, duplicate a
   t.equal((await readManifests(join(folder, 'missing'), 'n1')).pods.size, 0);
 });
 
-void t.test('a static pod follows its manifest file, and keeps running when its mirror pod is deleted', async (t) => {
+void t.test('a static pod changes with its manifest, and keeps running when its mirror pod is deleted', async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-manifests-'));
   t.teardown(() => rm(folder, { recursive: true }));
   const file = join(folder, 'web.yaml');

@@ -12,7 +12,7 @@ import type { ReadManifests } from './manifest-files.ts';
 
 export const mirrorAnnotation = 'kubernetes.io/config.mirror';
 
-/** True for a pod of the API that only mirrors a static pod. */
+/** True for a mirror pod: the API object that represents a static pod. */
 export const isMirror = ({ metadata }: Pod): boolean => metadata?.annotations?.[mirrorAnnotation] !== undefined;
 
 /** Runs static pods. */
@@ -24,7 +24,7 @@ export interface StaticPodRunner {
 }
 
 export interface StaticPodsOptions {
-  /** a folder of manifests or a single one; '' for none */
+  /** a folder of manifests, or a single manifest file; '' for none */
   readonly path: string;
   readonly nodeName: string;
   readonly client: KubeClient;
@@ -38,8 +38,7 @@ export interface StaticPodsOptions {
 }
 
 /**
- * Runs the pods of manifests on this node's disk, even without an API server, and creates mirror pods for them in the
- * API.
+ * Runs the pods that manifest files on this node define, even without an API server, and creates their mirror pods.
  */
 export class StaticPods {
   readonly #options: StaticPodsOptions;

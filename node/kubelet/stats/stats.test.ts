@@ -76,7 +76,7 @@ const usage: RuntimeUsage = {
   containerStats: [ofContainer('a', 3 * second, 100), ofContainer('b', 1 * second, 50)],
 };
 
-void t.test('podsOf uses the runtime’s figures for a pod, or the sum of its containers', (t) => {
+void t.test('podsOf uses the runtime’s pod stats if it has any, and otherwise sums the container stats', (t) => {
   const [summed] = podsOf(usage, new UsageRates());
   t.hasStrict(summed, { podRef: { name: 'web', namespace: 'shop', uid: 'u' }, memory: { workingSetBytes: 150 } });
   t.equal(summed?.cpu?.usageCoreNanoSeconds, 4 * second);

@@ -5,11 +5,11 @@ interface Reading {
 }
 
 const nsPerSecond = 1e9;
-/** The minimum interval between two readings, because shorter ones are too imprecise. */
+/** The minimum interval between two readings. A rate over a shorter interval would be too imprecise. */
 const windowNsMin = 1e9;
 const forgottenAfterNs = 600e9;
 
-/** Converts cumulative CPU time to the number of CPUs in use between two readings. */
+/** Computes the average CPU usage between two readings of cumulative CPU time. */
 export class UsageRates {
   readonly #last = new Map<string, Reading>();
 
@@ -26,7 +26,7 @@ export class UsageRates {
     return nanoCores;
   }
 
-  /** Forgets entries without a reading for ten minutes. */
+  /** Removes the entries whose last reading is more than ten minutes old. */
   forgetOld(nowNs: number): void {
     for (const [id, { atNs }] of this.#last) if (Math.abs(nowNs - atNs) > forgottenAfterNs) this.#last.delete(id);
   }

@@ -39,7 +39,7 @@ export class UsageReader {
     this.#startedMs = options.clock.nowMs();
   }
 
-  /** Reads the usage without disks, which take longer to measure. */
+  /** Reads all usage except disk usage, which takes longer to measure. */
   cpuAndMemory(): Promise<Summary> {
     const nowMs = this.#options.clock.monotonicMs();
     if (this.#last === undefined || nowMs - this.#last.atMs >= sharedMs) {

@@ -43,7 +43,7 @@ export interface StatusInput {
   readonly runtimeName: string;
   readonly hostIps: readonly string[];
   readonly nowMs: number;
-  /** the current time on the `elapsedMs` clock, which the back-offs in `record` use; `nowMs` by default */
+  /** the current time from `elapsedMs()` in base/clock.ts, for the back-offs in `record`; default: `nowMs` */
   readonly elapsedMs?: number;
   /** true if the pod is terminating, in which case no container restarts */
   readonly ending: boolean;
@@ -73,7 +73,7 @@ function waitingState(input: StatusInput, container: Container): ContainerState 
   return { waiting: { reason: hasInit ? 'PodInitializing' : 'ContainerCreating' } };
 }
 
-/** Returns the CrashLoopBackOff state, or undefined if the container is not waiting for a restart back-off. */
+/** Returns the CrashLoopBackOff state, or undefined if no back-off is delaying the container's restart. */
 function crashLoop(input: StatusInput, container: Container, found: ObservedContainer): ContainerState | undefined {
   const { pod, record, nowMs, elapsedMs = nowMs, ending } = input;
   if (ending || !restartsAfter(input, container, found)) return undefined;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { podIpsOf } from './pod-ips.ts';
 
-void t.test("a hostNetwork pod gets its node's IPs, unless it is simulated and they are loopback IPs", (t) => {
+void t.test("a hostNetwork pod gets its node's IPs, except a simulated pod on a node with loopback IPs", (t) => {
   const pod = { spec: { hostNetwork: true, containers: [] } };
   const simulated = { network: { ip: '10.244.1.1', additionalIps: [{ ip: 'fd00::1' }] } };
   const real = { network: { ip: '', additionalIps: [] } };

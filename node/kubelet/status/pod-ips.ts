@@ -4,9 +4,8 @@ import type { PodSandboxStatus } from '../../cri/types.ts';
 const isLoopback = (ip: string): boolean => ip.startsWith('127.') || ip === '::1';
 
 /**
- * Returns a pod's addresses, one for each family. A pod on the host's network has the addresses of its node. But
- * loopback addresses cannot be endpoints of a Service, so on a node that has only those, the pod keeps its sandbox's
- * addresses.
+ * Returns a pod's addresses, one for each family. A pod on the host's network has the addresses of its node. If the
+ * node has only loopback addresses, which cannot be Service endpoints, the pod gets its sandbox's addresses instead.
  */
 export function podIpsOf(
   { spec }: Pod,

@@ -98,7 +98,7 @@ const isResizing = (input: Pick<StatusInput, 'pod' | 'observed' | 'record'>): bo
   });
 
 /**
- * Returns the condition that is True while all containers restart because one container's exit matched a restart rule.
+ * This condition is True while all containers restart because an exit matched a `RestartAllContainers` rule.
  */
 function allContainersRestarting({ pod, observed }: StatusInput, phase: string): Verdict {
   if (phase === 'Succeeded') return { status: 'False', reason: 'PodCompleted' };
@@ -177,7 +177,7 @@ const neverStarted = {
   exitCode: 137,
 };
 
-/** As in Kubernetes, if the kubelet fails a pod, it reports the containers that would start next as terminated. */
+/** For a pod that the kubelet has failed: marks the containers that were next to start as terminated, like upstream. */
 function withoutWaiting({ init, containers }: ContainerStatuses): Pick<ContainerStatuses, 'init' | 'containers'> {
   const ended = (each: ContainerStatus): ContainerStatus =>
     each.state?.waiting ? { ...each, state: { terminated: neverStarted } } : each;
@@ -194,7 +194,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const statuses = containerStatuses(input);
   const before = pod.status?.phase;
   const isFinal = before === 'Succeeded' || before === 'Failed';
-  // a final phase never changes, even if the kubelet marked the pod as failed while it was reporting Succeeded
+  // a final phase never changes, so ignore a failure that the kubelet recorded while it was reporting Succeeded
   const record = before === 'Succeeded' ? { ...input.record, failure: undefined } : input.record;
   // controllers replace a Failed pod at once, so report Failed only after all its containers have exited
   const failure = observed.containers.some(isRunning) ? undefined : record.failure;

@@ -124,7 +124,7 @@ export interface ContainerdOptions {
 
 /** The number of containerd instances that this process has started. */
 let started = 0;
-/** The address range of the pods of all those instances. */
+/** The range that contains the pod addresses of all containerd instances that this process starts. */
 export const podRanges = '10.198.0.0/16';
 
 /** Starts a separate containerd with its own folders and network, and with `testImage`. */
@@ -159,7 +159,7 @@ export async function startContainerd(options: ContainerdOptions = {}): Promise<
   return { endpoint: `unix://${socket}`, close };
 }
 
-/** Repeats the import until containerd is ready. */
+/** Imports an image archive. Retries while containerd is still starting. */
 async function importImages(socket: string, archive: string): Promise<void> {
   const args = ['-a', socket, '-n', 'k8s.io', 'images', 'import', '--base-name', 'kuorum.test/images', archive];
   for (const endMs = systemClock.monotonicMs() + 60_000; ;) {

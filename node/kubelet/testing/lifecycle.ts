@@ -9,7 +9,7 @@ import { createCriClient } from '../../cri/client.ts';
 import { testImage } from './containerd.ts';
 import { startNode } from './node.ts';
 
-/** Returns a container that writes to a common log, and ends a moment after SIGTERM. */
+/** Returns a container that writes to its pod's shared log file, and exits a moment after SIGTERM. */
 const loggingContainer = (name: string, more: Partial<Container> = {}): Container => ({
   name,
   image: testImage,
@@ -83,7 +83,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
 
   await t.test(
     'if the sandbox of a pod dies, its containers stop before they start again',
-    { skip: killSandbox === undefined && 'needs ctr of containerd' },
+    { skip: killSandbox === undefined && 'needs the ctr command of containerd' },
     async (t) => {
       const { volumes, lines } = await shared();
       create('lost', { volumes, restartPolicy: 'OnFailure', containers: [loggingContainer('c')] });

@@ -61,7 +61,7 @@ export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`
     await remove('talker', 'besteffort');
   });
 
-  await t.test('a pod that writes more than its emptyDir may hold is evicted', async (t) => {
+  await t.test('a pod is evicted if it exceeds the sizeLimit of its emptyDir', async (t) => {
     const volumeMounts = [{ name: 'small', mountPath: '/small' }];
     create('greedy', {
       containers: [shell('head -c 3000000 /dev/zero > /small/file; sleep 1000', { volumeMounts })],

@@ -13,15 +13,15 @@ import { startKubelet } from '../kubelet.ts';
 
 export interface RealRuntime {
   readonly endpoint: `unix://${string}`;
-  /** the runtime's name, as in the version string `containerd://1.7` */
+  /** the runtime's name: `containerd` in the version string `containerd://1.7` */
   readonly name: string;
-  /** a pattern for its pods' addresses */
+  /** matches the IP addresses that the runtime gives to pods */
   readonly podIp: RegExp;
   /** true if the runtime supports image volumes */
   readonly mountsImages?: boolean;
 }
 
-/** Tests a kubelet with real containers, in the same way on each runtime. */
+/** Tests a kubelet with real containers. The tests of all runtimes share this suite. */
 export async function testRealContainers(t: Test, runtime: RealRuntime): Promise<void> {
   const server = new FakeApiServer([pods, nodes, services, configMaps, secrets, events, leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
@@ -132,7 +132,7 @@ export async function testRealContainers(t: Test, runtime: RealRuntime): Promise
   );
 
   await t.test(
-    'probes reach a server in the pod; SIGTERM ends it within its grace period; nothing is left',
+    'probes reach a server in the pod; deleting the pod stops the server with SIGTERM and removes the sandbox',
     async (t) => {
       create('web', {
         containers: [

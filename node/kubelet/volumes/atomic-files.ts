@@ -17,7 +17,7 @@ export type VolumeFiles = ReadonlyMap<string, VolumeFile>;
 export interface Access {
   /** the mode of files that have none of their own */
   readonly mode: number;
-  /** a pod's fsGroup, which can read the files regardless of their modes */
+  /** the pod's fsGroup; this group gets read access in addition to each file's mode */
   readonly group?: number;
   /** the mode of the volume's own folder */
   readonly folderMode?: number;

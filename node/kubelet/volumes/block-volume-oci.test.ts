@@ -14,7 +14,7 @@ const image = 'kuorum.test/busybox:1';
 const options = { skip: ociMissing() ?? (!hasLoopDevices() && 'no loop devices here'), timeout: 300_000 };
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-if (!hasOwnNetwork) void t.test('block volumes of the default class', options, inOwnNetwork);
+if (!hasOwnNetwork) void t.test('block volumes of the default StorageClass', options, inOwnNetwork);
 else {
   void t.test('a pod reads what an earlier pod wrote to a claim’s block device', options, async (t) => {
     const node = await startOciNode(t);

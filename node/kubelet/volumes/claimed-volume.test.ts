@@ -80,7 +80,7 @@ void t.test('a claim is mounted from its volume’s path', async (t) => {
   for (const [name, message] of refused) await t.rejects(claimedPath(sources, pod, 'v', name, place), { message });
 });
 
-void t.test('a volume is found by its name, and made only once', async (t) => {
+void t.test('a volume’s folder is found by name, and is not recreated if it is missing', async (t) => {
   const top = await mkdtemp(join(tmpdir(), 'kuorum-claims-'));
   t.teardown(() => rm(top, { recursive: true }));
   const open = (cluster: string) => LocalVolumes.open(join(top, cluster, 'node'), join(top, cluster, 'shared'));

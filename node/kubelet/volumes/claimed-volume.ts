@@ -22,7 +22,7 @@ const groupAnnotation = 'pv.beta.kubernetes.io/gid';
 export type MountCsi = (volume: PersistentVolume, claim: PersistentVolumeClaim) => Promise<string>;
 
 export interface MountPlace extends HostPathPlace {
-  /** a folder of the pod in which to mount a device's file system */
+  /** the pod's mount point for the volume, if the volume is on a device */
   readonly folder: string;
   readonly mountCsi?: MountCsi;
   readonly localVolumes?: LocalVolumes;
@@ -42,7 +42,7 @@ function checkMode(pod: Pod, volumeName: string, { volumeMode = 'Filesystem' }: 
 
 /**
  * Returns the host path of a `local` volume, which is a folder or a device.
- * The volume's files get the pod's fsGroup, unless its root folder already has that group.
+ * The volume's files get the pod's fsGroup, unless the volume's root already has that group.
  */
 async function localPath(pod: Pod, { spec }: PersistentVolume, place: MountPlace): Promise<string> {
   const { path, fsType } = spec?.local ?? { path: '' };

@@ -49,8 +49,8 @@ export interface ExpansionOptions {
 }
 
 /**
- * Performs the node's part of an expansion by calling `grow`, if the volume has grown.
- * After a failure, the pod continues with the old size.
+ * Performs the node's part of an expansion by calling `grow`, if the PV is larger than the claim's status shows. After
+ * a failure, the pod continues with the old size.
  */
 export async function expandVolume(
   { client, recorder, nodeName }: ExpansionOptions,

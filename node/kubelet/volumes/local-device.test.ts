@@ -10,7 +10,7 @@ import { isMounted, unmountBelow } from './memory-volume.ts';
 const canLoop = process.getuid?.() === 0 && existsSync('/dev/loop-control');
 const skip = !canLoop && 'needs root and loop devices';
 
-void t.test('an empty device gets a file system, which keeps its files', { skip }, async (t) => {
+void t.test('an empty device is formatted, and its files survive a remount', { skip }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-device-'));
   t.teardown(() => rm(folder, { recursive: true }));
   const disk = join(folder, 'disk');

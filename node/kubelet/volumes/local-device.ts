@@ -9,7 +9,7 @@ const run = promisify(execFile);
 const contentOf = async (device: string): Promise<string> => {
   const { stdout } = await run('blkid', ['-p', '-s', 'TYPE', '-s', 'PTTYPE', '-o', 'value', device]).catch(
     (error: { code?: unknown; stdout?: string }) => {
-      if (error.code === 2) return { stdout: '' }; // the program found no content
+      if (error.code === 2) return { stdout: '' }; // blkid found neither of them
       throw error;
     },
   );

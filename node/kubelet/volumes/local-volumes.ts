@@ -12,14 +12,14 @@ import { MissingSourceError } from '../sources/missing-source.ts';
 
 /**
  * The volumes of the default StorageClass.
- * The node finds them by name and not by their recorded path, because the cluster's folder may have moved since.
+ * The node finds them by name and not by their recorded path, because the cluster's folder may have been moved.
  *
  *     pvc-…/         a volume's folder, created when the first pod uses it
  *     .made/id       a symlink whose target is a random id. The provisioner annotates new volumes with this id
  *     .made/pvc-…    an empty file for each volume that was ever made here
  *
- * If a volume has no folder, it is new only if its annotation has this id and `.made` has no file for it. Otherwise its
- * data is lost or on another machine.
+ * A volume without a folder counts as new only if its annotation matches `.made/id` and `.made` has no file for it.
+ * Otherwise its data is lost or on another machine.
  */
 export class LocalVolumes {
   readonly folder: string;
@@ -46,7 +46,7 @@ export class LocalVolumes {
     return new LocalVolumes(folder, own, await readlink(link));
   }
 
-  /** Resolves with the volume's folder. Rejects if its data is missing, unless the pod is simulated and reads none. */
+  /** Resolves with the volume's folder. Rejects if its data is missing, unless the pod that uses it is simulated. */
   async folderOf({ metadata, spec }: PersistentVolume, isSimulated = false): Promise<string> {
     const { name = '', annotations } = metadata ?? {};
     const made = join(this.folder, '.made', name);

@@ -21,7 +21,7 @@ void t.test('pods share a file’s loop device until the last pod releases it', 
   const device = await attach(first);
   t.equal(await attach(first), device, 'a restarted kubelet finds the device');
   t.equal(await attach(second, 2 * mib), device);
-  t.equal(execFileSync('blockdev', ['--getsize64', device], { encoding: 'utf8' }), `${2 * mib}\n`, 'it has grown');
+  t.equal(execFileSync('blockdev', ['--getsize64', device], { encoding: 'utf8' }), `${2 * mib}\n`, 'the device grew');
   await writeFile(device, 'kept');
 
   await releaseDevices(first ?? '');

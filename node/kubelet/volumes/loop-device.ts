@@ -37,7 +37,7 @@ async function holderIn(folder: string): Promise<{ readonly pid: string; readonl
 }
 
 /**
- * Returns a loop device for `file`, which it first grows to at least `bytes`. `folder` is inside the pod's folder, and
+ * Grows `file` to at least `bytes`, and returns a loop device for it. `folder` is inside the pod's folder, and
  * the device is released when the pod's folder is removed. Pods with the same file share a device.
  */
 export async function fileAsDevice(file: string, bytes: number, folder: string): Promise<string> {
@@ -73,6 +73,6 @@ export async function releaseDevices(podDir: string): Promise<void> {
 
 /**
  * Returns the folder for the device of a pod's volume.
- * It is not among the volumes that are deleted with the pod, because the files on the device must outlive the pod.
+ * Files on the device must outlive the pod, so this is not `volumes/<name>`, whose files are deleted with the pod.
  */
 export const deviceFolderOf = (podDir: string, volume: string): string => join(podDir, volumesFolder, volume);

@@ -40,7 +40,7 @@ void t.test('trustBundleText selects by name, or by signer and labels', async (t
   await t.rejects(selected({ name: 'c' }), /clustertrustbundle "c" not found/);
 });
 
-void t.test('credentialFiles writes the key before its certificates', (t) => {
+void t.test('credentialFiles puts the key before the certificates in a credential bundle', (t) => {
   const files = credentialFiles(
     { credentialBundlePath: 'both', keyPath: 'key' },
     { key: 'K', chain: 'C' },

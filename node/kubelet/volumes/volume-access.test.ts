@@ -61,7 +61,7 @@ void t.test('onlyUserOf returns a user only if all containers run as that user',
   t.end();
 });
 
-void t.test('a volume in memory is as large as the smallest limit allows', (t) => {
+void t.test('the size of a memory-backed volume is the smallest limit that applies', (t) => {
   const limited = podWith({ containers: [{ name: 'c', resources: { limits: { memory: '2Mi' } } }] });
   t.equal(memoryVolumeBytes(podWith({}), {}, '8Mi'), 8 * 2 ** 20);
   const partly = podWith({ containers: [...(limited.spec?.containers ?? []), { name: 'd' }] });

@@ -9,7 +9,7 @@ export const mayRead = 0o440;
 export const mayWrite = 0o660;
 
 /**
- * Ignores the errors of chown and chmod that do no harm. A kubelet that is not root cannot change owners, which does
+ * Ignores harmless errors of chown and chmod. A kubelet that is not root cannot change owners, which does
  * not matter to its simulated containers. A file may also be read-only, or another pod may have just deleted it.
  */
 const ignoreHarmlessError = (error: NodeJS.ErrnoException): undefined => {
@@ -17,7 +17,7 @@ const ignoreHarmlessError = (error: NodeJS.ErrnoException): undefined => {
 };
 
 /**
- * Changes a file's owner; -1 keeps the user or group.
+ * Changes a file's owner. Pass -1 as `user` or `group` to leave that one unchanged.
  * If this user namespace maps only root, the file stays unchanged, because all containers then run as root.
  */
 export async function changeOwner(path: string, user: number, group: number): Promise<void> {

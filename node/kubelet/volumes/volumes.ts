@@ -32,7 +32,7 @@ export interface VolumeContext {
   readonly pod: Pod;
   /** the pod's own folder on this node */
   readonly podDir: string;
-  /** the folder with substitutes for the hostPath folders that the node cannot create */
+  /** if the node cannot create a hostPath folder, it creates a substitute under this folder */
   readonly standIns: string;
   readonly sources: PodSources;
   readonly node: NodeFacts;
@@ -40,7 +40,7 @@ export interface VolumeContext {
   /** undefined if this node has no CSI drivers */
   readonly csi?: CsiVolumes;
   readonly localVolumes?: LocalVolumes;
-  /** receives the GIDs from the annotations of persistent volumes */
+  /** an output: the GIDs from the annotations of persistent volumes are added to this set */
   readonly groups?: Set<number>;
   /** true if containers are simulated. If so, no tmpfs is mounted, and a hostPath without a type is not created */
   readonly isSimulated?: boolean;
@@ -116,7 +116,7 @@ async function projected(context: VolumeContext, source: VolumeProjection, place
     const credentials = await sources.certificate(pod, place, source.podCertificate);
     return credentialFiles(source.podCertificate, credentials, secretAccess(pod));
   }
-  // a source of a kind that the API server does not know arrives empty, because the server drops unknown fields
+  // if the API server does not know the type of a source, it drops that field, so the source arrives empty
   const [kind] = Object.keys(source);
   if (kind !== undefined)
     throw new MissingSourceError(`projected sources of type ${kind} are not supported by this kubelet`);
@@ -221,7 +221,7 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
   }
   await mkdir(folder, { recursive: true });
   const group = context.pod.spec?.securityContext?.fsGroup;
-  // Use the same folder modes as Kubernetes: 0777 for a ConfigMap, and 1777 for the others, which are a tmpfs there.
+  // Use the same folder modes as Kubernetes: 0777 for a ConfigMap, and 1777 (as for a tmpfs) for the other types.
   // Containers mount these folders read-only, so they cannot write to them.
   const folderMode = volume.configMap ? 0o777 : 0o1777;
   await writeAtomically(folder, made.files, { mode: made.mode, group, folderMode });

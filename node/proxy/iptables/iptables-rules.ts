@@ -247,8 +247,8 @@ class PortRules {
   }
 
   /**
-   * Returns the chain for clients outside the cluster.
-   * With the policy Local, they reach only local endpoints, but pods and the node itself still reach all endpoints.
+   * Returns the chain for NodePorts, external IPs and load balancer IPs. With the policy Local, clients outside the
+   * cluster reach only local endpoints, but pods and the node itself still reach all endpoints.
    */
   #external(isLocal: boolean): string | undefined {
     const cluster = this.#pool('cluster');

@@ -61,9 +61,9 @@ export const hookLines = (
   );
 
 /**
- * Returns the input of `iptables-restore --noflush` that turns one state into the next. Each `COMMIT` ends a
- * transaction. Without root, transactions are limited to about 200 KB, so large changes are split.
- * Between two transactions, packets never reach a half-written chain.
+ * Returns the input of `iptables-restore --noflush` that changes the rules from `before` to `after`. Each `COMMIT` ends
+ * a transaction. Without root, transactions are limited to about 200 KB, so large changes are split. A chain is never
+ * split across transactions, so packets never reach a half-written chain.
  */
 export function restoreScript(
   before: WrittenRules,

@@ -11,7 +11,7 @@ export interface IptablesServicesOptions {
   readonly log: Log;
 }
 
-/** Uses iptables rules, which keep working without this process. */
+/** Implements Services with iptables rules, which keep working after this process exits. */
 export class IptablesServices implements ServiceBackend {
   readonly #options: IptablesServicesOptions;
   readonly #tables: ReadonlyMap<Family, IptablesTables>;

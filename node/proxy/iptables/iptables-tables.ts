@@ -5,7 +5,7 @@ import type { Family } from '../endpoint-places.ts';
 import { hookLines, noRules, readSaved, restoreScript } from './iptables-script.ts';
 import type { IptablesFrame, IptablesRules } from './iptables-script.ts';
 
-/** The maximum size of a transaction as text. The rules take more space once they are encoded for the kernel. */
+/** The maximum size of one iptables-restore transaction as text. Its encoded form for the kernel is larger. */
 const bytesMax = 24_000;
 const programs: Readonly<Record<Family, string>> = { IPv4: 'iptables', IPv6: 'ip6tables' };
 

@@ -7,14 +7,14 @@ import { play, namespacesMissing } from '../testing/play-in-namespaces.ts';
 t.setTimeout(400_000); // only catches a hang; busy machines are slow
 
 /**
- * The results that differ with iptables. Only the nft rules track a UDP flow's endpoint and detect unroutable pods.
+ * Where iptables differs from nftables: only the nftables rules track a UDP flow's endpoint and detect unroutable pods.
  * Undefined means that the result varies.
  */
 const differences: Readonly<Record<string, string | undefined>> = {
   'other UDP flows do not move': undefined,
   'open connections to a removed pod end': 'silence',
   'external connections to a removed pod end': 'silence',
-  // Linux reports a missing route at most once a second, and the two connections above may have reached that limit
+  // Linux reports a missing route at most once a second, and the two connections above may have used up that report
   'new connections to a removed pod fail at once': undefined,
 };
 

@@ -13,7 +13,7 @@ export interface BaseOptions {
   readonly nodePortAddresses?: readonly string[];
   /** true to masquerade traffic from pods as well, so that all responses return through this node */
   readonly masqueradesAll?: boolean | undefined;
-  /** the machine's loopback range that routes to Services, such as `127.25.43.0/24` */
+  /** the loopback addresses at which this machine reaches the cluster's Services, such as `127.25.43.0/24` */
   readonly machineRange?: string | undefined;
 }
 
@@ -113,7 +113,7 @@ function hooks(table: string, { family }: BaseOptions): string[] {
       `add chain ${table} ${name} { type ${type} hook ${hook} priority ${priority} ; }`,
       `add rule ${table} ${name} ${rule}`,
     ]),
-    // otherwise a pod that connects to itself would reply directly and bypass this node
+    // hairpin: a pod that reaches itself through a Service would otherwise reply directly and bypass this node
     `add rule ${table} masquerading ct status dnat ${ip} saddr . ${ip} daddr @hairpins masquerade`,
   ];
 }

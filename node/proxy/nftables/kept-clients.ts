@@ -29,5 +29,5 @@ export function keepClients(listing: string, table: string, parts: Iterable<Rule
   return steps;
 }
 
-/** True if any Service has session affinity, so that the kernel records its clients. */
+/** True if any Service has session affinity. The kernel records the clients of such Services. */
 export const hasClients = (parts: Iterable<RulePart>): boolean => dynamicSets(parts).size > 0;

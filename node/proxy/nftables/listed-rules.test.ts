@@ -13,7 +13,7 @@ const listing = (table: string, elem: readonly string[]): string =>
     ],
   });
 
-void t.test('listedRules ignores the order of elements and which of its two tables a proxy uses', (t) => {
+void t.test('listedRules ignores the order of elements, and whether the proxy uses its table a or b', (t) => {
   const rules = listedRules(listing('kuorum-proxy-a', ['x', 'y']));
   t.strictSame(rules, {
     'ip kuorum-proxy chain services': ['[{"drop":null}]', '[{"accept":null}]'],

@@ -1,14 +1,14 @@
 import { isInstalled, nftFromInput } from '../../../base/system/programs.ts';
 import { runRulesProgram } from '../run-rules-program.ts';
 
-/** Runs one transaction. Rejects with nft's error message. */
+/** Applies an nft script as one transaction. Rejects with nft's error message. */
 export type RunNft = (script: string) => Promise<string>;
 
 const program = 'nft';
 
 /**
- * This environment variable lists the firewall programs that nodes must not use, such as `nft,iptables`. The kernel
- * refused their rules when Kuorum probed the machine.
+ * This environment variable lists the firewall programs that nodes must not use, such as `nft,iptables`. Kuorum lists a
+ * program here if the kernel refused its rules in a probe of the machine.
  */
 export const refusedVariable = 'KUORUM_REFUSED_RULES';
 const refusedHere = (): readonly string[] => process.env[refusedVariable]?.split(',') ?? [];

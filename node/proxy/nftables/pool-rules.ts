@@ -9,7 +9,7 @@ export interface Pool {
   readonly portId: string;
   readonly protocol: 'tcp' | 'udp' | 'sctp';
   readonly places: readonly EndpointPlace[];
-  /** how long a client keeps its endpoint after its last connection */
+  /** for session affinity: how long after its last connection a client is still sent to the same endpoint */
   readonly affinitySeconds: number | undefined;
   /** true if UDP flows must move to another endpoint when theirs is removed. Requires the kernel module nft_hash */
   readonly followsFlows: boolean;
@@ -43,9 +43,9 @@ function balanced({ protocol, places }: Pool, ip: string): string {
 }
 
 /**
- * Returns the rules that choose the endpoint and the conntrack zone of a UDP flow. UDP has no close, so conntrack would
- * keep sending a flow to a removed endpoint. To avoid that, each flow hashes to a slot, and its zone is derived from
- * the slot's endpoint. When that endpoint changes, so does the zone, and the next packet starts a new conntrack entry.
+ * Returns the rules that choose a UDP flow's endpoint and conntrack zone. UDP flows never close, so conntrack would
+ * keep sending one to a removed endpoint. To avoid that, each flow hashes to a slot, and its zone is derived from the
+ * slot's endpoint. When that endpoint changes, so does the zone, and the next packet starts a new conntrack entry.
  */
 function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pick: string; readonly zone: string } {
   const zoneOf = (place: EndpointPlace): string => String(1 + (hashOf(target(place)) % zonesMax));

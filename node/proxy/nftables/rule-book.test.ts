@@ -11,7 +11,7 @@ const part = (chains: RulePart['chains'], elements: RulePart['elements'] = []): 
 });
 const lead = (verdict: string): RulePart['elements'] => [['ips', '10.96.0.9', verdict]];
 
-void t.test('RuleBook adds a chain before the references to it, and deletes it after them', (t) => {
+void t.test('RuleBook adds a chain before any reference to it, and deletes the references first', (t) => {
   const book = new RuleBook('ip t');
   const change = (name: string, next: RulePart | undefined): readonly (readonly string[])[] =>
     book.change(new Map([[name, next]]));
@@ -52,7 +52,7 @@ void t.test('if two Services claim an address, the first by name gets it, in any
   t.end();
 });
 
-void t.test('transactions splits a script only between steps', (t) => {
+void t.test('`transactions` splits a script only between steps', (t) => {
   const steps = [['aaaa'], ['bbbb', 'cccc'], ['dddd']];
   t.strictSame(transactions(steps, 10), ['aaaa\n', 'bbbb\ncccc\n', 'dddd\n']);
   t.strictSame(transactions(steps, 1000), ['aaaa\nbbbb\ncccc\ndddd\n']);

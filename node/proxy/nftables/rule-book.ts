@@ -1,6 +1,6 @@
 import type { RulePart } from './rule-part.ts';
 
-/** Lines that must be in one transaction. */
+/** nft commands that must be applied in one transaction. */
 export type Step = readonly string[];
 
 const emptyPart: RulePart = { chains: {}, sets: {}, elements: [] };

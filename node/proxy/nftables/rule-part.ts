@@ -10,7 +10,7 @@ export interface RulePart {
 
 /** nft keywords that differ between the address families. */
 export interface FamilyKeywords {
-  /** the keyword for the table, and for addresses in rules */
+  /** the table's family, and the prefix of address matches such as `ip daddr` */
   readonly ip: 'ip' | 'ip6';
   readonly addressType: 'ipv4_addr' | 'ipv6_addr';
   readonly loopback: string;

@@ -8,8 +8,8 @@ import { RuleBook, transactions, type Step } from './rule-book.ts';
 import { familyKeywords, type RulePart } from './rule-part.ts';
 
 /**
- * The maximum size of a transaction's text without root. The netlink socket then accepts about 200 KB, but rules
- * are much larger as netlink messages than as text.
+ * The maximum size of a transaction's text for a non-root user. Such a user's netlink socket accepts about 200 KB, but
+ * rules are much larger as netlink messages than as text.
  */
 const bytesMaxOfUsers = 24_000;
 const bytesMaxOfRoot = 500_000;

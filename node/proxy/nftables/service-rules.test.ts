@@ -56,7 +56,7 @@ void t.test('chain names stay within nft’s length limit for Services with long
   t.end();
 });
 
-void t.test('serviceRules routes the loopback address of a load balancer to pods, including its fallback port', (t) => {
+void t.test('serviceRules routes the loopback address of a load balancer to pods, also on the fallback port', (t) => {
   const ports = [{ port: 80, protocol: 'TCP', error: 'kuorum.dev/open-at-8080' }];
   const balanced = (ipMode: string): Service => ({
     ...service({ type: 'LoadBalancer', ports: [{ port: 80, protocol: 'TCP' }] }),

@@ -14,7 +14,7 @@ export interface ProxyView extends NodeView {
   /** the host machine's loopback range that routes to Services, if any, such as `127.25.43.0/24` */
   readonly machineRange?: string;
   /**
-   * cluster IPs at which another server, such as the built-in nameserver, answers while their Service has no endpoints
+   * cluster IPs that get no rules while they have no endpoints, so that a fallback (the built-in DNS) can answer
    */
   readonly answeredElsewhere?: readonly string[];
   /** false if the kernel lacks nft_hash. Then UDP flows keep their endpoint, even if it is gone */
@@ -117,8 +117,8 @@ class PortRules {
   }
 
   /**
-   * Returns the verdict for packets without an endpoint.
-   * If only other nodes have endpoints (policy Local), packets are dropped, not refused.
+   * Returns the verdict for packets that no endpoint can take. They are refused, unless the policy is Local and other
+   * nodes have endpoints: in that case they are dropped.
    */
   #refusalOf(chain: string | undefined): Destination['refusal'] {
     if (chain !== undefined) return undefined;
@@ -199,7 +199,7 @@ class PortRules {
     if (refusal !== undefined) this.#elements.push(['refused-ports', element, refusal]);
   }
 
-  /** Limits the load balancer's addresses to the allowed sources. */
+  /** Drops packets to the load balancer's addresses unless their source is in `loadBalancerSourceRanges`. */
   #guard(balancers: readonly string[]): void {
     const ranges = (this.#service.spec?.loadBalancerSourceRanges ?? [])
       .map((range) => range.trim())

@@ -24,7 +24,7 @@ export interface NetworkPoliciesOptions {
   readonly families?: readonly Family[];
   readonly nameserver?: Nameserver;
   readonly log: Log;
-  /** by default nft, in this process' network namespace */
+  /** runs nft; by default in this process's network namespace */
   readonly run?: RunNft;
 }
 

@@ -45,7 +45,7 @@ export interface AllowedPeers {
   readonly blocks: readonly AddressBlock[];
 }
 
-/** Without `range` and `named`, this allows all ports of the protocol. */
+/** The ports that a rule allows. If neither `range` nor `named` is set, all ports of the protocol are allowed. */
 export interface AllowedPort {
   /** such as `tcp` */
   readonly protocol: string;

@@ -7,7 +7,7 @@ import { allowancesOf, type Allowance, type Direction, type PolicyView } from '.
 const prefix = 'KUORUM-POL';
 export const policiesFrame: IptablesFrame = { prefix, hooks: [['filter', 'FORWARD', prefix]] };
 
-/** Marks a packet that a policy allows. */
+/** The packet mark (value/mask) for traffic that a policy allows. */
 const allowed = '0x20000/0x20000';
 const chainOf = (...id: readonly string[]): string => shortChain(prefix, id.join(' '));
 

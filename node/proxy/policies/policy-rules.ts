@@ -14,7 +14,7 @@ import {
 } from './policy-allowances.ts';
 import { familyKeywords, type RulePart } from '../nftables/rule-part.ts';
 
-/** nftables names have at most 255 characters, and one that is too long would fail all policies of the node. */
+/** nftables names have at most 255 characters, and a longer one would make nft reject all policies of the node. */
 const nameCharsMax = 200;
 const shortened = (name: string): string =>
   name.length <= nameCharsMax
@@ -23,7 +23,7 @@ const shortened = (name: string): string =>
 
 const chainOf = (direction: Direction, { name }: AllowancesOfPolicy): string => `${direction}/${shortened(name)}`;
 
-/** Returns this node's rules: a part per policy, then a part per pod, because pod chains jump to policy chains. */
+/** Returns this node's rules: one part per policy and per pod. Policies come first, as pod chains jump to them. */
 export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView): Map<string, RulePart> {
   const read = allowancesOf(policies, view);
   return new Map([

@@ -1,6 +1,6 @@
 /**
- * The expected result of each check, usually the pods that answer. Pods a, b and c are on the proxy's node, r is on
- * another node, and x is not a pod.
+ * The expected result of each check, usually the names of the pods that answer. Pods a, b and c are on the proxy's
+ * node, pod r is on another node, and x is a client outside the cluster.
  */
 const answersOf = (client: string, outside: string): Readonly<Record<string, string | RegExp>> => ({
   'each endpoint answers': 'a,b',

@@ -17,7 +17,7 @@ ip link set away up
 ip link set world up
 ip route add default dev world
 ip -6 route add default dev world
-# as on nodes: only pods that exist have a route
+# as on real nodes, the pod range is unreachable except for the addresses of existing pods
 ip route add unreachable 10.244.1.0/24 metric 4294967295
 ip -6 route add unreachable fd00:244:1::/64 metric 4294967295
 place() {

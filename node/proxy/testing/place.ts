@@ -16,7 +16,7 @@ export interface PlaceCommand {
   readonly flow?: string;
 }
 
-/** A packet counts as dropped if it is still unanswered after this many loopback connections, `pauseMs` apart. */
+/** The timeout for an answer, measured in completed loopback connections, `pauseMs` apart. See `afterScaledTimeout`. */
 const ownConnections = 15;
 const pauseMs = 50;
 const plain = (address = ''): string => address.replace('::ffff:', '');
@@ -70,7 +70,7 @@ function tcp({ id, host, port }: PlaceCommand): void {
   });
 }
 
-/** The first call for a flow opens a connection and keeps it open. The second writes to it until that fails. */
+/** The first call for a flow opens a connection and keeps it open. The second call writes until a write fails. */
 function hold({ id, host, port, flow = '' }: PlaceCommand): void {
   const known = held.get(flow);
   if (known === undefined) {

@@ -43,7 +43,7 @@ class Place {
 
 /**
  * All network namespaces of `networks.sh`.
- * Each has a server on port 8080 for TCP and UDP that answers with its name and the client's address.
+ * Each runs a TCP and UDP server on port 8080, which answers with the namespace's name and the client's address.
  */
 export class Places {
   readonly #places = new Map(placeNames.map((name) => [name, new Place(name)]));

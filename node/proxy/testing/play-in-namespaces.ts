@@ -8,7 +8,7 @@ const here = (name: string): string => fileURLToPath(new URL(name, import.meta.u
 const namespaces = ['--net', '--mount', '--pid', '--fork', '--mount-proc', '--kill-child'];
 if (process.getuid?.() !== 0) namespaces.push('--user', '--map-root-user');
 
-/** The reason to skip tests in namespaces here, or false. */
+/** Why tests that need Linux namespaces must be skipped on this machine; false if they can run. */
 export const namespacesMissing =
   skipUnlessInstalled('unshare', 'ip', 'nft') ||
   (spawnSync('unshare', [...namespaces, 'true']).status !== 0 && 'this user may not create namespaces here');

@@ -110,7 +110,7 @@ class Services {
     await this.#write();
   }
 
-  /** Returns the rules in the kernel, from either of the two tables, without elements that packets have added. */
+  /** Returns the proxy's rules in the kernel, normalized for comparison. */
   async rules(): Promise<string> {
     if (mode === 'iptables') {
       const { stdout } = await promisify(execFile)(this.#family === 'IPv4' ? 'iptables-save' : 'ip6tables-save');

@@ -35,7 +35,7 @@ export interface CapabilityRequest {
   readonly available: readonly string[];
 }
 
-/** Throws if an added name is unknown. A container cannot get capabilities that the runtime lacks. */
+/** Returns a container's capabilities, omitting those that the runtime lacks. Throws for an unknown name in `add`. */
 export function capabilitiesFor({ add, drop, isPrivileged, available }: CapabilityRequest): string[] {
   if (isPrivileged) return [...available];
   const added = add.map(fullName);

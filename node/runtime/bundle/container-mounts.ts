@@ -14,7 +14,7 @@ export interface PodFiles {
 
 /** Facts about this machine that decide which mounts a container can have. */
 export interface MountRights {
-  /** true if the gid of the group `tty` is mapped here, so that terminals can belong to it */
+  /** true if the gid of the group `tty` is mapped in this user namespace, so that the group can own terminals */
   readonly hasTtyGroup: boolean;
   /** true if the container has a cgroup to mount */
   readonly hasCgroup: boolean;

@@ -1,7 +1,7 @@
 import type { LinuxContainerResources } from '../../cri/types.ts';
 import type { OciResources } from './spec.ts';
 
-/** 0 and '' mean "unset" in CRI. */
+/** Converts CRI resources to OCI resources. Omits fields that are 0 or '', which mean "unset" in CRI. */
 export function containerResources(asked: LinuxContainerResources): OciResources {
   const { cpuShares, cpuQuota, cpuPeriod, cpusetCpus, cpusetMems, unified } = asked;
   const { memoryLimitInBytes: limit, memorySwapLimitInBytes } = asked;

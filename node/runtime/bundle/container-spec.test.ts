@@ -101,7 +101,7 @@ void t.test('the default seccomp profile omits system calls for which the contai
   t.end();
 });
 
-void t.test('absent limits are not set', (t) => {
+void t.test('a CPU or memory limit of 0 is left out of the spec', (t) => {
   const resourcesOf = (resources: object) => containerSpec(input({ linux: { resources } })).linux.resources;
   t.strictSame(resourcesOf({ cpuQuota: 0, memoryLimitInBytes: 0 }), {
     cpu: {},

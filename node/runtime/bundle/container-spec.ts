@@ -38,7 +38,7 @@ export interface ContainerSpecInput {
   readonly files: PodFiles;
   /**
    * Paths of the pod's namespaces for the container to join. Where a path is missing, the container uses the machine's
-   * namespace. It can also ask for a PID namespace of its own.
+   * namespace. `pid` is ignored if the container asks for a PID namespace of its own.
    */
   readonly namespaces: Readonly<Partial<Record<'network' | 'ipc' | 'pid' | 'user', string>>>;
   /** set if the pod has its own user namespace */
@@ -158,7 +158,7 @@ const usersOf = ({ namespaces, ids }: ContainerSpecInput) =>
 
 /**
  * Makes a container's OCI runtime configuration from its image and its CRI configuration.
- * Throws if this machine cannot provide it.
+ * Throws if this machine lacks a feature that the container needs.
  */
 export function containerSpec(input: ContainerSpecInput): OciSpec {
   const { config, devices, machine } = input;

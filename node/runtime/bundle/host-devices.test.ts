@@ -15,6 +15,6 @@ void t.test('a container has the devices that it lists', { skip: process.platfor
   ]);
   const privileged = await containerDevices(asked, true);
   const paths = privileged.devices.map(({ path }) => path);
-  t.ok(paths.includes('/dev/own') && paths.includes('/dev/null'), 'a privileged one also gets the host’s devices');
+  t.ok(paths.includes('/dev/own') && paths.includes('/dev/null'), 'a privileged container also gets host devices');
   t.strictSame(privileged.rules, [{ allow: true, access: 'rwm' }]);
 });

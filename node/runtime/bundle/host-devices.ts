@@ -51,7 +51,7 @@ async function below(hostPath: string, path: string): Promise<OciDevice[]> {
   return found;
 }
 
-/** Returns the device, or all devices in a folder. */
+/** Returns the device at `asked.hostPath` or, if that is a folder, all devices below it. */
 async function listed(asked: Device): Promise<OciDevice[]> {
   const path = await realpath(asked.hostPath);
   const one = await deviceAt(path, asked.containerPath);

@@ -8,7 +8,7 @@ const files = {
   group: 'root:x:0:\nstaff:x:50:app,other\nwheel:x:60:root\n',
 };
 
-void t.test('the user comes from the pod or else from the image, with its groups', (t) => {
+void t.test('the user and groups come from the pod, or else from the image', (t) => {
   const cases: [string, Parameters<typeof processUser>[0], string, object][] = [
     ['no user is specified', {}, '', { uid: 0, gid: 0, additionalGids: [0, 60] }],
     ['a name in the image', {}, 'app', { uid: 100, gid: 101, additionalGids: [101, 50] }],

@@ -34,7 +34,7 @@ type Wanted = Pick<
   'runAsUser' | 'runAsUsername' | 'runAsGroup' | 'supplementalGroups' | 'supplementalGroupsPolicy'
 >;
 
-/** Returns the user of a container's process: the pod's, else the image's (such as `1000:staff`), else root. */
+/** Returns the user of a container's process: from the pod spec, else from the image (`1000:staff`), else root. */
 export function processUser(wanted: Wanted, imageUser: string, files: UserFiles): OciUser {
   const users = lines(files.passwd);
   const groups = lines(files.group);

@@ -85,7 +85,7 @@ const socketFamilies = [
 ];
 /** arguments of personality(2): PER_LINUX and PER_LINUX32, each also with UNAME26; 0xffffffff changes nothing */
 const personalities = [0, 0x8, 0x20000, 0x20008, 0xffffffff];
-/** the flags of clone(2) that make namespaces */
+/** the flags of clone(2) that create namespaces */
 const namespaceFlags = 0x7e020000;
 const enosys = 38;
 const eperm = 1;

@@ -1,5 +1,6 @@
 /**
- * Indexed by CRI's Signal enum, whose values differ from the kernel's. 0 means the default of the image or the runtime.
+ * The signal names in the order of CRI's Signal enum, whose values differ from the kernel's. 0 means the default signal
+ * of the image or the runtime.
  */
 const names =
   'DEFAULT ABRT ALRM BUS CHLD CLD CONT FPE HUP ILL INT IO IOT KILL PIPE POLL PROF PWR QUIT SEGV STKFLT STOP SYS TERM TRAP ' +
@@ -10,7 +11,8 @@ const named = names.split(' ').map((name) => `SIG${name}`);
 const firstRealTime = 34;
 
 /**
- * Returns a name such as `SIGTERM`, or the kernel's number for a real-time signal, which has no name in OCI runtimes.
+ * Converts a value of CRI's Signal enum to a name such as `SIGTERM`. A real-time signal becomes the kernel's number,
+ * because OCI runtimes have no name for it.
  */
 export function signalOf(number: number): string {
   return named[number] ?? String(firstRealTime + number - named.length);

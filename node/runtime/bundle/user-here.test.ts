@@ -1,7 +1,7 @@
 import t from 'tap';
 import { availableUser } from './user-here.ts';
 
-void t.test('availableUser keeps a mapped user, uses root if only root is mapped, else throws', (t) => {
+void t.test('availableUser refuses an unmapped ID, but falls back to root if only root is mapped', (t) => {
   const all = [{ first: 0, count: 65_537 }];
   const rootOnly = [{ first: 0, count: 1 }];
   const user = { uid: 100, gid: 101, additionalGids: [101, 70_000] };

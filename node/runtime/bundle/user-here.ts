@@ -11,8 +11,8 @@ export interface AvailableUser {
 const countOf = (ranges: readonly IdRange[]): number => ranges.reduce((sum, { count }) => sum + count, 0);
 
 /**
- * Maps a process' user to one that exists in this user namespace. If root is the only user, the process runs as root,
- * which then also owns the files of images. If there are more users, an unmapped id is an error.
+ * Maps a process' user to one that exists in this user namespace. If only root is mapped, the process runs as root, who
+ * also owns all image files in that case. If more users are mapped, an unmapped id is an error.
  */
 export function availableUser(user: OciUser, uids: readonly IdRange[], gids: readonly IdRange[]): AvailableUser {
   const additionalGids = (user.additionalGids ?? []).filter((gid) => hasId(gids, gid));
@@ -22,6 +22,6 @@ export function availableUser(user: OciUser, uids: readonly IdRange[], gids: rea
   if (countOf(uids) === 1) return { user: { uid: 0, gid: 0, additionalGids: [] }, isReplaced: true };
   const [kind, id, ranges] = hasUser ? ['group', user.gid, gids] : ['user', user.uid, uids];
   throw new Error(
-    `${kind} ${id} does not exist here: an ordinary user's containers have ${countOf(ranges)} ids, from /etc/subuid and /etc/subgid`,
+    `${kind} ${id} does not exist here: rootless containers have only ${countOf(ranges)} ids, as set in /etc/subuid and /etc/subgid`,
   );
 }

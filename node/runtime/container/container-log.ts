@@ -109,7 +109,7 @@ export class ContainerLog {
     return this.#file;
   }
 
-  /** Runs a step after the earlier ones. Their failures go to their own callers, and do not stop the log. */
+  /** Runs a step after the earlier ones. A failed step rejects only its own promise; later steps still run. */
   #next(step: () => Promise<void>): Promise<void> {
     this.#last = this.#last.catch(() => {}).then(step);
     return this.#last;

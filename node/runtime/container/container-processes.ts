@@ -14,7 +14,7 @@ const killRoundsMax = 500;
 
 /**
  * Kills the remaining processes of a container whose init process has exited.
- * They keep running if the container has no PID namespace of its own.
+ * The kernel does not kill them if the container has no PID namespace of its own.
  */
 export async function killRemainingProcesses(containerId: string): Promise<void> {
   for (let round = 0; round < killRoundsMax; round++) {
@@ -28,7 +28,7 @@ export async function killRemainingProcesses(containerId: string): Promise<void>
   }
 }
 
-/** Returns false if the process has already exited. */
+/** Sends SIGKILL. Returns false if the process has already exited. */
 export function killIfThere(pid: number): boolean {
   try {
     return process.kill(pid, 'SIGKILL');

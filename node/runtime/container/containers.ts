@@ -69,13 +69,13 @@ const hasLimits = ({ cpu = {}, memory = {} }: OciResources): boolean =>
 const ownsProcesses = ({ linux }: ContainerConfig): boolean =>
   (linux?.securityContext?.namespaceOptions?.pid ?? namespaceMode.container) === namespaceMode.container;
 
-/** Chooses one of an image's names, and prefers the one that the user gave. */
+/** Chooses one of an image's names, preferably the name that the pod's spec uses. */
 function nameFor(asked: string | undefined, { id, names }: StoredImage): string {
   const full = asked && !isDigest(asked) ? nameOf(parseReference(asked)) : '';
   return names.includes(full) ? full : (names[0] ?? id);
 }
 
-/** The containers of a runtime. They keep running when the runtime stops, and it adopts them when it starts again. */
+/** The containers of a runtime. They keep running when the runtime stops, and the restarted runtime adopts them. */
 export class Containers {
   readonly records = new Map<string, ContainerRecord>();
   readonly #options: ContainersOptions;
@@ -298,7 +298,7 @@ export class Containers {
   }
 
   /**
-   * Adopts a container of the previous runtime process. That process may have been killed while it started the
+   * Adopts a container of the previous runtime process. That process may have been killed in the middle of starting the
    * container, so we check the pid file to see whether the container ever ran.
    */
   async #takeOver(record: ContainerRecord): Promise<void> {

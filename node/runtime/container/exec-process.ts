@@ -26,12 +26,12 @@ export interface ExecRequest {
 /** The exit codes of OCI runtimes if the process did not start. */
 const notStartedCodes = [126, 127, 255, 1];
 
-/** Another process in a running container. */
+/** A process that `exec` starts in a running container. */
 export class ExecProcess {
   readonly stdin: Writable | undefined;
   readonly stdout: Readable;
   readonly stderr: Readable;
-  /** Rejects if the process could not be started. Output may still arrive afterwards. */
+  /** Rejects if the process could not be started. Output may still arrive after this promise has settled. */
   readonly exitCode: Promise<number>;
   readonly #child: ChildProcess;
   readonly #folder: string;
@@ -80,11 +80,11 @@ export class ExecProcess {
 
   /**
    * Kills the process, or the runtime's `exec` command if the process has no pid yet, and waits for that command to
-   * exit. Does not wait for output that the process' children still hold open.
+   * exit. Does not wait for the process' children to close stdout and stderr.
    */
   async kill(): Promise<void> {
     const pid = Number(await readFile(join(this.#folder, `${this.#name}.pid`), 'utf8').catch(() => 0));
-    // use the pid only while the runtime's `exec` command runs. After that, another process may have reused it
+    // use the pid only while the runtime's `exec` command runs. Later, another process may have the same pid
     const isKilled = pid > 0 && this.#child.exitCode === null && killIfThere(pid);
     if (!isKilled) this.#child.kill('SIGKILL');
     await this.exitCode.catch(() => {});

@@ -6,7 +6,7 @@ import type { ExecSyncResponse } from '../../cri/types.ts';
 import { ExecProcess } from './exec-process.ts';
 import type { ExecRequest } from './exec-process.ts';
 
-/** containerd has the same limit. Further output is dropped. */
+/** Output beyond this size is dropped, as in containerd. */
 const outputBytesMax = 16 * 1024 * 1024;
 
 async function collected(stream: Readable): Promise<Buffer> {
@@ -20,7 +20,7 @@ async function collected(stream: Readable): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Runs a command until it ends, and kills it after `timeoutMs`; 0 means no limit. */
+/** Runs a command and waits for its exit. Kills it if it takes longer than `timeoutMs`; 0 means no limit. */
 export async function execSync(
   request: Omit<ExecRequest, 'hasTerminal' | 'hasInput'>,
   timeoutMs: number,

@@ -8,7 +8,7 @@ import { declaredVolumes, inheritFolders } from './image-folders.ts';
 
 const modeOf = async (...parts: string[]): Promise<string> => ((await stat(join(...parts))).mode & 0o7777).toString(8);
 
-void t.test('a folder that a layer does not declare keeps its mode from lower layers', async (t) => {
+void t.test('a folder keeps its mode from lower layers if the upper layer has no entry for it', async (t) => {
   const folder = t.testdir({ root: { tmp: {}, opt: {}, new: {} } });
   const registry = await startRegistry();
   t.teardown(() => registry.close());

@@ -5,8 +5,8 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { Mount } from '../../cri/types.ts';
 
 /**
- * Creates a mount's source folder if it is missing, as containerd does. Nodes of `kuorum up` cannot write everywhere.
- * If the source cannot be created, a read-only mount gets an empty folder below `folder` instead. For example,
+ * Creates a mount's source folder if it is missing, as containerd does. On nodes of `kuorum up` this can fail, because
+ * most paths are read-only. A read-only mount then gets an empty folder below `folder` instead. For example,
  * kube-proxy's DaemonSet mounts /lib/modules, which many machines lack.
  *
  * The resulting host path contains no symlinks, because some OCI runtimes refuse them.

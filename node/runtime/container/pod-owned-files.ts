@@ -14,8 +14,8 @@ export interface PodOwner {
 }
 
 /**
- * Matches a path below a pod's `volumes/` if the volume is deleted with the pod. Kubernetes' kubelet names the plugin,
- * as in `kubernetes.io~secret/`; ours gives these volumes no such prefix.
+ * Matches the paths, relative to a pod's `volumes/`, of volumes that are deleted with the pod. The upstream kubelet
+ * puts them in a folder per plugin, such as `kubernetes.io~secret/`; our kubelet uses no such folder for them.
  */
 const volumeOfOnePod = /^(?!kubernetes\.io~)|^kubernetes\.io~(empty-dir|configmap|secret|projected|downward-api)\//;
 
@@ -28,7 +28,7 @@ function isOfPod({ hostPath }: Mount, podUid: string): boolean {
 
 /**
  * Makes files belong to the users of a pod with `hostUsers: false`. The files of the image and of the pod are chowned.
- * Files that outlive the pod keep their owners, and get id-mapped mounts. Throws if this machine cannot do that.
+ * Files that outlive the pod keep their owners, and get id-mapped mounts. Throws if this machine cannot create those.
  */
 export async function ownedByPod(rootPath: string, mounts: readonly Mount[], owner: PodOwner): Promise<Mount[]> {
   const { podUid, ids, machine, commands } = owner;

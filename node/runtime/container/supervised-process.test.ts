@@ -152,7 +152,7 @@ void t.test('a missing program is reported by name', { skip }, async (t) => {
   await t.rejects(start(), { message: /\/none.*no such file/i });
 });
 
-void t.test('a container reads its input until it is closed', { skip }, async (t) => {
+void t.test('a container reads its stdin until stdin is closed', { skip }, async (t) => {
   const { start, text, folder } = await container(t, 'cat; echo end', { hasInput: true });
   const running = await start();
   await writeFile(join(folder, 'in'), 'typed\n');
@@ -162,7 +162,7 @@ void t.test('a container reads its input until it is closed', { skip }, async (t
   t.equal(await text(), 'stdout F typed\nstdout F end\n');
 });
 
-void t.test('a terminal is the input and the output of a container', { skip }, async (t) => {
+void t.test('a container with a TTY uses it for input and output', { skip }, async (t) => {
   const { start, text } = await container(t, 'tty; exit 4', { hasTerminal: true });
   t.match(await (await start()).ended, { code: 4 });
   t.match(await text(), /^stdout F \/dev\/pts\/0\r\n$/);

@@ -16,21 +16,21 @@ const { O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY } = constants;
 
 /**
  * The script of the supervisor, a shell that waits for the container and records its exit code, even while our CRI
- * runtime is down. The shell exits once the runtime has read the code. Until then it holds the pipes open, which
- * preserves unread output. If the container's stdin must stay open, a `sleep` process holds the pipe's write end.
+ * runtime is down. The shell exits once the runtime has read the exit code. Until then the shell holds the pipes open,
+ * which preserves unread output. If the container's stdin must stay open, a `sleep` process holds the pipe's write end.
  */
 const supervise = readFileSync(new URL('./supervise.sh', import.meta.url), 'utf8');
 
 /**
  * The script that starts the supervisor.
- * It opens the named pipes read-write, so that opening does not block until the other end is open.
+ * The supervisor opens the named pipes read-write, because a one-way open would block until the other end is open.
  */
 const begin = readFileSync(new URL('./start-supervisor.sh', import.meta.url), 'utf8');
 
 export interface Ending {
   readonly code: number;
   readonly atMs: number;
-  /** true if the supervisor was killed, so that the code is not the container's */
+  /** true if the supervisor was killed, in which case `code` is not the container's real exit code */
   readonly isLost: boolean;
 }
 
@@ -47,7 +47,7 @@ export interface SupervisedOptions {
 export interface StartOptions extends SupervisedOptions {
   /** the command that runs the container in the foreground, and writes its PID to the file `pid` in the folder */
   readonly command: readonly string[];
-  /** the user that may reopen the output, as programs do through /dev/stdout; default: root */
+  /** the uid that owns the pipes, so that the container's program can open /dev/stdout; default: root */
   readonly owner?: number;
   readonly hasTerminal: boolean;
   readonly hasInput: boolean;
@@ -100,7 +100,7 @@ export class SupervisedProcess {
     return new SupervisedProcess(await numberIn(join(options.folder, 'pid')), options);
   }
 
-  /** Closes the container's input permanently. Its program reads EOF once all other writers have closed it, too. */
+  /** Closes the container's stdin permanently. Its program reads EOF once all other writers have closed the pipe. */
   async endInput(): Promise<void> {
     const holder = await numberIn(join(this.#options.folder, 'holder'));
     if (holder > 0) signalIfThere(holder);
@@ -168,7 +168,7 @@ export class SupervisedProcess {
   }
 }
 
-/** Reads how the container in this folder exited. Without an exit file, it counts as lost. */
+/** Reads how the container in this folder exited. Sets `isLost` if there is no exit file. */
 export async function endingIn(folder: string): Promise<Ending> {
   const path = join(folder, 'exit');
   if (existsSync(path)) return { code: await numberIn(path), atMs: (await stat(path)).mtimeMs, isLost: false };

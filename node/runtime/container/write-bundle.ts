@@ -44,7 +44,7 @@ export interface WriteBundleInput extends Pick<
 const withoutUsers =
   'root is the only user here and runs all containers: install uidmap, and add your user to /etc/subuid and /etc/subgid';
 
-/** Drops all capabilities, for a container that runs as root only because its user id is not mapped on this node. */
+/** Drops all capabilities. Used if a container must run as root because its own uid is not mapped on this node. */
 const withoutCapabilities = (config: ContainerConfig): ContainerConfig => ({
   ...config,
   linux: {
@@ -66,7 +66,7 @@ async function localSeccomp(profile: SecurityProfile | undefined): Promise<OciSe
   }
 }
 
-/** Returns the limits that this machine can enforce, and reports the others. */
+/** Returns the limits that this machine can enforce, and adds the others to `shortcomings`. */
 export function heldLimits(asked: OciResources, cgroups: Cgroups, shortcomings: MissingFeatures): OciResources {
   const { held, missing } = cgroups.heldLimits(asked);
   for (const name of missing) {

@@ -19,7 +19,7 @@ const data = join(home, 'src/app/.kuorum');
 const paths = { homes: [home], hidden: [data], shown: [join(data, 'node-volumes'), join(home, '.kube/cache')] };
 const rules = await PathRules.of(paths);
 
-void t.test('checkShown refuses hidden paths, also through links and before they exist', async (t) => {
+void t.test('checkShown refuses hidden paths, even if reached by a symlink or not created yet', async (t) => {
   for (const path of ['.ssh/id', 'keys', '.new/a', '.kube', 'dotfiles/aws', 'src/../.netrc', 'src/app/.kuorum/new']) {
     await t.rejects(rules.checkShown(`${home}/${path}`), /is hidden from pods.* nodes\.readablePaths/, path);
   }
@@ -29,7 +29,7 @@ void t.test('checkShown refuses hidden paths, also through links and before they
 });
 
 let containers = 0;
-/** Returns a line for each mount. A mount that hides a path is shown as `cover`, with the names that it contains. */
+/** Returns a line for each mount. A mount that hides a path is shown as `cover`, followed by its entries. */
 async function guarded(mount: object, given = rules): Promise<string[]> {
   const folder = join(top, `container-${containers++}`);
   const mounts = await guardMounts([{ hostPath: home, containerPath: '/mnt', ...mount }], given, folder);
@@ -40,7 +40,7 @@ async function guarded(mount: object, given = rules): Promise<string[]> {
   return lines.toSorted();
 }
 
-void t.test('guardMounts shows only the entries of a read-only home that are not hidden', async (t) => {
+void t.test('guardMounts exposes only the non-hidden entries of a read-only home folder', async (t) => {
   t.strictSame(await guarded({ readonly: true }), [
     '/mnt cover .kube dotfiles keys notes src',
     '/mnt/.kube/cache ro',
@@ -63,7 +63,7 @@ void t.test('guardMounts hides each dotfile of a writable home with a separate m
   ]);
 });
 
-void t.test('guardMounts shows only the listed paths of a hidden home', async (t) => {
+void t.test('guardMounts exposes only the `shown` paths of a hidden home folder', async (t) => {
   const hidden = await PathRules.of({ homes: [home], hidden: [home], shown: [join(home, 'notes')] });
   t.strictSame(await guarded({ hostPath: top }, hidden), ['/mnt rw', '/mnt/ann cover notes', '/mnt/ann/notes rw']);
 });

@@ -1,6 +1,6 @@
 /**
  * Restricts a container's mounts to the paths that pods may read and write. Hidden paths get a "cover": a mount on top
- * of them. If ~/.kube/cache is listed in `shown`, a mount of /home/ann at /mnt becomes:
+ * of them. If ~/.kube/cache is listed as visible (`shown`), a mount of /home/ann at /mnt becomes:
  *
  *     /mnt                  a cover: a read-only folder of the container, empty except for mount points
  *     /mnt/src              /home/ann/src
@@ -36,7 +36,7 @@ async function makeMountPoint(path: string, like: Stats): Promise<void> {
 
 /**
  * Returns the read-only home folders in the mount. Each is covered as a whole, so that dot files created later stay
- * hidden too. A writable home gets no cover, because pods could then not add files to it.
+ * hidden too. A writable home gets no cover, because a cover would stop pods from adding files to it.
  */
 async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Promise<string[]> {
   const homes = rules.paths.homes.filter((home) => isAtOrBelow(home, hostPath) && !rules.hides(home));

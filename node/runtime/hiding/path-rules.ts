@@ -4,11 +4,11 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { isAtOrBelow, isBelow } from '../../namespaces/machine-mounts.ts';
 
 /**
- * Host paths that pods must not see through their volumes. If several listed paths contain a file, the longest path
- * decides, and `shown` wins a tie.
+ * Host paths that pods must not see through their volumes. If a file lies below several listed paths, the longest path
+ * decides. A path that is both `hidden` and `shown` is shown.
  */
 export interface HiddenPaths {
-  /** folders whose entries are hidden if their names begin with a dot */
+  /** home folders. Their dotfiles and dot folders are hidden */
   readonly homes: readonly string[];
   /** folders with symlinks whose targets must be hidden, such as the folder that lists the user's clusters */
   readonly linksToHidden?: readonly string[];
@@ -31,7 +31,7 @@ export const entriesOf = (folder: string): Promise<Dirent[]> =>
 async function targetsOfLinks(folder: string, prefix: string): Promise<string[]> {
   const links = (await entriesOf(folder)).filter((entry) => entry.name.startsWith(prefix) && entry.isSymbolicLink());
   const targets = await Promise.all(links.map(({ name }) => realPath(join(folder, name))));
-  // a link to /dev/null, or to the home itself, hides nothing
+  // do not hide a link's target if it is below /dev, such as /dev/null, or if it is or contains `folder` itself
   return targets.filter((path) => !isAtOrBelow(folder, path) && !isBelow(path, '/dev'));
 }
 

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Locates a number in a file: the whole content, the value after a key at the start of a line, or a pattern's capture
- * group. `factor` converts its unit.
+ * Where to find a number in a file. Without `word`, it is the whole content. A string `word` is the key before the
+ * number on a line, and a RegExp captures the number. `factor` converts the number's unit.
  */
 interface Place {
   readonly file: string;

@@ -22,8 +22,8 @@ const limited = ['cpu', 'cpuset', 'memory'] as const;
 const leaf = '/run';
 
 /**
- * Reads and removes the containers' cgroups, which the OCI runtime creates. Paths are relative to the base cgroup that
- * this runtime may use.
+ * Reads and removes the containers' cgroups, which the OCI runtime creates. Paths are relative to the base cgroup below
+ * which Kuorum may create cgroups.
  */
 export class Cgroups {
   readonly #mounts: CgroupMounts;
@@ -40,7 +40,7 @@ export class Cgroups {
     return new Cgroups(mounts, await findCgroupParent(mounts, ownPath));
   }
 
-  /** False if this process cannot make cgroups. Then there are no limits, and usage is read from processes. */
+  /** False if this process cannot make cgroups. Limits are then not enforced, and usage is read per process. */
   get areThere(): boolean {
     return this.#place.base !== undefined;
   }
@@ -55,7 +55,7 @@ export class Cgroups {
     return base === undefined ? undefined : `${base}${path}${this.isUnified ? leaf : ''}`;
   }
 
-  /** Returns the limits that this machine can enforce, and the names of the requested ones that it cannot. */
+  /** Returns the requested limits that this machine can enforce (`held`), and the names of the others (`missing`). */
   heldLimits(resources: OciResources): { readonly held: OciResources; readonly missing: readonly string[] } {
     const has = (controller: string): boolean => this.#place.controllers.has(controller);
     const missing = limited.filter((name) => !has(name));
@@ -92,7 +92,7 @@ export class Cgroups {
     return this.read(path, 'oomKills').oomKills;
   }
 
-  /** Removes this cgroup in all hierarchies if it is empty. */
+  /** Removes the cgroup at `path` from each hierarchy in which it is empty. */
   async removeEmpty(path: string): Promise<void> {
     if (this.isUnified && !path.endsWith(leaf)) await this.removeEmpty(`${path}${leaf}`);
     const { controllers, unified } = this.#mounts;

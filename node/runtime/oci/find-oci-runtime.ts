@@ -18,7 +18,7 @@ const run = promisify(execFile);
 const candidatesFor = (cgroups: Cgroups): string[] =>
   cgroups.areThere && !cgroups.isUnified ? ['runc', 'crun'].flatMap(programPaths) : ociRuntimePaths();
 
-/** Runs a container and removes it. Throws the OCI runtime's error if that fails. */
+/** Runs a test container and removes it. Throws the OCI runtime's error if the container cannot start. */
 async function tryOut(runtime: OciRuntime, cgroups: Cgroups): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-try-'));
   const id = `kuorum-try-${newId().slice(0, 12)}`;

@@ -70,7 +70,7 @@ export class OciCommands {
 
   /**
    * Returns the command that runs a container in the foreground, for a supervisor.
-   * The container's cgroups stay until `remove`, if the runtime supports that.
+   * With runc, the container's cgroups stay after its exit, until `remove`.
    */
   foreground(folder: string, id: string): string[] {
     const keep = this.runtime.name === 'runc' ? ['--keep'] : [];

@@ -45,7 +45,7 @@ const headBytes = 64 + 56;
 export const hasReaperProgram = (architecture: string): boolean => architecture in programs;
 
 /**
- * The init process of pods whose containers see each other's processes: a static program of some 200 bytes.
+ * Builds the init program for pods with a shared process namespace: a static executable of about 200 bytes.
  * An ordinary program would need host files such as libc, which containers could then read through /proc/1/root.
  */
 export function reaperProgram(architecture: string): Buffer {

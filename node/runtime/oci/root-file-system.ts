@@ -115,7 +115,7 @@ export async function makeRoot(
   }
 }
 
-/** Does nothing if nothing is mounted there. */
+/** Unmounts `path`, if something is mounted there. */
 export async function unmount(path: string): Promise<void> {
   try {
     await runProgram(['umount', '--lazy', path]);

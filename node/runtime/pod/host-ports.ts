@@ -33,8 +33,8 @@ interface Route {
 const anyAddressFor = (podIp: string): string => (isIPv6(podIp) ? '::' : '0.0.0.0'); // each family has its own socket
 
 /**
- * Returns the node's addresses in the IP family of `podIp`; each gets a UDP socket. A wildcard socket may reply from an
- * address other than the one that the client used, and clients drop such replies.
+ * Returns the node's addresses in the IP family of `podIp`; each gets a UDP socket. A single wildcard socket could
+ * reply from another address than the client used, and clients drop such replies.
  */
 const eachAddressFor = (podIp: string): string[] =>
   Object.values(networkInterfaces())
@@ -122,7 +122,7 @@ export class HostPorts {
     this.#network = network;
   }
 
-  /** Opens all ports or none. Throws if another program uses one of them. */
+  /** Opens all of a pod's host ports. If one cannot be opened (it may be in use), closes the others and throws. */
   async open(podId: string, podIps: readonly string[], mappings: readonly PortMapping[]): Promise<void> {
     const closings: Closing[] = [];
     this.#open.set(podId, closings);

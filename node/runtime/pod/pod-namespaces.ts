@@ -34,7 +34,7 @@ export function checkSysctls(names: readonly string[], own: readonly PodNamespac
 const prepare = readFileSync(new URL('./set-sysctls.sh', import.meta.url), 'utf8');
 
 const pingGroups = 'net/ipv4/ping_group_range';
-/** Lets all users listen on low ports and open ping sockets, as containerd 2 does. `?` marks settings that may fail. */
+/** Lets all users listen on low ports and open ping sockets, as containerd 2 does. A leading `?` ignores a failure. */
 const defaultSysctls = [
   ['?net/ipv4/ip_unprivileged_port_start', '0'],
   [`?${pingGroups}`, `0 ${2 ** 31 - 1}`],

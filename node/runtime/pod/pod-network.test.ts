@@ -112,7 +112,7 @@ void t.test('pods reach each other by IPv6, but cannot bypass the node', { skip:
   await eventually('a request over IPv6 gets an answer', async () => (await ask('fd00:99:7::3')) === 'hello');
   t.equal(await ask('10.99.7.3'), 'hello', 'a request over IPv4 gets an answer');
   const link = /inet6 (fe80:[^/]*)/.exec((await inPod('bbbb', 'ip', '-6', 'address', 'show', 'dev', 'eth0')).stdout);
-  t.equal(await ask(`${link?.[1]}%eth0`), '', 'link-local addresses would bypass the node’s rules');
+  t.equal(await ask(`${link?.[1]}%eth0`), '', 'link-local traffic is blocked, as it bypasses the node');
 });
 
 void t.test('a new pod answers at once, even if it reuses the address of an earlier pod', { skip }, async (t) => {

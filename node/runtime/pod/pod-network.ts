@@ -27,7 +27,7 @@ const links = (namespace: string, ...lines: string[]): Promise<string> =>
  */
 const withoutBridgeFilters =
   'for file in /proc/sys/net/bridge/bridge-nf-call-*; do [ ! -e "$file" ] || echo 0 >"$file"; done';
-/** Makes the node route even the traffic between its own pods, so that the rules for Services see it. */
+/** Makes traffic between pods of one node pass through the node's routing, so that the Service rules apply to it. */
 const routingV4 = `${withoutBridgeFilters}
 echo 1 >/proc/sys/net/ipv4/ip_forward
 echo 0 >/proc/sys/net/ipv4/conf/all/send_redirects
@@ -70,8 +70,8 @@ const routeTo = (address: string): string => `route replace ${single(address)} d
 const withoutRoute = (route: string): string[] => [`route replace ${route}`, `route delete ${route}`];
 
 /**
- * Makes unused addresses in the pod range unreachable (each pod has its own route). Packets to them then fail at once,
- * not after 3 s of neighbor lookups. This also lets the Service rules end connections to deleted pods.
+ * Marks the pod range as unreachable; each pod's own route overrides this. Packets to unused addresses then fail at
+ * once, not after 3 s of neighbor lookups. This also lets the Service rules end connections to deleted pods.
  */
 const unreachableRangeRoutes = ({ range, isV6 }: Gateway): string[] => [
   `route replace unreachable ${range} metric 4294967295`,
@@ -79,8 +79,8 @@ const unreachableRangeRoutes = ({ range, isV6 }: Gateway): string[] => [
 ];
 
 /**
- * Without a fixed hardware address, a bridge changes its address when a port is added, and packets that pods send to
- * the old address get lost.
+ * Returns a fixed MAC address for the bridge. Without one, the bridge changes its MAC address when a port is added, and
+ * packets that pods send to the old address get lost.
  */
 function hardwareAddressFor({ address }: Gateway): string {
   const bytes = (parseIp(address) ?? []).slice(-4);
@@ -139,7 +139,7 @@ export class PodNetwork {
   }
 
   /**
-   * `cidr`: one range, or one for each family with a comma between them; `taken`: addresses of pods that run already
+   * `cidr` is one range, or an IPv4 and an IPv6 range joined by a comma. `taken` lists running pods' addresses.
    */
   async setPodCidr(cidr: string, taken: readonly string[]): Promise<void> {
     if (cidr === '' || cidr === this.podCidr) return;
@@ -186,7 +186,7 @@ export class PodNetwork {
         // for several seconds, the neighbor cache may still map this IP address to the MAC address of an earlier pod
         ...addresses.map((address) => `neighbour flush to ${address} dev ${bridge}`),
         ...addresses.map(routeTo),
-        // isolate the port, or pods could reach each other by link-local addresses and bypass NetworkPolicies
+        // isolate the bridge port, so that pods cannot bypass NetworkPolicies by using link-local addresses
         ...(this.#gateways.some(({ isV6 }) => isV6) ? [`link set ${name} type bridge_slave isolated on`] : []),
       );
       await links(

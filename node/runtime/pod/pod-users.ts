@@ -15,7 +15,7 @@ export const idsPerPod = 65_536;
 const firstRange = 1;
 const subordinateFrom = 100_000;
 
-/** The kernel maps a range of ids only if it lies within a single mapped range of the parent user namespace. */
+/** True if the ids lie within one of `ranges`. The kernel cannot map ids that span two of the parent's ranges. */
 const isInOne = (ranges: readonly IdRange[], from: number, length: number): boolean =>
   ranges.some(({ first, count }) => from >= first && from + length <= first + count);
 
@@ -55,8 +55,8 @@ const userFiles = (): UserFiles => ({
 });
 
 /**
- * Returns advice on how to get subordinate ids for one more pod. The advice is for the ordinary user who is mapped to
- * root in this user namespace.
+ * Returns advice on how to get enough subordinate ids for one more pod. The advice is for the unprivileged host user
+ * who is mapped to root in this user namespace.
  */
 export function howToGetIds(ids: ExistingIds, files = userFiles()): string {
   if (isInitialUserNamespace(ids.uids)) return '';

@@ -30,13 +30,13 @@ export interface SandboxRecord extends SandboxFacts {
   /** '' after the address was released */
   ip: string;
   readonly hostname: string;
-  /** the pod's own namespaces. It shares the others with the machine */
+  /** the Linux namespaces that the pod has to itself. It shares the others with the machine */
   readonly own: readonly PodNamespace[];
   /** undefined if the pod has no user namespace of its own */
   readonly ids?: PodIds;
-  /** the parent cgroup of its containers */
+  /** the parent cgroup of the pod's containers */
   readonly cgroup: string;
-  /** the PID of the init process, if its containers share a PID namespace */
+  /** the PID of the pod's init process, if the pod's containers share a PID namespace */
   readonly reaperPid?: number;
 }
 

@@ -26,7 +26,7 @@ export async function startReaper(
 ): Promise<number> {
   const bundle = join(folder, 'reaper');
   const root = join(bundle, 'rootfs');
-  // the OCI runtime needs existing mount points
+  // the OCI runtime requires these mount points to exist
   for (const name of ['proc', 'dev']) await mkdir(join(root, name), { recursive: true });
   await writeFile(join(root, 'reaper'), reaperProgram(process.arch));
   await chmod(join(root, 'reaper'), 0o555);

@@ -21,8 +21,8 @@ export interface ContainerFacts {
 }
 
 /**
- * A metric with cAdvisor's name. If `label` is set, each item of `values` is a number followed by the value of that
- * label.
+ * A metric with cAdvisor's name. If `label` is set, `values` returns one `[sample value, label value]` pair for each
+ * time series.
  */
 export interface MetricRow<Facts> {
   readonly name: string;

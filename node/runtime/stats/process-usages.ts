@@ -64,7 +64,7 @@ export function usageIn(stats: readonly string[]): ProcessUsage {
   let cpuNs = 0;
   let rssBytes = 0;
   for (const text of stats) {
-    // the command name is in parentheses and may contain anything; field 3 follows it
+    // skip the command name, which is in parentheses and may contain anything. So `fields[0]` is field 3 of proc(5)
     const fields = text
       .slice(text.lastIndexOf(')') + 2)
       .split(' ')

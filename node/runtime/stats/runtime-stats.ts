@@ -53,7 +53,7 @@ export class RuntimeStats {
   }
 
   /**
-   * Starts one disk measurement for all containers, which is faster than one for each.
+   * Starts measuring the disk usage of all containers in one pass, which is faster than one pass per container.
    * Without cgroups, it also reads /proc, and returns the usage of the processes.
    */
   async #begin(records: readonly ContainerRecord[]): Promise<ProcessUsages | undefined> {

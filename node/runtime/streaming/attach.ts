@@ -9,7 +9,7 @@ import { followSizes } from './remote-command.ts';
 import type { CommandStreams } from './remote-command.ts';
 import type { Duplex } from 'node:stream';
 
-/** A client that does not read blocks the container's log, so it is disconnected after this time. */
+/** A client that stops reading is disconnected after this time, because it blocks writes to the container's log. */
 const slowClientMs = 10_000;
 
 async function sendTo(stream: Duplex, chunk: Buffer, clock: Clock): Promise<void> {

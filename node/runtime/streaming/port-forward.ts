@@ -9,8 +9,8 @@ import type { SpdyStream } from './spdy-server.ts';
 const loopback = ['127.0.0.1', '::1'];
 
 /**
- * kubectl half-closes the stream when its client disconnects, and sends nothing else.
- * So the server in the pod gets this long for the rest of its answer; containerd gives it one second.
+ * How long the server in the pod may keep answering after kubectl half-closes the stream (containerd allows 1 s). We
+ * need a limit, because a half-close is all that kubectl sends when its client disconnects.
  */
 const lastAnswerMs = 5000;
 
@@ -32,7 +32,7 @@ async function forward(dialer: NetworkDialer, port: number, data: Duplex, error:
         startTimeout(lastAnswerMs, () => socket.destroy()),
       ),
     );
-    // unread input would block the client's other connections
+    // discard further input, because unread data would block the client's other forwarded connections
     socket.once('close', () => data.unpipe(socket).resume());
     if (data.destroyed) socket.destroy();
     data.pipe(socket).pipe(data, { end: false });
@@ -48,7 +48,7 @@ async function forward(dialer: NetworkDialer, port: number, data: Duplex, error:
 
 /**
  * Serves a client that has named its ports in the request.
- * Each port gets one connection, a data channel and an error channel. Each channel starts with the port number.
+ * Each port gets one connection, with a data channel and an error channel. Each channel starts with the port number.
  */
 export async function servePortChannels(
   streams: readonly Duplex[],

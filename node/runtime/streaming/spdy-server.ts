@@ -1,7 +1,7 @@
 /**
- * The server's side of SPDY/3.1 as clients of Kubernetes speak it: they open streams, and both sides send data and FIN
- * flags. Neither side implements flow control windows (moby/spdystream does not), so a stream without a reader blocks
- * the connection once its buffer is full.
+ * The server's side of SPDY/3.1 as Kubernetes clients speak it: the client opens the streams, and both sides send data
+ * and FIN flags. Neither side implements flow control windows (moby/spdystream does not), so a stream without a reader
+ * blocks the connection once its buffer is full.
  */
 import { Duplex } from 'node:stream';
 import {
@@ -40,7 +40,7 @@ export class SpdyStream extends Duplex {
     this.on('error', () => {});
   }
 
-  /** Resolves when the read buffer can accept more data. */
+  /** Adds received data to the read buffer. Resolves when the buffer has room for more. */
   async receive(data: Buffer, isLast: boolean): Promise<void> {
     if (this.destroyed || this.#isOver) return;
     const hasRoom = data.length === 0 || this.push(data);
@@ -83,7 +83,7 @@ export class SpdyStream extends Duplex {
 
 export type StreamListener = (stream: SpdyStream) => void;
 
-/** Serves one connection until it closes. `head`: bytes that arrived together with the request */
+/** Serves one connection until it closes. `head` holds the bytes that arrived with the upgrade request. */
 export async function serveSpdy(socket: Duplex, head: Buffer, onStream: StreamListener): Promise<void> {
   const streams = new Map<number, SpdyStream>();
   const headers = new SpdyHeaderReader();

@@ -35,7 +35,7 @@ export interface RemoteCommand {
 export interface PortForwarding {
   readonly kind: 'portforward';
   readonly serve: (socket: Duplex, head: Buffer) => Promise<void>;
-  /** the ports in the request. Only clients of the older WebSocket protocol list them there */
+  /** the ports to forward. Only clients of the older WebSocket protocol list them up front, in the request */
   readonly ports: readonly number[];
   readonly serveChannels: (streams: readonly Duplex[]) => Promise<void>;
 }
@@ -99,7 +99,7 @@ export class StreamingServer {
     });
   }
 
-  /** Listens on a free port, or on the unix socket of `entrance`, to which another process forwards its port. */
+  /** Listens on a free port, or on the socket `entrance.path`, to which another process forwards `entrance.port`. */
   static async start(clock: Clock, entrance?: StreamingAddress): Promise<StreamingServer> {
     const streaming = new StreamingServer(clock);
     if (entrance !== undefined) {
@@ -206,7 +206,7 @@ export class StreamingServer {
         return;
       }
       streams[name] = stream;
-      // clients send data only on stdin and resize. Drain the other streams, which clients only close
+      // clients send data only on stdin and resize. Read the other streams anyway, to see when they close
       if (name !== 'stdin' && name !== 'resize') stream.resume();
       if (wanted.every((each) => streams[each] !== undefined)) begin();
     });

@@ -31,7 +31,7 @@ void t.test('headers compressed with the SPDY dictionary are decoded', async (t)
   await t.rejects(reader.read(Buffer.from('nonsense')));
 });
 
-/** A client's connection, with the data received on each stream. */
+/** Connects as a SPDY client. `heard` collects each stream's data, and `over` the names of the ended streams. */
 async function connect(url: string, protocol: string) {
   const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': protocol };
   const answer = await dialUpgrade({ url: new URL(url), method: 'POST', headers, timeoutMs: 30_000 });
@@ -83,7 +83,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
   });
 
   await t.test('the terminal of exec gets the client’s size, and follows resizes', async (t) => {
-    // poll the size in the command itself: another process that opened the terminal first would get control of it
+    // poll in the command itself: a second process could open the tty first and take it as its controlling terminal
     const script = 'for size; do until [ "$(stty size 2>/dev/null)" = "$size" ]; do sleep 0.05; done; echo $size; done';
     const { url } = await exec(['sh', '-c', script, 'sh', '33 101', '24 80'], { tty: true, stderr: false });
     const client = await connect(url, command);
@@ -102,7 +102,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
   });
 
   await t.test('exec works the same over a WebSocket', async (t) => {
-    // busybox prints no size, and reports no failure, until the client has sent a size
+    // until the client has sent a terminal size, busybox's `stty size` succeeds but prints nothing
     const script = 'until [ "$(stty size 2>/dev/null)" ]; do sleep 0.1; done; stty size; cat; exit 3';
     const { url } = await exec(['sh', '-c', script], { tty: true, stderr: false });
     const socket = new WebSocket(url.replace('http', 'ws'), ['v5.channel.k8s.io', 'v4.channel.k8s.io']);

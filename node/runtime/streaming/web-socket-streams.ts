@@ -71,7 +71,7 @@ export function channelStreams(
     protocol,
     wanted.map((name) => channel[name]),
   );
-  // clients start to send when they get this empty message
+  // send an empty message, because clients wait for it before they send anything
   const first = names.find((name) => name !== 'stdin' && wanted.includes(name));
   if (first !== undefined) streams[wanted.indexOf(first)]?.write(Buffer.alloc(0));
   return Object.fromEntries(wanted.map((name, i) => [name, streams[i]])) as unknown as CommandStreams;

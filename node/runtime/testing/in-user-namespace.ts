@@ -5,7 +5,7 @@ import type { Test } from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
 
 const marker = 'KUORUM_TEST_USERS';
-/** the uid and gid of the ordinary user; it needs no account, and any other non-root id works, too */
+/** the uid and gid of the unprivileged user that runs the test. Any non-root id works, even without an account */
 const user = 100_000;
 
 /**

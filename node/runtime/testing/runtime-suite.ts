@@ -198,7 +198,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     await node.client.call('RemovePodSandbox', { podSandboxId: idle.podSandboxId });
   });
 
-  await t.test('a container that prints without a pause loses no line while its log is rotated', async (t) => {
+  await t.test('log rotation loses no line of a container that prints continuously', async (t) => {
     const last = 50_000;
     await rm(logs, { recursive: true, force: true });
     const { podSandboxId, containerId } = await startContainer(

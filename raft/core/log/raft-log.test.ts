@@ -129,7 +129,7 @@ void t.test('handOutCommitted returns only durable entries, and stays within the
   t.strictSame(taken(), [3], 'one entry may exceed the limit');
   t.strictSame(taken(), []);
   log.appliedTo(3);
-  t.strictSame(taken(), [], '4 is committed, but not on our disk');
+  t.strictSame(taken(), [], 'entry 4 is committed, but not yet on our disk');
   storage.append([entry(4, 1)]);
   log.unstable.acknowledge(4, 1);
   t.strictSame(taken(), [4]);

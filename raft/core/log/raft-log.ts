@@ -156,8 +156,8 @@ export class RaftLog {
   }
 
   /**
-   * Section 5.4.2: only an entry of the leader's own term is committed by counting replicas.
-   * Earlier entries are committed with it.
+   * Commits `index` only if its entry is from the leader's own term. For an entry of an earlier term, a majority is not
+   * enough; it is committed together with a later entry (section 5.4.2).
    */
   maybeCommit(index: LogIndex, term: Term): boolean {
     if (index <= this.committed || !this.matchTerm(index, term)) return false;
@@ -212,7 +212,7 @@ export class RaftLog {
   }
 }
 
-/** A driver may compact its storage at any time, even between our check of firstIndex and the read. */
+/** Missing entries are normal: the storage may be compacted at any time, even between our range check and the read. */
 function ignoreMissingEntries(error: unknown): undefined {
   if (error instanceof LogCompactedError || error instanceof LogUnavailableError) return undefined;
   throw error;

@@ -126,7 +126,7 @@ void t.test('a snapshot replaces all entries, and acknowledgements of earlier wr
   t.equal(unstable.termAt(9), 3);
   t.notOk(unstable.acknowledge(6, 1));
   t.equal(unstable.handOut().snapshot?.index, 9);
-  t.equal(unstable.handOut().snapshot, undefined, 'it is handed out once');
+  t.equal(unstable.handOut().snapshot, undefined, 'the snapshot is handed out only once');
   t.notOk(unstable.snapshotStable(8));
   t.ok(unstable.snapshotStable(9));
   t.equal(unstable.end, 10);

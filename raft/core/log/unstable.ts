@@ -1,6 +1,6 @@
 import type { Entry, LogIndex, SnapshotMeta, Term } from '../types.ts';
 
-/** One Ready's entries on their way to the disk. */
+/** A pending disk write of one Ready's entries. `index` and `term` are those of its last entry. */
 interface Write {
   readonly index: LogIndex;
   readonly term: Term;
@@ -59,7 +59,7 @@ export class Unstable {
     return { entries, snapshot };
   }
 
-  /** Appends entries, and first drops all existing entries from the first new entry's index on. */
+  /** Drops all existing entries at or after the first new entry's index, then appends the new entries. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const from = entries[0]?.index;
     if (from === undefined) return;

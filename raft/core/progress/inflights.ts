@@ -19,7 +19,7 @@ export class Inflights {
     return this.#sent.length;
   }
 
-  /** The last message added may exceed the byte limit, so that an entry larger than the limit can still be sent. */
+  /** True once a limit is reached. The last message may overshoot the byte limit, so even a huge entry can be sent. */
   get full(): boolean {
     return this.#sent.length >= this.#maxMessages || (this.#maxBytes > 0 && this.#bytes >= this.#maxBytes);
   }

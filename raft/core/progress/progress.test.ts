@@ -13,7 +13,7 @@ void t.test('Inflights is limited by count and bytes, and freed up to the acknow
   window.freeTo(4);
   t.equal(window.count, 2);
   window.freeTo(6);
-  t.equal(window.count, 1, '6 covers the message that ends at 5');
+  t.equal(window.count, 1, 'acknowledging index 6 frees the message that ends at 5');
   window.add(8, 1);
   window.add(9, 1);
   t.ok(window.full, 'the window is full at the message limit');
@@ -65,8 +65,8 @@ void t.test('maybeDecreaseTo follows the hint, and ignores old answers', (t) => 
     ['replicate falls back to the match index', 'replicate', 5, 10, 9, 7, true, 6],
     ['probe ignores the rejection of another append', 'probe', 0, 10, 8, 3, false, 10],
     ['probe goes back to the hint', 'probe', 0, 10, 9, 3, true, 4],
-    ['a hint beyond the rejected index', 'probe', 0, 10, 9, 20, true, 9],
-    ['never below the match index', 'probe', 5, 10, 9, 2, true, 6],
+    ['next is at most the rejected index', 'probe', 0, 10, 9, 20, true, 9],
+    ['next stays above the match index', 'probe', 5, 10, 9, 2, true, 6],
     ['probe goes back to the first index', 'probe', 0, 2, 1, 0, true, 1],
   ];
   for (const [name, state, match, next, rejected, hint, ok, next2] of cases) {

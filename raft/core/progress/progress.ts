@@ -24,7 +24,7 @@ export class Progress {
   /** in state 'snapshot': the index of the snapshot that is being sent */
   pendingSnapshot: LogIndex = 0;
   readonly inflights: Inflights;
-  /** no append is sent until the last append or a heartbeat is answered */
+  /** true while appends are held back until the member answers the previous append or a heartbeat */
   #paused = false;
 
   constructor(next: LogIndex, inflights: Inflights, isLearner: boolean) {

@@ -25,8 +25,8 @@ export class Tracker {
   }
 
   /**
-   * Keeps the progress of members that stay. A new member is first probed at the end of the leader's log, and counts as
-   * active until the next quorum check.
+   * Adopts a configuration, and keeps the progress of members that remain in it. A new member is first probed at the
+   * end of the leader's log, and counts as active until the next quorum check.
    */
   switchTo(configuration: Configuration, lastIndex: LogIndex): void {
     this.configuration = configuration;
@@ -85,7 +85,7 @@ export class Tracker {
     return this.#record(this.#preVotes, id, granted);
   }
 
-  /** Only a member's first answer counts. */
+  /** Records a vote, and returns the election's result so far. Only a member's first answer counts. */
   #record(answers: Map<NodeId, boolean>, id: NodeId, granted: boolean): VoteResult {
     if (!answers.has(id)) answers.set(id, granted);
     return jointVote(this.configuration, (voter) => answers.get(voter));

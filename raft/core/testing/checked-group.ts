@@ -24,7 +24,7 @@ export class CheckedGroup {
     this.#random = random;
     const ids = Array.from({ length: size + spare }, (_, i) => String(i + 1));
     const voters = ids.slice(0, size);
-    // The group starts from a snapshot, like a bootstrapped one. A spare member has no data yet.
+    // The voters start from a snapshot, as in a bootstrapped cluster. Spare members have not joined yet.
     const confState = { voters, votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
     for (const id of ids) {
       const storage = new MemoryStorage();
@@ -125,7 +125,7 @@ export class CheckedGroup {
     this.check(member);
   }
 
-  /** Runs all work in order and without faults until nothing remains. */
+  /** Processes all pending Readys, disk writes, applies and messages, in order and without new faults. */
   settle(): void {
     for (let round = 0; round < 1000; round++) {
       let busy = false;

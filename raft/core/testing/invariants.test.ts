@@ -49,7 +49,7 @@ const entry = (index: number, term: Term, text = ''): Entry => ({
   data: new TextEncoder().encode(text),
 });
 
-/** Member 1 leads term 1 and holds two entries, the first of which is on two disks and committed. */
+/** Creates three members. Member 1 leads term 1 and has two entries. Entry 1 is committed, and member 2 has it too. */
 function group(): { checks: RaftInvariants; one: FakeMember; two: FakeMember; three: FakeMember } {
   const checks = new RaftInvariants();
   const [one, two, three] = ids.map((id) => new FakeMember(id)) as [FakeMember, FakeMember, FakeMember];
@@ -298,7 +298,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a term that goes back',
+    'a term that decreases',
     'nothing goes back',
     ({ checks, three }) => {
       three.term = 0;

@@ -12,8 +12,8 @@ const termsOfVotesMax = 256;
  * Checks Raft's invariants (figure 3 of the paper) after each step of a member. It examines only the changes since the
  * previous step, so that `observe` can be called hundreds of thousands of times a second.
  *
- * Log matching is checked by an equivalent local statement: an entry, identified by index and term, has one content and
- * one predecessor on all members. By induction, two logs that share an entry then share all earlier ones.
+ * Log matching is checked entry by entry: entries with the same index and term must have the same content and the same
+ * predecessor on all members. By induction, two logs that share an entry then share all earlier ones.
  *
  * Call `observe` after every call into a member, before its messages are delivered. Call `sent` with each message
  * when it is actually sent, which may be after a write to the disk. Call `restarted` when a member starts again.
@@ -34,7 +34,7 @@ export class RaftInvariants {
   /** the commit index of each term's leader, in the order of terms */
   readonly #commitOfTerm: { term: Term; index: LogIndex }[] = [];
   readonly #votes = new Map<Term, Map<NodeId, NodeId>>();
-  /** each member's newest known vote, including a vote for itself */
+  /** the latest vote that each member has cast, which may be for itself */
   readonly #lastVotes = new Map<NodeId, { readonly term: Term; readonly to: NodeId }>();
   #greatestTerm: Term = 0;
   /** votes up to this term are unknown or forgotten */
@@ -198,7 +198,7 @@ export class RaftInvariants {
     for (let i = member.lastIndex + 1; i <= lastIndex; i++) member.push(this.#record(view, i, false).term);
   }
 
-  /** Checks that a member may replace its entries after `kept`. */
+  /** Checks that a member that dropped its entries after index `kept` was allowed to do so. */
   #checkMayReplace(member: MemberShadow, view: MemberView, kept: LogIndex): void {
     if (member.role === 'leader' && view.role === 'leader' && member.term === view.term) {
       const text = `${view.id}, leader of term ${view.term}, drops its entry ${kept + 1}`;
@@ -279,7 +279,7 @@ export class RaftInvariants {
       const match = view.matchOf(holder.id);
       if (match === 0 || (match === acknowledged.index && view.term === acknowledged.term)) continue;
       shadow.acknowledged = { term: view.term, index: match };
-      // a follower of a later leader may have replaced entries that it had acknowledged to this one
+      // a follower that is in a later term may have replaced entries that it had acknowledged to this leader
       if (holder.term > view.term) continue;
       const term = view.termAt(match);
       const isKnown = term !== undefined && match >= holder.firstIndex;
@@ -297,7 +297,7 @@ export class RaftInvariants {
     }
     this.leaders.set(term, id);
     this.#checkVotedByQuorum(view);
-    // Votes may arrive late, so later terms may already have commits. Only the commits of earlier terms count here.
+    // A leader needs only the entries committed in earlier terms. If its votes came late, later terms have commits too.
     const committed = this.#commitOfTerm.findLast((commit) => commit.term < term);
     if (committed === undefined || view.firstIndex > committed.index) return;
     const expected = this.#committed[committed.index]?.term;

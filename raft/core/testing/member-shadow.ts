@@ -1,7 +1,7 @@
 import type { Entry, LogIndex, NodeId, Role, Term } from '../types.ts';
 import type { MemberView } from './member-view.ts';
 
-/** One entry, identified by index and term. */
+/** What the checker remembers of the log entry with a given index and term. */
 export interface EntryRecord extends Pick<Entry, 'term' | 'type' | 'data'> {
   readonly previousTerm: Term;
 }
@@ -10,7 +10,7 @@ export interface EntryRecord extends Pick<Entry, 'term' | 'type' | 'data'> {
 const compactedMax = 4096;
 
 /**
- * A member's state at the last check, to find the changes since then.
+ * A copy of a member's state at the last check, used to find what has changed since then.
  *
  *     base       base + terms.length
  *       | t1 t1 t2 t2 |
@@ -25,7 +25,7 @@ export class MemberShadow {
   durable: LogIndex = 0;
   /** the leader's term and its match index for this member, when they were last checked */
   acknowledged = { term: 0, index: 0 };
-  /** the durable index before a restart, until the member is checked again */
+  /** the durable index from before a restart; reset to 0 by the next check */
   durableBeforeRestart: LogIndex = 0;
   /** the last entry that the member's state machine applied; undefined if none was reported */
   appliedEntry: LogIndex | undefined;

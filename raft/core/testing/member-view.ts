@@ -1,8 +1,8 @@
 import type { Entry, LogIndex, NodeId, Role, Term } from '../types.ts';
 
 /**
- * The checks' view of a member, such as `RawNode.inspection`. It must be live, not a copy, because the checks
- * reread it when another member commits. A test that simulates the disk can supply the real `durableIndex`.
+ * A member's state for the invariant checks, such as `RawNode.inspection`. It must be live, not a copy, because the
+ * checks reread it when another member commits. A test that simulates the disk can supply the real `durableIndex`.
  */
 export interface MemberView {
   readonly id: NodeId;

@@ -20,7 +20,7 @@ export const defaultMemberConfig: MemberConfig = {
 };
 
 export interface MemberOptions {
-  /** true if entries wait for `completeApply` */
+  /** true if committed entries are not applied until the test calls `completeApply` */
   readonly asyncApply?: boolean;
   readonly onApply?: (entry: Entry) => void;
 }
@@ -111,7 +111,7 @@ export class TestMember {
     this.storage.compact(index - keep);
   }
 
-  /** Returns the terms of the log: the stored entries, overlaid by unfinished writes. */
+  /** Returns the term at each log index, as if all unfinished writes had reached the disk. */
   logTerms(): Map<LogIndex, number> {
     const terms = new Map<LogIndex, number>();
     const { storage } = this;

@@ -1,7 +1,7 @@
 import type { NodeId } from '../types.ts';
 import type { MemberView } from './member-view.ts';
 
-/** A copy of a Raft group's membership. A `MemberView` cannot be kept instead, because its sets change. */
+/** A copy of a Raft group's membership. We copy because the sets of a `MemberView` are changed in place. */
 export type Members = Pick<MemberView, 'voters' | 'votersOutgoing' | 'learners'>;
 
 const noMembers: ReadonlySet<NodeId> = new Set();
@@ -12,7 +12,7 @@ export const membersOf = ({ voters, votersOutgoing, learners }: Members): Member
   learners: new Set(learners),
 });
 
-/** Compares members. It allocates nothing, because it runs for every applied entry. */
+/** True if two memberships are equal. It allocates nothing, because it runs for every applied entry. */
 export const areMembers = (a: Members, b: Members): boolean =>
   areSame(a.voters, b.voters) &&
   areSame(a.votersOutgoing, b.votersOutgoing) &&

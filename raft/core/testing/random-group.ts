@@ -127,7 +127,7 @@ function separate(group: CheckedGroup, a: string, b: string): void {
   group.cut.add(`${a}>${b}`).add(`${b}>${a}`);
 }
 
-/** Begins reads at all members that believe they are the leader, because an old leader might answer wrongly. */
+/** Starts a read at each member that believes it is the leader, because a deposed leader might serve stale reads. */
 function readAtLeaders(group: CheckedGroup, random: Random): void {
   for (const [id, { node }] of group.members) if (node.inspection.role === 'leader') group.read(id);
   propose(group, random);
@@ -154,7 +154,7 @@ function eventsOf({ spare, eager, asyncApply, timed }: Case): readonly Event[] {
 
 export const randomGroupNames: readonly string[] = Object.keys(cases);
 
-/** Runs the named group through random events from the seed. Throws at the first violation. */
+/** Runs a Raft group with the settings of `cases[name]` through seeded random events. Throws at the first violation. */
 export function runRandomGroup(name: string, seed: number): void {
   const chosenCase = cases[name]!;
   const { size, spare = 0, config, asyncApply } = chosenCase;

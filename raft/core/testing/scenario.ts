@@ -23,7 +23,7 @@ export class Scenario {
   async = false;
   #out: string[] = [];
 
-  /** Runs one line, and returns a line for each event. */
+  /** Runs one command, and returns its output: a line for each event. */
   run(line: string): string {
     this.#out = [];
     const tokens = line.match(/(?:[^\s']+|'[^']*')+/g) ?? [];
@@ -126,8 +126,8 @@ function memberConfig(options: Call['options'], randomValue: number): MemberConf
 
 /**
  * Creates the group.
- * If there are spare members (which join later), it starts from a snapshot at index 1, because they can learn the
- * initial configuration only from a snapshot.
+ * If there are spare members (which join later), the group starts from a snapshot at index 1, because spare members can
+ * learn the initial configuration only from a snapshot.
  */
 function createGroup(scenario: Scenario, { options }: Call): void {
   const voters = list(options.get('voters'));
@@ -170,7 +170,7 @@ function proposeChange(scenario: Scenario, { words, options }: Call): void {
 const sayOutcome = (scenario: Scenario, node: RawNode, outcome: 'accepted' | 'dropped'): void =>
   scenario.say(outcome === 'accepted' ? outcome : `dropped: ${node.refusal}`);
 
-/** Reports why a request was dropped, for requests that return no result. */
+/** Prints why the last request was dropped, if it was. For methods of RawNode that return no outcome. */
 const sayRefusal = (scenario: Scenario, node: RawNode): void => {
   if (node.refusal) scenario.say(`dropped: ${node.refusal}`);
 };
@@ -180,7 +180,7 @@ const matching = (scenario: Scenario, { options }: Call): Message[] =>
     (['from', 'to', 'type'] as const).every((key) => !options.has(key) || options.get(key) === message[key]),
   );
 
-/** Adds a hand-made message (by default an append) to the network, so that a scenario needs no long setup for it. */
+/** Adds a hand-made message (by default an append) to the network, which saves a long setup to provoke that message. */
 function inject(scenario: Scenario, { options }: Call): void {
   const [index = 0, logTerm = 0] = (options.get('after') ?? '').split('@').map(Number);
   const entries = list(options.get('entries')).map((text) => text.split('@').map(Number));

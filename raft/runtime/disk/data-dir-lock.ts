@@ -39,7 +39,7 @@ interface Claim {
  */
 const attemptsMax = 8;
 const backoffMsMax = 60;
-/** claims of this process; any other claim with our pid is from an earlier process */
+/** the nonces of this process's claims; any other claim with our pid is from an earlier process with the same pid */
 const ownNonces = new Set<string>();
 
 /**
@@ -111,7 +111,7 @@ function isAlive({ pid, startTime, nonce }: Claim): boolean {
   if (!processExists(pid)) return false;
   const stat = statOf(pid);
   if (stat === undefined) return true;
-  // A zombie is dead; only its parent has not noticed yet.
+  // A zombie counts as dead: it has exited, and its parent has not reaped it yet.
   return stat.state !== 'Z' && stat.state !== 'X' && (startTime === '0' || startTime === stat.startTime);
 }
 

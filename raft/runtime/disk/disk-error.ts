@@ -33,10 +33,10 @@ const meaning: Readonly<Record<string, string>> = {
 };
 
 const generalAdvice =
-  'Nothing written since the last successful sync was acknowledged. Repair the disk, then start the member again.';
+  'Writes after the last successful sync were never acknowledged. Repair the disk, then start the member again.';
 const advice: Readonly<Record<string, string>> = {
-  ENOSPC: 'Nothing unsynced was acknowledged. Free space on the file system, then start the member again.',
-  EDQUOT: 'Nothing unsynced was acknowledged. Raise the quota or free some space, then start the member again.',
+  ENOSPC: 'No acknowledged write is lost. Free space on the file system, then start the member again.',
+  EDQUOT: 'No acknowledged write is lost. Raise the quota or free some space, then start the member again.',
   EACCES: 'Give the user of this process read and write access to that path, then start the member again.',
   EPERM: 'Give the user of this process read and write access to that path, then start the member again.',
   EROFS: 'Mount the file system read-write, then start the member again.',

@@ -36,9 +36,9 @@ export interface Disk {
   mkdir(dir: string): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   unlink(file: string): Promise<void>;
-  /** makes created, renamed and removed names in `dir` durable */
+  /** syncs `dir` itself, so that the creation, renaming and removal of its files are durable */
   syncDir(dir: string): Promise<void>;
-  /** locks a data directory for this process, and creates it if it is missing */
+  /** creates the data directory if it is missing, and locks it for this process */
   lock(dir: string): Promise<DataDirLock>;
 }
 

@@ -3,7 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { RawNodeApi } from '../../core/types.ts';
 import { ApplyWatch } from './apply-watch.ts';
 
-void t.test('a leader hands over if its state machine hangs for several election timeouts', (t) => {
+void t.test('a leader transfers leadership if its state machine hangs for several election timeouts', (t) => {
   let nowMs = 0;
   const applying = { applied: 7, isHeldUp: false };
   const handed: string[] = [];
@@ -30,6 +30,6 @@ void t.test('a leader hands over if its state machine hangs for several election
   pass(4000);
   t.equal(handed.length, 1);
   pass(2000);
-  t.equal(handed.length, 2, 'the hand-over is retried after the same delay');
+  t.equal(handed.length, 2, 'the transfer is retried after the same delay');
   t.end();
 });

@@ -5,8 +5,8 @@ type Host = Pick<LeadershipHost, 'raw' | 'wal' | 'clock' | 'log' | 'options'>;
 
 /**
  * If we handed leadership to a member and got it back, that member may have a worse problem, such as a link
- * that loses large packets. For this many election timeouts, we hand over to that member again only if our disk has
- * been stuck for `stuckTimeoutsForSameSuccessor` election timeouts.
+ * that loses large packets. We remember that member for this many election timeouts. Meanwhile we hand over to it again
+ * only if our disk has been stuck for `stuckTimeoutsForSameSuccessor` election timeouts.
  */
 const rememberedTimeouts = 60;
 const stuckTimeoutsForSameSuccessor = 4;
@@ -14,8 +14,8 @@ const stuckTimeoutsForSameSuccessor = 4;
 /**
  * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries that
  * are on its own disk, so its clients wait. Once its disk is stuck for an election timeout, it hands over leadership,
- * but only if a majority has had more entries on disk for half a timeout. If every majority includes a slow disk, a new
- * leader would not help.
+ * but only if a majority's disks have been ahead of its own for half an election timeout. If every majority includes a
+ * slow disk, a new leader would not help.
  */
 export class DiskWatch {
   readonly #host: Host;

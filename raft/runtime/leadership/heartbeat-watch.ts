@@ -24,7 +24,7 @@ export class HeartbeatWatch {
     this.#lateMs = Math.max((lateHeartbeats + 1) * heartbeatMs, restingShareMax * (idleHeartbeatMs(electionMs) ?? 0));
   }
 
-  /** the longest time between two heartbeats of one leader, since the start */
+  /** the longest gap between two heartbeats of the same leader since this member started */
   get gapMaxMs(): number {
     return this.#gapMaxMs;
   }

@@ -76,7 +76,7 @@ export class LeaderHistory {
       const hadLeader = this.last !== undefined && this.last.leader !== '';
       if (hadLeader) this.#lostAtMs = nowMs;
       const withoutLeaderMs = leader === '' ? 0 : Math.round(nowMs - this.#lostAtMs);
-      // Losing a leader and finding the next count as one change, so count it only when there is a new leader.
+      // Count only new leaders, so that losing one leader and electing the next is a single change.
       if (leader !== '') this.#seen(reason);
       this.#recent = [...this.#recent, { reason, atMs: this.#clock.nowMs(), term, leader, withoutLeaderMs }];
       if (this.#recent.length > recentMax) this.#recent.shift();

@@ -13,7 +13,7 @@ export interface LeadershipHost {
   readonly options: Pick<RaftNodeOptions, 'heartbeatMs' | 'electionMs'>;
   readonly applying: () => { readonly applied: LogIndex; readonly isHeldUp: boolean };
   readonly isUp: (peer: NodeId) => boolean;
-  /** runs `action`, which calls the core, and then processes the core's Ready if there is one */
+  /** runs `action`, which calls into the Raft core, and then processes the core's `Ready` output, if any */
   readonly enter: (action: () => void) => void;
   readonly status: () => NodeStatus;
 }

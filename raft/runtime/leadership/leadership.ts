@@ -41,7 +41,7 @@ export class Leadership {
   #stopEarly: (() => void) | undefined;
   #cancelFirstCampaign: (() => void) | undefined;
   #campaignLogged = false;
-  /** this member's term as leader, until the first entry of that term is committed; otherwise 0 */
+  /** the current term if this member is the leader and has not yet committed an entry of that term; otherwise 0 */
   #uncommittedTerm: Term = 0;
 
   constructor(host: LeadershipHost) {

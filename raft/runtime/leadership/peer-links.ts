@@ -5,7 +5,7 @@ import type { NodeId } from '../../core/types.ts';
 const settledTicks = 8;
 
 /**
- * Records how long each peer has been connected and when it last answered. Membership changes check this, as in etcd.
+ * Records how long each peer has been connected and when it last answered, for etcd's checks of membership changes.
  */
 export class PeerLinks {
   readonly #clock: Clock;
@@ -13,7 +13,7 @@ export class PeerLinks {
   /** the tick of each peer's last message. Unlike the clock, ticks stand still while this process is suspended */
   readonly #heardAt = new Map<NodeId, number>();
   #ticks = 0;
-  /** undefined if this member does not lead */
+  /** the tick at which this member became leader; undefined if it is not the leader */
   #leadsSince: number | undefined;
 
   constructor(clock: Clock) {

@@ -69,7 +69,7 @@ async function metadataOf(dir: string): Promise<WalMetadata> {
   return metadata as WalMetadata;
 }
 
-/** Checks the log's records against each other. */
+/** Checks that the entries' indexes and terms are in order, and consistent with the hard state and snapshot mark. */
 function* orderFaults(
   { hardState, mark, entries, lastIndex, lastTerm }: OfflineLog,
   dir: string,

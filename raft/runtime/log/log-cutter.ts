@@ -8,11 +8,11 @@ import type { Wal } from '../wal/wal.ts';
 
 /** The log is compacted when it takes more memory than this, even if it has few entries. */
 const logBytesMax = 64 * 1024 * 1024;
-/** The higher memory limit that applies while a follower receives a snapshot, because it needs all later entries. */
+/** A higher memory limit for while a follower receives a snapshot: it will need all entries after that snapshot. */
 const neededBytesMax = 512 * 1024 * 1024;
 /**
- * The length of a period. An entry expires (may be dropped) when it is between one and two periods old, because
- * followers rarely lag by more than one period.
+ * Entries expire (may be dropped) in periods of this length, so each entry stays for one to two periods. Followers
+ * rarely lag by more than one period.
  */
 const freshMs = 20_000;
 /**
@@ -29,7 +29,7 @@ export interface CutterParts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Log;
   readonly onFailed: (error: Error) => void;
-  /** returns the index after which all entries must be kept, because followers that receive a snapshot need them */
+  /** returns the index after which all entries must be kept, for the followers that are receiving a snapshot */
   readonly neededFrom: () => LogIndex;
 }
 
@@ -39,8 +39,8 @@ export interface CutterParts {
  *     logStart ... mark ......... durable .. applied ... last
  *              \___ kept for slow followers ___/
  *
- * A mark is a log record that says up to which entry the state machine is durable, and where the log starts. We sync
- * the new mark first, then delete the entries up to its `logStart` from memory and disk.
+ * A mark is a log record with two indexes: the last entry that the state machine has persisted, and the log's start. We
+ * sync the new mark first, then delete the entries up to its `logStart` from memory and disk.
  */
 export class LogCutter {
   readonly #wal: Wal;

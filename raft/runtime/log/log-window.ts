@@ -4,7 +4,7 @@ import type { ConfState, Entry, HardState, LogIndex, LogStorage, SnapshotMeta, T
 import type { SnapshotMark } from '../wal/payload.ts';
 
 /**
- * The durable part of the log, which the core reads: a copy of the write-ahead log in memory. The state
+ * An in-memory copy of the write-ahead log, from which the Raft core reads the durable entries. The state
  * machine can make a snapshot at any time, so followers are offered a snapshot at the last applied entry.
  */
 export class LogWindow implements LogStorage {
@@ -71,7 +71,7 @@ export class LogWindow implements LogStorage {
     this.#bytes = this.#bytesOf(this.firstIndex(), this.lastIndex() + 1);
   }
 
-  /** Returns the index up to which to compact so that at most `bytesMax` remain. It is clamped to [low, high]. */
+  /** Returns the index up to which to compact so that at most `bytesMax` bytes remain, clamped to [low, high]. */
   cutKeeping(bytesMax: number, low: LogIndex, high: LogIndex): LogIndex {
     let cut = this.lastIndex();
     for (let bytes = 0; cut > low; cut--) {

@@ -21,7 +21,7 @@ export interface OfflineLog {
   readonly lastTerm: Term;
   /** the configuration at the end of the log, committed or not */
   readonly confState: ConfState;
-  /** the last write to the newest segment, in milliseconds since 1970 */
+  /** the time of the last write to the newest segment, in milliseconds since 1970 */
   readonly writtenAtMs: number;
 }
 

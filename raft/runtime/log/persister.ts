@@ -17,7 +17,7 @@ export interface PersisterHost {
   readonly onFailed: (error: Error) => void;
 }
 
-/** Writes a Ready to disk, then does the work that had to wait for it: sends messages, restores a snapshot. */
+/** Writes a Ready to disk. After the write, it sends the messages that waited for it and restores any snapshot. */
 export class Persister {
   readonly #host: PersisterHost;
   #restoring: Promise<void> | undefined;

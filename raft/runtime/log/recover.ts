@@ -37,8 +37,8 @@ function bootAt(at: 0 | 1, confState: ConfState): { mark: SnapshotMark; hardStat
 }
 
 /**
- * Opens log and snapshots, and brings the state machine at least to the log's last snapshot mark. The machine's own
- * durable state may be newer than the mark. The entries after that state are applied later, from the log.
+ * Opens the log and the snapshots. Restores the state machine from a snapshot file if its durable state is older than
+ * the log's last snapshot mark. Entries that the state machine still lacks are applied later, from the log.
  */
 export async function recover(
   options: RaftNodeOptions,

@@ -32,7 +32,7 @@ export interface SnapshotExchangeHost {
   readonly faultPoint?: ReachFaultPoint;
 }
 
-/** Sends snapshots to followers that are too far behind, and stores received ones, without delaying the log. */
+/** Sends snapshots to followers that are too far behind, and stores received snapshots. Neither blocks the log. */
 export class SnapshotExchange {
   readonly #host: SnapshotExchangeHost;
   readonly #sending = new Map<NodeId, Promise<void>>();

@@ -44,7 +44,7 @@ void t.test('an interrupted stream leaves nothing behind', async (t) => {
   t.strictSame(await readdir(dir), []);
 });
 
-void t.test('snapshots that the state machine has persisted, and leftovers of a crash, are deleted', async (t) => {
+void t.test('snapshots up to the pruned index, and temporary files left by a crash, are deleted', async (t) => {
   const { store, dir } = await openStore(t);
   for (const index of [3, 11, 300, 20]) await store.save(metaAt(index), chunksOf('x'));
   await store.prune(11);

@@ -8,7 +8,7 @@ import type { Disk, DiskFile } from '../disk/disk.ts';
 import { syncDir } from '../wal/segment-files.ts';
 
 /**
- * A snapshot file; numbers are little-endian:
+ * The format of a snapshot file. Numbers are little-endian:
  *
  *     | magic "KUORSNAP" | version u32 | meta length u32 | meta JSON | crc u32 |      crc of all before it
  *     | length u32 | crc u32 | bytes |  ...                                          a chunk; crc of its bytes
@@ -97,7 +97,7 @@ export class SnapshotStore {
     return { meta, chunks: (await readImage(this.#disk, file)).chunks };
   }
 
-  /** Deletes the snapshots up to log index `durable`, whose content the state machine has already persisted itself. */
+  /** Deletes the snapshots up to log index `durable`. The state machine has already persisted its data that far. */
   async prune(durable: LogIndex): Promise<void> {
     for (const index of this.#stored) {
       if (index > durable) continue;

@@ -27,7 +27,7 @@ const defaultTimeoutMs = 60_000;
 const clusterId = '00000000000000c1';
 export const toyId = (n: number): NodeId => n.toString(16).padStart(16, '0');
 
-/** Real members in one process, each on its own loopback port, in a temporary folder. For tests. */
+/** A Raft group for tests: real members in one process, each with its own loopback port and temporary folder. */
 export class ToyGroup {
   readonly #base: string;
   readonly #options: Partial<RaftNodeOptions>;
@@ -60,7 +60,7 @@ export class ToyGroup {
 
   async open(id: NodeId, change: Partial<RaftNodeOptions> = {}): Promise<ToyNode> {
     const dataDir = this.dataDir(id);
-    // not an ephemeral port: the kernel could give that to another process while the member is down
+    // not an ephemeral port: the kernel could give such a port to another process while the member is down
     const port = this.#ports.get(id) ?? (await freePort());
     const machine = new ToyMachine(dataDir);
     machine.duringRestore = this.duringRestore && (() => this.duringRestore!(id));
@@ -142,7 +142,7 @@ export class ToyGroup {
     await eventually(`${value} applied`, isApplied, timeoutMs);
   }
 
-  /** Waits until all live members hold the same values, among them `value`. */
+  /** Waits until all live members have applied `value`, and have applied the same number of values. */
   async agreeOn(value: string): Promise<void> {
     await eventually(`all hold ${value}`, () => {
       const all = [...this.live.values()].map(({ machine }) => machine.values);

@@ -9,7 +9,7 @@ interface State {
   values: string[];
 }
 
-/** A state machine for tests that remembers all proposals. Its durable state is one file, written by `flush`. */
+/** A test state machine that records all applied proposals. Its durable state is one file, written by `flush`. */
 export class ToyMachine implements StateMachine {
   readonly #file: string;
   #state: State = { index: 0, values: [] };

@@ -10,19 +10,19 @@ void t.test('AddressBook contains listed members and peers that connected to us,
   book.list([at('a', 'http://a'), at('b', 'http://b')]);
   t.strictSame(shown(book), ['b=http://b']);
   t.equal(book.called('c', ['http://c']), true, 'a caller that is not listed yet');
-  t.equal(book.called('c', ['http://c']), false, 'nothing new');
+  t.equal(book.called('c', ['http://c']), false, 'the same caller again');
   t.equal(book.called('b', ['http://b']), false, 'a listed caller with the same URL');
   t.equal(book.called('b', []), false, 'a member of an older version sends no URLs');
   t.equal(book.called('a', ['http://x']), false, 'a caller with this member’s ID is ignored');
   t.strictSame(shown(book), ['b=http://b', 'c=http://c']);
-  t.equal(book.called('b', ['http://b2']), true, 'a caller has a new URL: both are tried');
+  t.equal(book.called('b', ['http://b2']), true, 'a caller with a new URL keeps its listed URL too');
   t.strictSame(shown(book), ['b=http://b+http://b2', 'c=http://c']);
   book.list([at('b', 'http://b2'), at('c', 'http://c')]);
   t.strictSame(shown(book), ['b=http://b2', 'c=http://c'], 'the member list now has the new URL');
   t.end();
 });
 
-void t.test('AddressBook forgets removed callers, and limits the number of unknown ones', (t) => {
+void t.test('AddressBook forgets callers that left the cluster, and limits the number of unlisted callers', (t) => {
   const removed = new Set<string>();
   const book = new AddressBook('a', (id) => removed.has(id));
   for (let i = 0; i < 100; i++) book.called(`s${i}`, [`http://s${i}`]);

@@ -5,9 +5,9 @@ import type { PeerAddress } from '../types.ts';
 const unlistedMax = 32;
 
 /**
- * The addresses of peers, from the state machine and from the peers' own calls. A member that was down while others
- * joined lacks the entries with their addresses. If one of the new members is the leader, only it can send those
- * entries, so the member must be able to respond to any caller. (etcd uses the X-PeerURLs header for this.)
+ * The addresses of peers, learned from the state machine and from incoming connections. A member that was down while
+ * others joined lacks the log entries with their addresses. Those entries come from the leader, which may be a new
+ * member. So a member must be able to reply to unknown peers. (etcd uses the X-PeerURLs header for this.)
  */
 export class AddressBook {
   readonly #own: NodeId;
@@ -24,7 +24,7 @@ export class AddressBook {
     this.#listed = new Map(addresses.map((address) => [address.id, address]));
   }
 
-  /** Records the URLs that a calling peer advertises for itself. Returns true if it recorded a new one. */
+  /** Records the URLs that a peer advertises when it connects. Returns true if it recorded a new one. */
   called(id: NodeId, urls: readonly string[]): boolean {
     const known = this.#urlsOf(id);
     if (id === this.#own || urls.every((url) => known.includes(url))) return false;

@@ -26,8 +26,8 @@ const cases: Readonly<Record<string, { bytes: Uint8Array; says: RegExp }>> = {
   nothing: { bytes: new Uint8Array(0), says: /not msgpack|something other than a batch/ },
   'a string': { bytes: pack('hello'), says: /something other than a batch of messages/ },
   'a batch of numbers': { bytes: pack([1, 2]), says: /something other than a message/ },
-  'a type of a future version': { bytes: pack([wire({ 0: 99 })]), says: /unknown type 99/ },
-  'an entry of a future version': {
+  'a message type from a future version': { bytes: pack([wire({ 0: 99 })]), says: /unknown type 99/ },
+  'an entry type from a future version': {
     bytes: pack([wire({ 6: [[1, 2, 7, Buffer.from('x')]] })]),
     says: /entry of the unknown type 7/,
   },

@@ -81,8 +81,8 @@ function snapshotOf(wire: Partial<SnapshotMeta>): SnapshotMeta {
 }
 
 /**
- * Validates each field, because the Raft core does not.
- * The fields are in the same order as in `wholeMessage`, so that V8 uses one shape for all messages.
+ * Decodes a message and validates each field, because the Raft core trusts its input. The fields are in the same order
+ * as in `wholeMessage`, so that V8 uses one hidden class for all messages.
  */
 function fromWire(wire: unknown): Message {
   if (!Array.isArray(wire)) throw new RangeError('a peer sent something other than a message');

@@ -18,8 +18,8 @@ const backoffMaxMs = 200;
 const backoffRefusedMs = 2_000;
 const acceptTimeoutMs = 2_000;
 /**
- * How long a reconnect may take before the peer counts as gone. A dead process refuses a connection at once, and a live
- * one accepts it within this time.
+ * How long a reconnect may take before the peer counts as gone. A connection to a dead process fails at once, and a
+ * live process accepts one within this time.
  */
 const verdictMs = 200;
 /** If a stream breaks after lasting this long, we reconnect at once. If it breaks sooner, we back off. */
@@ -66,7 +66,7 @@ export class OutboundLane {
     return this.#up;
   }
 
-  /** the peer's address that we use or tried last */
+  /** the URL of the current connection to the peer, or of the last attempt */
   get url(): string {
     const { urls } = this.#options.peer;
     return urls[Math.max(0, this.#attempts - 1) % urls.length]!;

@@ -27,7 +27,7 @@ const protocolVersion = '1';
 export interface Identity {
   readonly clusterId: string;
   readonly id: NodeId;
-  /** the addresses at which peers reach it, if it knows them */
+  /** this member's peer URLs, if it knows them */
   readonly urls?: readonly string[] | undefined;
 }
 

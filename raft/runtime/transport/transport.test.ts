@@ -92,7 +92,7 @@ const append = (from: string, to: string, index: number, size: number): Message 
   entries: [{ index: index + 1, term: 1, type: 'normal', data: Buffer.alloc(size, index) }],
 });
 
-void t.test('a member can answer an incoming connection from outside its peer list', async (t) => {
+void t.test('a member can reply to a member that connects to it but is not in its peer list', async (t) => {
   const url = `http://127.0.0.1:${await freePort()}`;
   const b = await start(t, 'b');
   const a = await start(t, 'a', { listenUrls: [url], own: { id: 'a', clusterId: 'c', urls: [url] } });
@@ -163,7 +163,7 @@ const snapshotOffer: Message = {
   snapshot: { index: 8, term: 2, confState },
 };
 
-void t.test('a snapshot is streamed completely, and the sender gets the receiver’s error', async (t) => {
+void t.test('a snapshot is streamed completely, and if the receiver fails, the sender gets the error', async (t) => {
   const a = await start(t, 'a');
   const b = await start(t, 'b');
   a.transport.setPeers([b.peer()]);
@@ -260,7 +260,7 @@ void t.test(
       cut();
       await eventually('both lanes reconnect', () => made >= before + 2 || undefined);
       await eventually('connection', () => a.transport.isUp('b') || undefined);
-      // if this process was stalled, the peer may have seemed too slow
+      // ignore a round in which this process stalled, because the reconnection may then have timed out
       if (stall.end() < 100) {
         t.strictSame(a.seen.closed, []);
         calm++;

@@ -40,7 +40,7 @@ export interface TransportEvents {
   onSnapshot(offer: Message, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
-/** For tests and fault injection: true drops the message. */
+/** A filter for tests and fault injection: it returns true to drop the message. */
 export type DropMessage = (direction: 'out' | 'in', peer: NodeId, message: Message) => boolean;
 
 export interface TransportOptions {
@@ -214,7 +214,7 @@ export class Transport {
     }
   }
 
-  /** Decodes messages. Invalid bytes end the stream, are logged on both sides, and never reach the core. */
+  /** Decodes messages. Malformed input ends the stream, is logged on both sides, and never reaches the Raft core. */
   #decode(from: NodeId, bytes: Uint8Array): Message[] {
     try {
       return decodeMessages(bytes);

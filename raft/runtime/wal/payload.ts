@@ -8,9 +8,9 @@ export interface WalMetadata {
 }
 
 /**
- * Marks where the log starts. `boot`: the state at `index` is empty. `cut`: the state machine durably held everything
- * up to `index` when this was written. `reset`: the state at `index` is in the snapshot file of that index, and all
- * earlier records are void.
+ * Marks where the log starts. `kind` says where the state at `index` is. `boot`: the state is empty. `cut`: the state
+ * machine had already persisted it when this mark was written. `reset`: it is in the snapshot file of that index, and
+ * all earlier records are obsolete.
  */
 export interface SnapshotMark {
   readonly kind: 'boot' | 'cut' | 'reset';
@@ -62,7 +62,7 @@ export function encodeEntries(entries: readonly Entry[]): Buffer[] {
 }
 
 /**
- * Copies the data, so that a few entries do not keep a whole segment in memory.
+ * Decodes entries. Copies their data, so that they do not keep the whole segment's buffer in memory.
  * Returns undefined if the payload is malformed.
  */
 export function decodeEntries(payload: Buffer): Entry[] | undefined {
@@ -93,7 +93,7 @@ export function decodeHardState(payload: Buffer): HardState | undefined {
   return { term: readU64(payload, 0), commit: readU64(payload, 8), vote: payload.toString('utf8', 16) };
 }
 
-/** Metadata and marks are rare, so they are JSON, which people can read. */
+/** Encodes metadata and marks as JSON. They are rare, so readability matters more than size. */
 export function encodeJson(value: WalMetadata | SnapshotMark): Buffer {
   return Buffer.concat([Buffer.alloc(recordHeaderBytes), Buffer.from(JSON.stringify(value))]);
 }

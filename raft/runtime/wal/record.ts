@@ -7,10 +7,10 @@ import { crc32c, flippedByte } from '../../../base/crypto/crc32c.ts';
  *     record:   | magic u16 | type u8 | check u8 | length u32 | unsyncedFrom u32 | crc u32 | payload ... |       16 + length
  *
  * `check` covers the record's own header, so that a damaged length is not mistaken for a record that was cut off.
- * `unsyncedFrom` is the first offset that was not synced when the record was written: all records
- * before it were acknowledged. It distinguishes corruption (a later record shows that the bad one was synced) from a
- * torn write (the disk wrote parts of one unsynced batch out of order). `salt` seeds the records' CRCs, so that a WAL
- * file that a client stored as a value is not mistaken for records.
+ * `unsyncedFrom` is the first offset that was not synced when the record was written; all records before that offset
+ * were acknowledged. This field distinguishes corruption (a later record shows that the bad one was synced) from a torn
+ * write (the disk wrote parts of one unsynced batch out of order). `salt` seeds the records' CRCs, so that WAL data
+ * inside a client's value is not mistaken for records.
  */
 
 export const recordType = { metadata: 1, mark: 2, hardState: 3, entries: 4 } as const;

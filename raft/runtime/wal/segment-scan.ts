@@ -12,8 +12,8 @@ import type { ReadRecord, RecordFault } from './record.ts';
 const sectorBytes = 512;
 
 /**
- * Passes every record of a segment to `take`; returns the end of the valid part. Zeros after it are unused space. It
- * throws for a bad record if the segment is not the last one, or if a later write follows the record; see
+ * Passes every record of a segment to `take`, and returns the offset at which the valid records end. Zeros after that
+ * offset are unused space. Throws for a bad record, unless it is a torn write in the last segment; see
  * `refuseUnlessTorn`.
  */
 export function scanSegment(
@@ -55,8 +55,8 @@ export const faultText: Readonly<Record<RecordFault, string>> = {
  * Throws unless the bad record at `at` is torn, that is, a crash interrupted its write. After such a crash, the file
  * ends inside the record, or one of its sectors was never written and reads as zeros. Later records of the same
  * unsynced write may follow it, because disks reorder writes. A record of a later write cannot follow a torn one,
- * because a write begins only after the previous one was synced. Zeros may also be real data: if a single flipped bit
- * explains the fault, it is not a torn write.
+ * because a write begins only after the previous one was synced. A sector of zeros may also be real data, so the record
+ * is not torn if a single flipped bit explains the fault.
  */
 function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number, fault: RecordFault): void {
   const next = nextRecord(bytes, at + 1, salt);
@@ -92,7 +92,7 @@ function nextRecord(bytes: Buffer, from: number, salt: number): { at: number; re
   return first;
 }
 
-/** Returns the sectors that overlap [from, to) and have only zeros from `from` on. */
+/** Returns the sectors that overlap [from, to) and contain only zeros. Bytes before `from` are ignored. */
 function zeroSectors(bytes: Buffer, from: number, to: number): [number, number][] {
   const found: [number, number][] = [];
   for (let at = from; at < Math.min(to, bytes.length);) {

@@ -98,7 +98,7 @@ void t.test('writes that queue while a sync runs share the next sync, and finish
   await wal.close();
 });
 
-void t.test('cut and reset move the start of the log, and delete old segments', async (t) => {
+void t.test('`cut` and `reset` marks move the start of the log, and old segments are deleted', async (t) => {
   const options = optionsFor(await tempDir(t), { segmentBytes: 1000 });
   const { wal } = await openWal(options);
   for (let i = 2; i <= 60; i++) await write(wal, { entries: [entry(i)] });
@@ -224,7 +224,7 @@ void t.test('if the last batch lacks a sector, the log is truncated at the first
   await wal.close();
 });
 
-void t.test('a log with any flipped byte before the last record is refused, naming file and offset', async (t) => {
+void t.test('a damaged byte anywhere before the last record is an error that names file and offset', async (t) => {
   const dir = await tempDir(t);
   const file = await makeLog(dir, 4);
   const bytes = await readFile(file);
@@ -246,7 +246,7 @@ void t.test('a log with any flipped byte before the last record is refused, nami
   await wal.close();
 });
 
-void t.test('a flipped bit is refused even in a last record with sectors of zeros', async (t) => {
+void t.test('a flipped bit in the last record is detected, even if its data has all-zero sectors', async (t) => {
   const dir = await tempDir(t);
   const opened = await openWal(optionsFor(dir));
   const from = opened.wal.bytes;

@@ -63,8 +63,8 @@ export interface WalOptions {
 export type DiskFault = (operation: 'write' | 'fdatasync', file: string) => Promise<void> | undefined;
 
 /**
- * Writes the log. Records that arrive while it waits for the disk go out with its next
- * write and share the sync. After a failed write or sync it acknowledges nothing more, and `failed` reports the error.
+ * Writes the log. Records that arrive during a write or sync are batched into the next write, and share one sync. After
+ * a failed write or sync, the WAL acknowledges nothing more, and `failed` reports the error.
  */
 export class Wal {
   readonly failed: Promise<DiskError>;
@@ -229,7 +229,7 @@ export class Wal {
 
   /**
    * Returns the function that writes and syncs in one call. Returns undefined if earlier data is not synced yet, or if
-   * faults are injected, because those must happen between the write and the sync.
+   * faults are injected, because a fault must be able to occur between the write and the sync.
    */
   #syncedWrite(): DiskFile['writevSynced'] {
     const { fsync, diskFault, faultPoint } = this.#options;

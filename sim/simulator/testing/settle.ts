@@ -12,7 +12,7 @@ export async function settle<T>(queue: EventQueue, promise: Promise<T>): Promise
   return noted;
 }
 
-/** Runs the action in a new macrotask, because `drainMicrotasks` does not work inside a promise job. */
+/** Runs the action in a new macrotask, because `drainMicrotasks` does not work inside a microtask. */
 export const inMacroTask = <T>(action: () => T): Promise<T> =>
   new Promise((resolve, reject) => {
     setImmediate(() => {

@@ -113,7 +113,7 @@ void t.test('unsnappy: literals, and copies that overlap themselves', (t) => {
   t.end();
 });
 
-void t.test('unsnappy: a copy of each length from each short distance repeats the earlier bytes', async (t) => {
+void t.test('unsnappy: back-references of all lengths and short offsets repeat earlier bytes', async (t) => {
   const literal = 'abcdefghijklmnop';
   const wrong: string[] = [];
   for (let back = 1; back <= literal.length; back++) {

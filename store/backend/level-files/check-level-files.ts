@@ -14,7 +14,7 @@ export interface LevelFilesReport {
   readonly files: number;
   readonly bytes: number;
   readonly faults: readonly FileFault[];
-  /** logs that end in the middle of a record, for example after a crash. LevelDB reads them up to that point */
+  /** log files that end in the middle of a record, as after a crash. LevelDB reads them up to that point */
   readonly torn: readonly FileFault[];
 }
 

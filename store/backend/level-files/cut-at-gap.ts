@@ -14,8 +14,8 @@ export interface Gap {
  * keep a later one. LevelDB would skip the gap, so the stored applied index could be ahead of the data. After the
  * truncation, the member replays the deleted writes from Raft's log.
  *
- * Call it before you open the database. It is harmless if another process has the database open, because a log in use
- * has no gap.
+ * Call this before you open the database. The call is harmless if another process has the database open, because a log
+ * in use has no gap.
  */
 export async function cutAtGap(database: string): Promise<Gap | undefined> {
   const names = await readdir(database).catch((error: NodeJS.ErrnoException) => {

@@ -2,13 +2,13 @@ import type { ClassicLevel } from 'classic-level';
 import { tableFile } from './manifest.ts';
 
 export interface LiveTables {
-  /** the table files, grouped into lists. Keys ascend within a list, but the key ranges of lists may overlap */
+  /** the SSTable files. The files within a list are in key order, but different lists may overlap in their keys */
   readonly lists: readonly (readonly string[])[];
   release(): Promise<void>;
 }
 
 /**
- * Lists the tables of an open database, and keeps LevelDB from deleting them until `release`. They contain everything
+ * Lists the SSTables of an open database, and keeps LevelDB from deleting them until `release`. They contain everything
  * written before the database was opened, because opening turns the write-ahead logs into tables.
  */
 export async function holdLiveTables(db: ClassicLevel<Uint8Array, Uint8Array>): Promise<LiveTables> {

@@ -1,7 +1,7 @@
 import { maskedCrcFits } from './masked-crc.ts';
 
 /**
- * A log of LevelDB: blocks of 32 KiB, which records never cross.
+ * A LevelDB log consists of 32 KiB blocks. A record that would cross a block boundary is split into fragments.
  *
  *     record   | crc u32 | length u16 | type u8 (1 whole, 2 first, 3 middle, 4 last) | payload |
  *
@@ -13,11 +13,11 @@ const wholeType = 1;
 const lastType = 4;
 
 export interface LogScan {
-  /** the payloads of the complete records before the first fault; a fragmented record has one for each fragment */
+  /** the payloads of the complete records before the first damage; a fragmented record has one per fragment */
   readonly payloads: readonly Buffer[];
   /** the first damaged record */
   readonly fault: { readonly offset: number; readonly what: string } | undefined;
-  /** true if no valid data follows the fault, as after a crash during a write; LevelDB ignores such a torn tail */
+  /** true if no valid data follows the damage, as after a crash during a write; LevelDB ignores such a torn tail */
   readonly atEnd: boolean;
 }
 

@@ -4,8 +4,8 @@ import { WireReader } from '../../../wire/proto/wire.ts';
 import { scanLevelLog } from './log-scan.ts';
 
 /**
- * The manifest is a log of changes to the list of tables. Each change is a tag and its fields, which are numbers (n) or
- * bytes with their length (b). https://github.com/google/leveldb/blob/main/db/version_edit.cc
+ * The manifest is a log of changes to the list of tables. Each change is a tag followed by fields: numbers (n) or
+ * length-prefixed bytes (b). https://github.com/google/leveldb/blob/main/db/version_edit.cc
  */
 const removesTable = 6;
 const addsTable = 7;
@@ -15,8 +15,8 @@ export const tableFile = (database: string, number: number): string =>
   join(database, `${String(number).padStart(6, '0')}.ldb`);
 
 /**
- * Finds the manifest and the tables that a closed database uses. A crash can leave other, half-written ones, which
- * LevelDB deletes when it opens. Missing files are left out, because LevelDB itself reports them.
+ * Finds the manifest and the tables that a closed database uses. A crash can also leave unused, half-written files,
+ * which LevelDB deletes at the next open. Missing files are left out, because LevelDB itself reports them.
  */
 export function filesInUse(database: string): { manifests: string[]; tables: string[] } {
   const current = join(database, 'CURRENT');

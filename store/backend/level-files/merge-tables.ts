@@ -39,11 +39,11 @@ function compareKeys(a: Uint8Array, b: Uint8Array): number {
 const compareRuns = ({ entry: a }: Run, { entry: b }: Run): number =>
   compareKeys(a.key, b.key) || b.sequence - a.sequence;
 
-/** Visits the newest entry of each key in several runs. */
+/** Merges several `Run` cursors, and visits the newest entry of each key. */
 class Merge {
   /** sorted by their current entries */
   readonly #runs: Run[];
-  /** a copy of the last key; LevelDB has no empty keys */
+  /** a copy of the previous key. Its empty initial value matches no key, because LevelDB has no empty keys */
   #previous = new Uint8Array(0);
 
   constructor(runs: readonly Run[]) {

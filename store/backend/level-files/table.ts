@@ -4,7 +4,7 @@ import { maskedCrcFits } from './masked-crc.ts';
 import { unsnappy } from './snappy.ts';
 
 /**
- * A table of LevelDB (.ldb, .sst): blocks of sorted entries, a filter, and two index blocks that locate the others.
+ * A table of LevelDB (.ldb, .sst): blocks of sorted entries, a filter, and two indexes that locate these blocks.
  *
  *     table    | blocks | filter | meta index | index | footer |
  *     block    | content | compression u8 (1: snappy) | crc u32 |

@@ -71,9 +71,8 @@ const rules: Readonly<Record<string, AccessRule | ((request: unknown) => AccessR
 };
 
 /**
- * Returns a method's rule as a function of its request; undefined if the method is open, or if its handler checks
- * access itself.
- * Throws for unknown methods.
+ * Returns a function that gives the rule for a request to this method. Undefined if the rule is `open` or `inside`,
+ * which need no check in advance. Throws for unknown methods.
  */
 export function accessRule(path: string): ((request: unknown) => AccessRule) | undefined {
   const rule = Object.hasOwn(rules, path) ? rules[path] : undefined;

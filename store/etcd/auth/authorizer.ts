@@ -19,7 +19,7 @@ export interface AuthorizerOptions {
 
 export type Caller = Pick<CallContext, 'metadata' | 'peerCommonName'>;
 
-/** the metadata field that marks calls through the JSON gateway; their certificate does not identify the caller */
+/** the metadata field that marks calls through the JSON gateway. For these, the client certificate is ignored */
 const gatewayField = 'grpcgateway-accept';
 const bearer = 'Bearer ';
 

@@ -120,7 +120,7 @@ void t.test('with authentication, every method checks permissions (CVE-2023-3208
   t.strictSame(
     known.filter((path) => !tested.has(path)),
     [],
-    'no method was left out',
+    'the test covers every method',
   );
   await told(any, ['Maintenance/HashKV', {}, any, any], root, 'root');
   await client.call('Auth/AuthDisable', {}, root);

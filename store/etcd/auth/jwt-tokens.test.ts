@@ -62,7 +62,7 @@ for (const [name, option] of methods) {
     }
     const [head, body = '', signature] = token.split('.');
     const forged = Buffer.from(JSON.stringify({ username: 'root', revision: 7, exp: 9e9 })).toString('base64url');
-    t.equal(await tokens.owner(`${head}.${forged}.${signature}`, 7), undefined, 'with another name');
+    t.equal(await tokens.owner(`${head}.${forged}.${signature}`, 7), undefined, 'with a forged user name');
     t.equal(await tokens.owner(`${head}.${body}.`, 7), undefined, 'without a signature');
     const none = Buffer.from(JSON.stringify({ alg: 'none' })).toString('base64url');
     t.equal(await tokens.owner(`${none}.${forged}.`, 7), undefined, 'with alg none');
@@ -74,7 +74,7 @@ for (const [name, option] of methods) {
   });
 }
 
-void t.test('a public key is refused as the secret of HS256', async (t) => {
+void t.test('an HS256 token that uses the RSA public key as its secret is refused', async (t) => {
   const tokens = await open(both('RS256', 'rsa'));
   const token = await new SignJWT({ username: 'root', revision: 1, exp: 9e9 })
     .setProtectedHeader({ alg: 'HS256' })
@@ -113,7 +113,7 @@ const wrong: readonly [option: string, says: RegExp][] = [
   ['jwt,sign-method=RS256,sign-method=RS256', /invalid auth options: sign-method=RS256/],
 ];
 for (const [option, says] of wrong) {
-  void t.test(`--auth-token=${option.replaceAll(dir, '')} is refused at the start`, async (t) => {
+  void t.test(`--auth-token=${option.replaceAll(dir, '')} is refused at startup`, async (t) => {
     await t.rejects(open(option), says);
   });
 }

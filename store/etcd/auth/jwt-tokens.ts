@@ -30,7 +30,7 @@ export interface JwtOptions {
   readonly clock: Clock;
 }
 
-/** A duration as Go writes it, `1h30m`, in milliseconds. */
+/** Converts a Go duration, such as `1h30m`, to milliseconds. */
 function durationMs(text: string): number {
   const ms = goDurationMs(text);
   if (ms === undefined) throw new Error(`--auth-token: ttl: "${text}" is not a duration`);

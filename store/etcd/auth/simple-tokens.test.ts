@@ -49,7 +49,7 @@ void t.test('a deleted user’s tokens are invalid, and others stay valid', asyn
   t.equal(await tokens.owner('b.2', 1), undefined);
 });
 
-void t.test('owner catches up once for a token with an unapplied index, and not for a malformed token', async (t) => {
+void t.test('owner() catches up if a well-formed token has a log index that is not applied yet', async (t) => {
   const { tokens, fixture } = make();
   tokens.given('u', 'a.15');
   t.hasStrict(await tokens.owner('a.15', 1), { user: 'u' });

@@ -5,7 +5,7 @@ import type { Authenticated } from '../state-machine/apply-auth.ts';
 export interface TokenProvider {
   /** Returns the random part of a new token, for the Authenticate command; '' if members do not store tokens. */
   prefix(): string;
-  /** Returns the token once its Authenticate command is applied. Throws if this member cannot create tokens. */
+  /** Returns a new token for an applied Authenticate command. Throws if this member cannot create tokens. */
   issue(user: string, applied: Authenticated): string | Promise<string>;
   /**
    * Returns the token's user; undefined if the token is invalid or expired. `revision` is the current auth revision.

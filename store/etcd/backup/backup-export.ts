@@ -24,7 +24,7 @@ import { storageVersion } from '../options/version.ts';
 export interface BackupFacts {
   readonly term: Term;
   readonly confState: ConfState;
-  /** true if the clean-up after the last compaction is complete */
+  /** true if the last compaction has finished deleting old revisions */
   readonly swept: boolean;
 }
 

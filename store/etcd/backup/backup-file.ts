@@ -20,7 +20,7 @@ const sectorBytes = 512;
 const readBytes = 1024 * 1024;
 const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
 
-/** If a file's size is a multiple of the sector size plus 32, it ends with its SHA-256. */
+/** A file ends with its SHA-256 if it is 32 bytes longer than a whole number of sectors. */
 const hasHash = (size: number): boolean => size % sectorBytes === hashBytes;
 const databaseBytes = (size: number): number => (hasHash(size) ? size - hashBytes : size);
 
@@ -45,8 +45,8 @@ export interface BackupRecord extends EtcdRevision {
 }
 
 /**
- * A snapshot of etcd or Kuorum: a bbolt database, with its SHA-256 unless it is a copy of a member's file. `open` reads
- * the whole file and refuses a damaged one. It blocks while it reads, so use it only in CLI commands.
+ * A snapshot of etcd or Kuorum: a bbolt database, followed by its SHA-256 unless it was copied from a data directory.
+ * `open` reads the whole file and refuses a damaged one. It blocks while it reads, so use it only in CLI commands.
  */
 export class BackupFile {
   readonly file: string;
@@ -61,7 +61,7 @@ export class BackupFile {
   }
 
   /**
-   * Refuses a file without a hash, because it may be truncated, unless `needsHash` or `checkHash` is false. Throws
+   * A file without a hash may be truncated, so it is refused unless `needsHash` or `checkHash` is false. Throws
    * BoltFileError or BackupError.
    */
   static async open(file: string, { needsHash = true, checkHash = true } = {}): Promise<BackupFile> {

@@ -214,7 +214,7 @@ void t.test('a snapshot stays consistent and does not block writes while a slow 
   const blobs: Uint8Array[] = [];
   const first = await responses.next();
   if (first.done !== true) blobs.push(first.value.blob.slice());
-  // the client has paused reading the snapshot; a blocked write would exceed its deadline
+  // the client has paused reading the snapshot; if that blocked writes, these calls would time out
   for (let i = 0; i < 20; i++) await put(`k${i}`, 'another');
   await client.call('KV/DeleteRange', { key: bytes('k1') });
   await client.call('KV/Compact', { revision: 41 });

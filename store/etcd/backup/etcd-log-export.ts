@@ -9,8 +9,8 @@ import { idToHex } from '../options/member-ids.ts';
 import { etcdLog, frameHeadBytes, recordsIn, recordType } from './real-etcd-log.ts';
 
 /**
- * One of our log entries holds many commands, but an etcd entry holds one. So each of our entries is padded to exactly
- * this many etcd entries, which gives a command the same index on all members.
+ * One of our log entries holds many commands, but an etcd entry holds one. So each of our entries becomes exactly this
+ * many etcd entries, padded with empty ones. That gives a command the same index on all members.
  */
 const commandsPerEntryMax = 32;
 const nothing = new Uint8Array(0);
@@ -58,7 +58,7 @@ export function exportAsEtcdLog(machine: StoreMachine, dataDir: string): void {
     const frames: Uint8Array[][] = [];
     const inBatch = new Set<string>();
     for (const { index, data } of entries.filter((entry) => entry.index > last)) {
-      // fill the gaps, because the state machine does not receive entries without commands
+      // entries without commands never reach the state machine, so write empty etcd entries for their indexes
       while (++last < index) frames.push(framesOf(last, []));
       const { session, sequence, commands } = entryCodec.decode(data);
       const isRepeated =

@@ -108,7 +108,7 @@ export function* recordsIn(bytes: Buffer): Generator<WalRecord> {
   }
 }
 
-/** Returns the segments with entries after `applied`, in order. */
+/** Returns the WAL files that may contain entries after the index `applied`, in order. */
 function segmentsAfter(folder: string, applied: number): string[] {
   const segments = readdirSync(folder)
     .filter((name) => segmentName.test(name))

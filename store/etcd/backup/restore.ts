@@ -39,7 +39,7 @@ export interface RestoreOptions {
   /** accepts files with a wrong or missing hash */
   readonly skipHashCheck?: boolean;
   /**
-   * the amount to add to the backup's revision. All revisions below the sum count as compacted, so a client that is
+   * the amount to add to the backup's revision. All revisions below the result count as compacted, so a client that is
    * ahead of the backup gets a compaction error, and reads everything again
    */
   readonly bumpRevision?: number;
@@ -61,7 +61,7 @@ export interface Restored {
   readonly fromLog: number;
 }
 
-/** the log of a new cluster starts after this index, which stands for the restored data */
+/** the restored data counts as applied at this Raft index; the new cluster's log starts after it */
 const firstIndex = 1;
 /** JavaScript numbers are exact only up to 2^53. This limit leaves room below that for writes after a restore. */
 const bumpedRevisionMax = 9e15;
@@ -125,7 +125,7 @@ function metaOf(backup: BackupFile, { bumpRevision = 0, bumpFrom = 0 }: RestoreO
   return { revision, compactRevision: revision };
 }
 
-/** Mixes the changes from etcd's log into the backup's hash, so that different changes give another cluster ID. */
+/** Mixes the changes from etcd's log into the backup's hash, so that the cluster ID depends on them too. */
 function hashWith(sha256: string, changes: readonly LooseCommand[]): string {
   const hash = createHash('sha256').update(sha256);
   for (const command of changes) hash.update(commandCodec.encode(command));

@@ -7,7 +7,7 @@ import { applyChanges } from '../state-machine/apply-changes.ts';
 import type { LooseCommand } from '../state-machine/command.ts';
 import { backupBuckets } from './backup-export.ts';
 
-/** The backup lists no members, because they are specified when it is restored. */
+/** The backup lists no members, because the user specifies the members when restoring it. */
 const confState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 
 /**

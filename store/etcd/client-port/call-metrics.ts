@@ -1,7 +1,7 @@
 import type { CallCounts, MemberCounts } from '../driver/member-counts.ts';
 import { histograms, type Labels, metric } from '../../../base/metrics/metrics-text.ts';
 
-/** names by status code */
+/** the names of gRPC status codes, indexed by code */
 const codeNames = [
   'OK', 'Canceled', 'Unknown', 'InvalidArgument', 'DeadlineExceeded', 'NotFound', 'AlreadyExists', 'PermissionDenied',
   'ResourceExhausted', 'FailedPrecondition', 'Aborted', 'OutOfRange', 'Unimplemented', 'Internal', 'Unavailable',

@@ -19,7 +19,7 @@ export interface PortPlatform {
 }
 
 export interface ClientPort {
-  /** the URLs for clients, with real ports instead of 0 */
+  /** the URLs for clients, with port 0 replaced by the port that was bound */
   readonly urls: readonly string[];
   /** waits up to `graceMs` for running calls */
   close(graceMs: number): Promise<void>;

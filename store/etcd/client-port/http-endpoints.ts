@@ -40,7 +40,7 @@ function redirect(request: HttpRequest): HttpAnswer | undefined {
   const { path, query } = splitUri(request.path);
   const clean = posix.normalize(`/${path}`);
   if (clean === path) return undefined;
-  // browsers read a backslash as a slash, and would treat the rest as a host name
+  // escape backslashes: a browser reads `/\example.com` as `//example.com`, and would go to that host
   return plain(307, '', { location: `${clean.replaceAll('\\', '%5C')}${query ? `?${query}` : ''}` });
 }
 

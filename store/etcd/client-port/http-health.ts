@@ -6,7 +6,7 @@ import { notFound, plain } from './http-answers.ts';
 import { isLearner } from '../services/service.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
-/** Returns etcd's message for the problem, or undefined. */
+/** A health check. Returns undefined if it passes, and otherwise etcd's error message. */
 type Check = (context: MemberContext) => string | undefined | Promise<string | undefined>;
 
 const corrupt = 2;
@@ -57,7 +57,8 @@ export async function health(context: MemberContext, query: URLSearchParams): Pr
 }
 
 /**
- * `/livez` and `/readyz` run all their checks, or one named by a sub-path. `?verbose` lists them, `?exclude=` skips one
+ * Serves `/livez` and `/readyz`: runs all their checks, or the one named by a sub-path. `?verbose` lists each check's
+ * result, and `?exclude=NAME` skips a check.
  */
 export async function probe(
   context: MemberContext,
@@ -80,7 +81,7 @@ export async function probe(
   return plain(200, `${query.has('verbose') ? lines.join('') : ''}ok\n`, nosniff);
 }
 
-/** these endpoints accept only GET */
+/** Returns a 405 response unless the method is GET. */
 export const wrongMethod = ({ method }: HttpRequest): HttpAnswer | undefined =>
   method === 'GET'
     ? undefined

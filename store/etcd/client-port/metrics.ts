@@ -10,7 +10,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 type Kind = 'gauge' | 'counter';
 type Row = readonly [name: string, kind: Kind, help: string, value: (d: Omit<MemberDescription, 'hash'>) => number];
 
-/** Metrics that etcd also has use etcd's names. */
+/** If etcd has the same metric, we use etcd's name for it. */
 const rows: readonly Row[] = [
   ['etcd_server_has_leader', 'gauge', 'Whether a leader is known. 1: yes.', (d) => Number(d.leader !== '')],
   ['etcd_server_is_leader', 'gauge', 'Whether this member leads. 1: yes.', (d) => Number(d.role === 'leader')],

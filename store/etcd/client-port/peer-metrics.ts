@@ -1,7 +1,7 @@
 import { histograms, metric } from '../../../base/metrics/metrics-text.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 
-/** etcd's labels have ids without leading zeros. */
+/** Formats a member id for a metric label: without leading zeros, as in etcd. */
 export const idLabel = (id: string): string => id.replace(/^0+/, '');
 
 /** Returns the metrics of the traffic between members, with etcd's metric names and labels. */

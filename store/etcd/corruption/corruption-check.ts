@@ -9,7 +9,7 @@ import type { CorruptionCheckTimes } from '../options/member-options.ts';
 /** a compaction during the comparison makes the hashes incomparable, so we retry */
 const attemptsMax = 3;
 const peerWaitMs = 5000;
-/** the member id for an alarm on all members. As in etcd, it is used if no majority agrees on a hash */
+/** the member id that means all members. As in etcd, an alarm has this id if no majority agrees on a hash */
 const everybody = '0'.repeat(16);
 
 /**

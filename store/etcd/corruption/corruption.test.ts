@@ -59,7 +59,7 @@ void t.test('a member with corrupted data refuses to start', async (t) => {
   await t.rejects(cluster.startMember(2), { message: new RegExp(`member ${id} \\(m2\\) found data inconsistency`) });
 });
 
-void t.test('an intact member starts beside a damaged one', async (t) => {
+void t.test('an intact member starts although another member is damaged', async (t) => {
   const { cluster } = await startCluster(t, quiet);
   await cluster.stopMember(1);
   await damage(cluster, 1, 0x58);

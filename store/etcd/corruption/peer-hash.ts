@@ -24,8 +24,8 @@ function fingerprint(): number {
 }
 
 /**
- * The hash of a small fixed store, which identifies the hash algorithm. If a peer reports another value, it uses
- * another algorithm, so a mismatch with its hashes does not count as corruption.
+ * The hash of a small fixed store, which identifies the hash algorithm. A peer that reports a different value uses a
+ * different algorithm, so a mismatch with its hashes does not count as corruption.
  */
 export const hashScheme = fingerprint();
 

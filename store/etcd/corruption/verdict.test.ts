@@ -23,7 +23,7 @@ const cases: readonly [string, ReturnType<typeof at>[], number, Verdict][] = [
   ['one is at another revision', [at('a', 7), at('b', 7), at('c', 9, 4)], 3, { kind: 'same', checked: 2 }],
 ];
 
-void t.test('judge finds the differing member by a majority of comparable answers', (t) => {
+void t.test('judge finds members whose hash differs from the majority at the same revisions', (t) => {
   for (const [name, [own, ...answers], count, expected] of cases)
     t.strictSame(judge(own!, answers, count), expected, name);
   t.end();

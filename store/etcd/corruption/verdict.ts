@@ -11,7 +11,7 @@ export type Verdict =
 
 /**
  * Finds members whose data differs from the majority's (etcd's rule for compaction hashes).
- * Hashes of other revisions are ignored. In the examples, each letter is a member and each number its hash:
+ * Ignores hashes taken at a different revision than `own`. Below, each letter is a member and each number its hash:
  *
  *     of three: A 7, B 7, C 9 → C is odd        A 7, B 8, C 9 → split        A 7, B 9, C silent → split
  *     of five:  A 7, B 7, C 7, D 9, E silent → D is odd

@@ -23,7 +23,7 @@ export interface JoinTrackerOptions {
  * its first start. Until then its store is empty or partial, and must not be used to serve clients.
  */
 export class JoinTracker {
-  /** resolves when the member has arrived and has reached a quorum at least once since it started */
+  /** resolves when the member has arrived, and has contacted a quorum at least once since its process started */
   readonly ready: Promise<void>;
   readonly #options: JoinTrackerOptions;
   readonly #waiting = new Set<() => void>();

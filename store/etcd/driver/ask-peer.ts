@@ -18,7 +18,7 @@ export interface HashRequest {
   readonly revision: number;
   /** the peer answers only after it has compacted to this revision and deleted the old versions */
   readonly compactRevision: number;
-  /** how long the peer may wait to reach both revisions; the peer caps it at 5 s */
+  /** how long the peer may wait until it has reached `revision` and `compactRevision`; it waits at most 5 s */
   readonly waitMs: number;
 }
 

@@ -31,7 +31,7 @@ const repeatEveryMs = 250;
 
 /**
  * Proposes membership changes one after another, and reports when each is applied.
- * Until then it retries with the same id, so the leader can detect duplicates and each change is appended once.
+ * It retries a pending change with the same id, so the leader can detect duplicates and appends each change only once.
  */
 export class ChangeProposer {
   readonly #options: ChangeProposerOptions;
@@ -79,7 +79,7 @@ export class ChangeProposer {
     });
   }
 
-  /** Call it for each applied change. Resolves its `submit` if this member proposed it, and retries the others. */
+  /** Call it for each applied change. Resolves the matching `submit`, if any, and retries the pending changes. */
   applied({ session, sequence }: Pick<ProposedChange, 'session' | 'sequence'>): void {
     if (session === this.#session) this.#settle(sequence, (pending) => pending.resolve());
     if (this.#pending.size > 0) this.#options.clock.soon(() => this.#repeat());

@@ -89,12 +89,12 @@ void t.test('a leader renews a lease without a log entry once a quorum confirms 
   t.equal(await renewing, undefined, 'deposed while confirming its leadership');
   const late = lessor.renew(1n);
   leases.delete(1n);
-  t.equal(await late, 0, 'revoked before it was confirmed (etcd 20271)');
+  t.equal(await late, 0, 'the lease was revoked during the leadership check (etcd issue 20271)');
   fixture.confirmed = false;
   await t.rejects(lessor.renew(1n), /no quorum/);
 });
 
-void t.test('a lease expires or is renewed, never both', async (t) => {
+void t.test('if a renewal races with the expiry of a lease, only one of them wins', async (t) => {
   const { lessor, fixture, leases, grant, pass } = make();
   fixture.term = 3;
   grant(1n, 5);

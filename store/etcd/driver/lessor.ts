@@ -28,11 +28,11 @@ const heartbeatSecondsMax = 60;
  * Tracks lease expiry. Time is not part of the replicated state: the leader counts from the grant or the last
  * renewal, and only the leader proposes to revoke expired leases. A new leader resets all TTLs. So a lease
  * may last longer than requested, but never shorter.
- * A renewal need not be in the log if it is clearly ordered before or after the revocation:
+ * A renewal skips the Raft log if the leader can tell whether it comes before or after the lease's revocation:
  *
  *     keep-alive ──▶ a quorum confirms our leadership ──▶ all earlier entries are applied: does the lease still exist?
  *
- * - If it was revoked before the keep-alive, it no longer exists (etcd issue 20271).
+ * - If the lease was revoked before the keep-alive, it no longer exists (etcd issue 20271).
  * - Any later leader was elected after the quorum's answer, and counts the TTL from then.
  * - If this leader has proposed the revocation and the outcome is unknown, the renewal goes through the log too.
  */
@@ -55,7 +55,7 @@ export class Lessor {
   }
 
   started(lease: Lease): void {
-    this.#revoking.delete(lease.id); // a pending revocation names the old renewal count, so it will be ignored
+    this.#revoking.delete(lease.id); // a pending revocation has an outdated renewal count, so it has no effect
     this.#restart(lease);
   }
 
@@ -82,7 +82,7 @@ export class Lessor {
   /** resets the TTL of all leases, after a change of leader, a restart or a snapshot */
   extendAll(): void {
     this.#expiresAtMs.clear();
-    this.#revoking.clear(); // a revocation is valid only in its own term
+    this.#revoking.clear(); // a revocation takes effect only in the term in which it was proposed
     for (const lease of this.#options.leases().values()) this.#restart(lease);
   }
 
@@ -105,7 +105,7 @@ export class Lessor {
     if (this.#expired().length === 0) return;
     this.#checking = true;
     try {
-      // a suspended leader may have lost its leadership (etcd PR 17425)
+      // if this process was suspended, it may have lost its leadership without noticing (etcd PR 17425)
       await this.#options.confirm();
       if (this.#options.leadingTerm() !== term) return;
       // list the expired leases again, because clients may have renewed some meanwhile

@@ -28,7 +28,7 @@ export interface MemberLimits {
 export interface MemberContext {
   readonly memberId: bigint;
   readonly clusterId: bigint;
-  /** only in a restored cluster: the cluster id derived from the flags. `clusterId` is the new id from the restore */
+  /** the cluster id that the flags imply; set only after a restore, which gives the cluster a new `clusterId` */
   readonly restoredFor: string | undefined;
   readonly node: RaftNode;
   readonly machine: StoreMachine;
@@ -57,7 +57,7 @@ export function headerOf(context: MemberContext, revision = context.machine.stat
   return { clusterId, memberId, revision, raftTerm: node.standing.term };
 }
 
-/** Completes a response header, which has only the revision, with the member's fields. */
+/** Adds the cluster id, member id and Raft term to the result's header, which has at most a revision so far. */
 export function withHeader<T extends object>(context: MemberContext, result: T): T & { header: ResponseHeader } {
   // modify the result in place, because it is used only for this response
   const answer = result as T & { header: ResponseHeader };

@@ -21,7 +21,7 @@ export class CallCounts {
 /** A member's counters since its start, for /metrics. */
 export class MemberCounts {
   readonly healthChecks = { good: 0, bad: 0 };
-  /** the traffic of the client port since the start */
+  /** returns the bytes received and sent on the client port */
   traffic: () => Traffic = () => ({ receivedBytes: 0, sentBytes: 0 });
   readonly #probes = new Map<string, { kind: string; name: string; good: number; bad: number; last: boolean }>();
   readonly #calls: CallCounts[] = [];
@@ -63,7 +63,7 @@ export class MemberCounts {
     const handle = method.handle as (first: unknown, call: unknown) => unknown;
     const ended = (code: number, startMs: number, call: CallContext): void => {
       if (method.kind === 'unary') this.#observe(counts, this.#clock.monotonicMs() - startMs, call);
-      // a stream's handler ends normally when its client cancels
+      // check the signal, because a stream's handler returns without an error when its client cancels
       counts.handled[method.kind !== 'unary' && call.signal.aborted ? grpcCode.cancelled : code]!++;
     };
     const counted = (first: unknown, second: CallContext | undefined): unknown => {

@@ -155,7 +155,7 @@ void t.test('two simultaneous changes through different members both succeed', a
   );
 });
 
-void t.test('a change is applied once if the leader stops during it', async (t) => {
+void t.test('a membership change is applied exactly once if the leader stops during it', async (t) => {
   const { cluster, client } = await start(t, 3, { strictReconfigCheck: false });
   const leader = await cluster.leader();
   const [a = 0, b = 0] = [0, 1, 2].filter((i) => i !== leader);
@@ -189,7 +189,7 @@ void t.test('a learner can be promoted during or after a change of the leader', 
     refusal(asked.call('Cluster/MemberPromote', { ID: member.ID })),
     cluster.members[leader]!.transferLeadership(),
   ]);
-  // a new leader may not have heard from the learner yet, and refuses
+  // the new leader refuses the promotion if it has not heard from the learner yet
   if (answer !== 'accepted') t.match(answer, /in sync with leader/);
   await eventually('it is promoted', async () => {
     const again = await refusal(asked.call('Cluster/MemberPromote', { ID: member.ID }));
@@ -204,7 +204,7 @@ void t.test('a learner can be promoted during or after a change of the leader', 
 });
 
 void t.test(
-  'an addition is refused at once if too few members have started, even when the cluster cannot write',
+  'MemberAdd is refused at once if too few members have started, even when the cluster has no quorum',
   async (t) => {
     const { client } = await start(t, 1);
     const add = (port: number) => client(0).call('Cluster/MemberAdd', { peerURLs: [`http://127.0.0.1:${port}`] });

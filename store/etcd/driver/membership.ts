@@ -43,7 +43,7 @@ const removalGraceMs = 1000;
 
 const addressOf = ([id, { peerUrls }]: readonly [string, MemberRecord]): PeerAddress => ({ id, urls: peerUrls });
 
-/** Follows the replicated list of members to update our peers, and to notice our own removal. */
+/** Watches the replicated member list, to update our peer connections and to notice when this member is removed. */
 export class Membership {
   readonly options: MembershipOptions;
   readonly changes: ChangeProposer;
@@ -93,7 +93,7 @@ export class Membership {
     this.changes.restored();
   }
 
-  /** Handles our own removal, which we learn from a peer's refusal or from the log. */
+  /** Handles this member's removal. We learn of it from the Raft log, or when a peer refuses us as removed. */
   toldRemoved(): void {
     if (this.#removed) return;
     this.#removed = true;

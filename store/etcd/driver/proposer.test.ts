@@ -108,7 +108,7 @@ void t.test('a leader with a slow disk does not retry requests that are in its l
   await waiting;
 });
 
-void t.test('a request is retried as lost if a later one is applied first, but not if it is just slow', async (t) => {
+void t.test('a request counts as lost if a later one is applied first, but not if it is just slow', async (t) => {
   const { proposer, proposed, clock, arrived } = make();
   const answers: Promise<string>[] = [];
   for (let i = 0; i < 5; i++) {
@@ -123,7 +123,7 @@ void t.test('a request is retried as lost if a later one is applied first, but n
   t.strictSame(sequences(), [], 'the next retry waits longer');
   proposer.applied(5n, { sequence: 1, proposal: 1 }, [{ result: {} }]);
   await turn();
-  t.strictSame(sequences(), [], 'the original arrived, so the others are slow and not lost');
+  t.strictSame(sequences(), [], 'the first attempt arrived, so the other requests are slow and not lost');
   proposer.applied(5n, arrived(4), [{ result: {} }]);
   await turn();
   t.strictSame(sequences(), [2, 3]);
@@ -163,7 +163,7 @@ void t.test('a request whose entry arrives inside a snapshot fails at once with 
   t.equal(await waiting, 'etcdserver: request timed out, possibly due to previous leader failure');
 });
 
-void t.test('waiting requests have a time limit, and the error gives the reason', async (t) => {
+void t.test('a pending request times out, and the error names the probable cause', async (t) => {
   const { proposer, proposed, node, clock } = make();
   const late = failure(proposer.submit(put));
   await turn();

@@ -10,7 +10,7 @@ export interface ProposerOptions {
   /** a random id that is new at each start of the member */
   readonly session: bigint;
   readonly maxRequestBytes: number;
-  /** the maximum time that a caller waits */
+  /** how long a caller waits for a command's outcome */
   readonly timeoutMs: number;
   readonly clock?: Clock;
 }
@@ -26,7 +26,7 @@ interface PendingEntry {
   readonly waiters: readonly Waiter[];
   readonly deadlineMs: number;
   readonly leaderChangesBefore: number;
-  /** the number of this entry's latest proposal; 0 while the entry waits for its first proposal or for a retry */
+  /** the id of the latest attempt to propose this entry; 0 while it waits for its first attempt or for a retry */
   proposal: number;
   proposedAtMs: number;
   repeats: number;
@@ -36,7 +36,7 @@ interface PendingEntry {
 
 /** the maximum number of pending commands on this member */
 export const pendingCommandsMax = 8192;
-/** the maximum number of entries in flight; half the session window, so that duplicates are always detected */
+/** the maximum number of entries in flight. It stays well within `sessionWindow`, in which duplicates are detected */
 const pendingEntriesMax = sessionWindow / 2;
 const entryBytesMax = 512 * 1024;
 /** the maximum total size of the pending commands */
@@ -44,14 +44,13 @@ const pendingBytesMax = 128 * 1024 * 1024;
 const sweepEveryMs = 250;
 /** The delay before the first timeout check. Most entries have an outcome by then. */
 const firstSweepMs = 1000;
-/** We retry the oldest entry if it has no outcome after this time, and then with exponential backoff. */
+/** We retry the oldest entry if it has no outcome after this time. Further retries use exponential backoff. */
 const repeatAfterMs = 1500;
 
 /**
- * Proposes commands and returns their outcomes. Commands of the same turn of the event loop share an
- * entry. An entry that may have been lost when the leader changed is proposed again with the same sequence number, and
- * is still applied only once (see Sessions). So when the leader fails, the clients of the remaining members notice only
- * a delay.
+ * Proposes commands and returns their outcomes. Commands submitted in one event loop turn share a log entry. An entry
+ * that may have been lost when the leader changed is proposed again with the same sequence number, and is still applied
+ * only once (see Sessions). So when the leader fails, the clients of the remaining members notice only a delay.
  *
  * Proposals reach the log in order. So a proposal is lost if a later one is applied first. We retry a proposal when
  * that happens, and after a change of leader. After a timeout we retry only the oldest entry: the others may just be
@@ -62,7 +61,7 @@ export class Proposer {
   readonly #clock: Clock;
   readonly #sweeps: DeadlineTimer;
   readonly #pending = new Map<number, PendingEntry>();
-  /** entries in flight, keyed and ordered by their latest proposal number */
+  /** entries in flight, keyed and ordered by `PendingEntry.proposal` */
   readonly #inFlight = new Map<number, PendingEntry>();
   #node: RaftNode | undefined;
   #stopListening = (): void => {};

@@ -17,7 +17,7 @@ export class ServingStatuses {
     return this.#byService;
   }
 
-  /** call it before the member stops, so that clients that watch its health switch to other members */
+  /** Call this before the member stops. Clients that watch the member's health then switch to other members. */
   stopServing(): void {
     for (const service of this.#byService.keys()) this.#byService.set(service, servingStatus.notServing);
     for (const listener of this.#listeners) listener();

@@ -65,7 +65,7 @@ function make() {
   return { store, hub, recorder, outlet, put, watch };
 }
 
-void t.test('a watcher gets matching events once, in order, with complete revisions', async (t) => {
+void t.test('a watcher gets matching events once, in order, and no revision is split', async (t) => {
   const { store, hub, recorder, put, watch } = make();
   watch('a', 'c');
   put('a', 'x', 'b');
@@ -168,7 +168,7 @@ void t.test('progress comes after all events up to its revision (etcd 15220)', a
   t.strictSame(recorder.take(), ['progress 4']);
 });
 
-void t.test('thousands of watchers that lag equally share one read of the history', async (t) => {
+void t.test('thousands of watchers that lag at the same revision share one read of the history', async (t) => {
   const { store, hub, recorder, put, watch } = make();
   put(...Array.from({ length: 3000 }, (_, i) => `k${i % 1000}`));
   let looks = 0;
@@ -185,14 +185,14 @@ void t.test('thousands of watchers that lag equally share one read of the histor
   t.ok(looks <= 2 * 3000, `${looks} commits were read`);
 });
 
-void t.test('a lagging watcher does not delay others of its stream', async (t) => {
+void t.test('a lagging watcher does not delay other watchers on its stream', async (t) => {
   const { store, recorder, put, watch } = make();
   const value = new Uint8Array(300_000);
   for (let i = 0; i < 50; i++) store.put({ key: b('busy'), value });
   put('quiet');
   watch('busy', '', 2);
   watch('quiet', '', 2);
-  recorder.full = true; // takes one response at a time
+  recorder.full = true; // the client accepts one response at a time
   for (let i = 0; i < 3; i++) {
     await turns();
     recorder.drain();

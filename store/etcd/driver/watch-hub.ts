@@ -21,7 +21,7 @@ export interface WatchOutlet {
   deliver(watcher: Watcher, events: readonly StoreEvent[], revision: number): boolean;
   /** called when the watcher's next revision has been compacted; the hub then removes the watcher */
   compacted(watcher: Watcher, compactRevision: number): void;
-  /** all watchers of the outlet have everything up to `revision`; called after `requestProgress` */
+  /** called after `requestProgress`, once all watchers of the outlet have received all events up to `revision` */
   progress(revision: number): void;
   drained(): Promise<void>;
 }
@@ -29,12 +29,12 @@ export interface WatchOutlet {
 export class Watcher {
   readonly options: WatchOptions;
   readonly outlet: Outlet;
-  /** the next revision to report; for a synced watcher only a lower bound, which can be in the future */
+  /** the next revision to report; for a synced watcher, this is only a lower bound, and may be a future revision */
   next: number;
   /** synced watchers get each commit; others catch up from the history */
   synced = false;
   closed = false;
-  /** true if the watcher got events since the last progress notification */
+  /** true if the watcher got events in the current interval for progress notifications */
   busy = false;
 
   constructor(outlet: Outlet, options: WatchOptions, next: number) {
@@ -65,7 +65,7 @@ export class Outlet {
 
 /** the maximum number of commits to scan for lagging watchers in one turn of the event loop */
 const feedCommitsMax = 2000;
-/** the approximate size of a response for a lagging watcher; a revision is never split */
+/** the approximate size of a response for a lagging watcher; the events of one revision are never split */
 const feedBytesMax = 1024 * 1024;
 /** the approximate byte limit for all lagging watchers in one turn */
 const turnBytesMax = 4 * 1024 * 1024;
@@ -133,7 +133,7 @@ export class WatchHub {
   watch(outlet: Outlet, options: WatchOptions): Watcher {
     const { startRevision } = options;
     const watcher = new Watcher(outlet, options, startRevision > 0 ? startRevision : this.#seen + 1);
-    if (outlet.closed) return watcher; // a stream can end while its requests still wait
+    if (outlet.closed) return watcher; // the stream may have ended while this request was waiting
     outlet.watchers.add(watcher);
     if (watcher.next > this.#seen) this.#sync(watcher);
     else this.#lag(watcher);

@@ -44,7 +44,7 @@ export class GatewayCall implements CallContext {
     return request.header(`grpc-metadata-${name}`);
   }
 
-  /** rejects when the client disconnects or its deadline passes */
+  /** Returns a promise that rejects when the client disconnects or the call's deadline passes. */
   untilOver(): { promise: Promise<never>; stop: () => void } {
     let stop = (): void => {};
     const promise = new Promise<never>((_, reject) => {

@@ -60,7 +60,7 @@ function overHttp2(path: string): Exchange {
   return { request: stream, response: Promise.resolve(stream), destroy: () => session.destroy() };
 }
 
-/** Used with the grpc-js server, which serves only gRPC over HTTP/2. */
+/** For the grpc-js server: it treats all HTTP/2 traffic as gRPC, so the gateway needs HTTP/1.1 there. */
 function overHttp1(path: string): Exchange {
   const request = httpRequest(`${url}${path}`, { method: 'POST', agent: false });
   request.on('error', () => {});

@@ -26,7 +26,7 @@ export interface GatewayOptions {
   readonly context: Pick<MemberContext, 'auth' | 'clock'>;
 }
 
-/** JSON needs more bytes than protobuf: base64, names, white space */
+/** the size limit is multiplied by this for JSON, which adds base64, field names and white space */
 const jsonOverhead = 2;
 const headers = { 'content-type': 'application/json', 'grpc-metadata-content-type': 'application/grpc' };
 
@@ -44,7 +44,7 @@ class Route {
     this.#options = options;
   }
 
-  /** Converts through protobuf, so handlers get the same messages as from gRPC. */
+  /** Decodes a JSON request. It round-trips through protobuf, so that handlers get the same messages as from gRPC. */
   decode(text: string | undefined): unknown {
     const { request } = this.#wire;
     const message = text === undefined ? {} : messageFromJson(etcd.type(request.name), text);
@@ -143,7 +143,7 @@ async function* watched(requests: AsyncIterable<unknown>, onFault: () => void): 
 
 /**
  * Writes each message as a line `{"result":…}`.
- * An error after the first message becomes a line `{"error":…}`. An error before it becomes an HTTP error response.
+ * An error after the first message becomes a line `{"error":…}`. An earlier error becomes an HTTP error response.
  */
 async function streamAnswer(
   route: Route,
@@ -158,7 +158,7 @@ async function streamAnswer(
   };
   let begun = false;
   let onBegun = (): void => {};
-  /** resolves with the first line, or at the end if there was none */
+  /** resolves when the first line is written, or when the stream ends without any */
   const beginning = new Promise<void>((resolve) => (onBegun = resolve));
   let asked = true;
   const requests =

@@ -69,7 +69,7 @@ void t.test('a follower compacts nothing until it leads', async (t) => {
   t.strictSame(state.compacted, ['102:69']);
 });
 
-void t.test('a failed compaction is retried soon, and a compaction by another client counts as success', async (t) => {
+void t.test('a failed compaction is retried soon, unless the revision is already compacted', async (t) => {
   const { state, pass } = setUp(t, { mode: 'periodic', periodMs: 30 * minuteMs });
   state.fails = new Error('no leader');
   await pass(40);

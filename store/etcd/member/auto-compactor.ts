@@ -81,7 +81,7 @@ export class AutoCompactor {
     try {
       await compact(revision);
     } catch (error) {
-      // a client has already compacted further
+      // 'compacted' is not a failure: a client has already compacted at least this far
       if (!(error instanceof MvccError && error.kind === 'compacted')) {
         log.warn({ revision, err: error }, 'auto compaction failed; trying again');
         return;

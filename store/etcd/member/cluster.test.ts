@@ -63,7 +63,7 @@ void t.test('stopping the leader neither loses nor duplicates writes', async (t)
   await new Promise((resolve) => setTimeout(resolve, 200));
   writing.on = false;
   await Promise.all(writers);
-  t.equal(failures, 0, 'writers at the other members see a delay, no error');
+  t.equal(failures, 0, 'clients of the followers see a delay, but no error');
   const found = await everything(clients[leader]!);
   for (const key of acknowledged) if (!found.has(key)) t.fail(`${key} is lost`);
   const described = await cluster.settled();
@@ -80,7 +80,7 @@ void t.test('a restart of all members loses nothing', async (t) => {
   t.equal((await everything(clients[0]!)).size, 100);
 });
 
-void t.test('each member renews leases, and returns their remaining time', async (t) => {
+void t.test('leader and followers can renew a lease and report its remaining TTL', async (t) => {
   const { cluster, clients } = await three(t);
   const leader = await cluster.leader();
   const follower = (leader + 1) % 3;

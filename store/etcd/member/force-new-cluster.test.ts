@@ -100,7 +100,7 @@ void t.test('after the loss of a quorum, one survivor continues alone, and other
   await t.test('new members bring the cluster back to three', async (t) => {
     await grow(cluster, client(left));
     const last = await grow(cluster, client(left));
-    await eventually('it takes writes', async () => {
+    await eventually('the newest member accepts writes', async () => {
       return (await refusal(client(last).call('KV/Put', { key: bytes('new') }))) === 'accepted';
     });
     const described = await cluster.settled();

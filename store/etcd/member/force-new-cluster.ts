@@ -40,8 +40,8 @@ export function entriesForNewCluster(survivor: Survivor, term: number, session: 
 
 /**
  * Makes a stopped member the only one of its cluster: marks its whole log as committed, and removes the other members
- * permanently. The new term exceeds `termAbove`. Pass the highest term of the other surviving members, so that their
- * data cannot count as newer.
+ * permanently. The new term exceeds `termAbove`: set that to the highest term of the other surviving members, so that
+ * their data cannot count as newer.
  */
 export async function forceNewCluster(dataDir: string, log: Log, termAbove = 0): Promise<Survivor> {
   const raftDir = join(dataDir, 'raft');

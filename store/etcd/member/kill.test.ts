@@ -35,7 +35,7 @@ class Processes {
   }
 }
 
-/** the index of the leader, as reported by any member that responds */
+/** Waits until a member other than `except` reports that it is the leader, and returns its index. */
 async function leaderOf(clients: readonly TestClient[], except = -1): Promise<number> {
   for (const endMs = systemClock.monotonicMs() + 60_000; systemClock.monotonicMs() < endMs; await sleep(50)) {
     for (const [i, client] of clients.entries()) {

@@ -161,7 +161,7 @@ void t.test('an expired lease deletes its keys', async (t) => {
 void t.test('above the quota, writes are refused until space is free and the alarm is disarmed', async (t) => {
   const { client, cluster } = await single(t, { quotaBackendBytes: 5000 });
   const put = (value: number) => client.call('KV/Put', { key: bytes('k'), value: new Uint8Array(value) });
-  await put(4700); // above 90% of the quota, because the alarm clears itself below that
+  await put(4700); // fill over 90% of the quota; below that, the alarm would clear itself
   const noSpace = '8 etcdserver: mvcc: database space exceeded';
   t.equal(await refused(put(3000)), noSpace);
   t.equal(await refused(put(1)), noSpace, 'the alarm stays active');
@@ -245,7 +245,7 @@ void t.test('etcdctl: usual commands', { skip: ctl ? false : 'etcdctl is not ins
   t.match(await etcdctl('endpoint', 'hashkv'), /, \d+/);
 });
 
-void t.test('a txn with only reads makes no revision, and comparisons choose the branch', async (t) => {
+void t.test('a read-only txn creates no revision, and comparisons choose the branch', async (t) => {
   const { client } = await single(t);
   const key = bytes('k');
   const create = {

@@ -17,7 +17,7 @@ export type { Survivor } from './survivor.ts';
 export type { MemberDescription } from '../services/describe.ts';
 export { etcdVersion } from '../options/version.ts';
 
-/** Records our data version after we have locked the directory, and before we write anything else. */
+/** Opens the backend, which locks the directory, and then records our data format version before any other write. */
 async function openStamped(dataDir: string, openBackend: () => Promise<Backend>): Promise<Backend> {
   const backend = await openBackend();
   try {

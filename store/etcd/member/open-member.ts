@@ -360,7 +360,7 @@ class Member implements EtcdMember {
   }
 }
 
-/** Opens a member on the given platform. If it cannot start, it rejects and leaves nothing running. */
+/** Opens a member on the given platform. If the member cannot start, rejects and leaves nothing running. */
 export async function openMember(given: EtcdMemberOptions, platform: MemberPlatform): Promise<EtcdMember> {
   const { clock, resolveHost, holdPorts } = platform;
   const backend = await platform.openBackend(join(given.dataDir, 'store'), given.log);

@@ -49,7 +49,7 @@ void t.test('NOSPACE is raised above the quota, and cleared when there is space'
 });
 
 void t.test(
-  'a NOSPACE alarm that a client raised is cleared neither automatically nor by an unknown action',
+  'a NOSPACE alarm that a client raised is not cleared automatically, nor by an invalid Alarm request',
   async (t) => {
     const { client } = await startCluster(t, mib);
     const { header } = await client.call<{ header: { memberId: bigint } }>('KV/Range', { key: bytes('a') });
@@ -58,12 +58,12 @@ void t.test(
       const request = { action, memberID: header.memberId, alarm: 1 };
       await t.rejects(client.call('Maintenance/Alarm', request), { message: /unknown alarm action/ });
     }
-    await new Promise((resolve) => setTimeout(resolve, 1200)); // one check interval
+    await new Promise((resolve) => setTimeout(resolve, 1200)); // wait for one periodic check of the space
     t.equal(await alarms(client), 1);
   },
 );
 
-void t.test('the leader clears a removed member’s NOSPACE alarm', async (t) => {
+void t.test('the leader clears the NOSPACE alarm of a member that has stopped', async (t) => {
   const { cluster, client } = await startCluster(t, mib);
   const leader = await cluster.leader();
   const raiser = leader === 2 ? 1 : 2;
@@ -72,7 +72,7 @@ void t.test('the leader clears a removed member’s NOSPACE alarm', async (t) =>
   for (let i = 0; i < 10; i++) {
     ({ revision } = (await client.call<Put>('KV/Put', { key: bytes('k'), value })).header);
   }
-  await cluster.settled(); // each member checks its own size
+  await cluster.settled(); // each member checks the size of its own store, so all must have applied the puts
   await t.rejects(other.call('KV/Put', { key: bytes('k'), value }), { message: /database space exceeded/ });
   other.close();
   await cluster.stopMember(raiser);

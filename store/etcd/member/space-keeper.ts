@@ -11,9 +11,9 @@ const clearBelow = 0.9;
 
 /**
  * Clears the NOSPACE alarm once there is space again; in etcd an admin must do that. Clearing goes through Raft, so all
- * members clear the alarm at the same log index. The member that raised the alarm clears it based on its own quota.
- * That member may be gone or restarted, so the leader also clears the alarm, provided that the store had come near the
- * leader's own quota. Alarms raised by clients stay, because they do not mean that the store was full.
+ * members clear the alarm at the same log index. The member that raised the alarm clears it when the store is below its
+ * quota. That member may be gone or restarted, so the leader clears the alarm too, if the store was near the leader's
+ * quota and has shrunk. Alarms raised by clients stay, because they do not mean that the store was full.
  */
 export function startNoSpaceAlarmClearer(context: MemberContext): () => void {
   const { clock, machine, node, limits, log, proposer, space } = context;

@@ -21,7 +21,7 @@ export interface Survivor {
   readonly log: OfflineLog;
   /** the last entry that the member knows to be committed; at most `log.lastIndex` */
   readonly commit: number;
-  /** the store's revision after applying the log up to `commit`; `lastRevision` is that after applying all of it */
+  /** the store's revision after applying the log up to `commit`; for `lastRevision`, up to the end of the log */
   readonly commitRevision: number;
   readonly lastRevision: number;
   /** the Raft membership at the end of the log */

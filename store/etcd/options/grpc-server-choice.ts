@@ -1,4 +1,4 @@
-/** The gRPC servers for a client port: our own, or @grpc/grpc-js. */
+/** The gRPC server implementations that can serve a client port: our own (`lean`), or @grpc/grpc-js. */
 export const grpcServers = ['lean', 'grpc-js'] as const;
 export type GrpcServerName = (typeof grpcServers)[number];
 

@@ -13,8 +13,8 @@ export const memberIdOf = (peerUrls: readonly string[], token: string): string =
   firstEightBytes([...peerUrls].sort().join(''), token);
 
 /**
- * The id of a member that is added later.
- * The time (`nowMs` since 1970) distinguishes it from a removed one with the same URLs.
+ * The id of a member that is added to a running cluster. It depends on the time (`nowMs`, Unix time), so it differs
+ * from the id of a removed member with the same URLs.
  */
 export const newMemberId = (peerUrls: readonly string[], nowMs: number): string =>
   firstEightBytes([...peerUrls].sort().join(''), String(Math.floor(nowMs / 1000)));

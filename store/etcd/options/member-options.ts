@@ -18,11 +18,11 @@ export interface CorruptionCheckTimes {
   readonly afterCompactionEveryMs: number;
 }
 
-/** Restricts requests over plain HTTP. `*` and an empty list allow all. */
+/** Restricts HTTP requests other than gRPC. A list that is empty or contains `*` allows everything. */
 export interface HttpPolicy {
   /** allowed names in the Host header of unencrypted requests */
   readonly hosts: readonly string[];
-  /** origins whose web pages may read answers */
+  /** the origins that CORS allows */
   readonly origins: readonly string[];
 }
 
@@ -38,8 +38,8 @@ export interface EtcdMemberOptions {
   /** name → peer URLs */
   readonly initialCluster: Readonly<Record<string, readonly string[]>>;
   /**
-   * 'vacant' is like 'existing', but `initialCluster` may name more members than exist. The member identifies its own
-   * entry by its peer URLs
+   * 'vacant' is like 'existing', but `initialCluster` may name more members than exist. The member finds itself in the
+   * cluster's member list by its peer URLs
    */
   readonly initialClusterState?: 'new' | 'existing' | 'vacant';
   /**
@@ -50,9 +50,9 @@ export interface EtcdMemberOptions {
   readonly heartbeatMs?: number;
   readonly electionMs?: number;
   readonly snapshotCount?: number;
-  /** the number of entries that stay in the log for slow followers */
+  /** the number of entries that stay in the Raft log after a snapshot, so that slow followers can catch up */
   readonly catchUpEntries?: number;
-  /** the interval of database syncs, after which the log can be truncated; default 5 s */
+  /** how often the database is synced to disk, which allows the Raft log to be truncated; default 5 s */
   readonly storeSyncMs?: number;
   /** 0 means 2 GiB; negative means no quota */
   readonly quotaBackendBytes?: number;
@@ -66,11 +66,11 @@ export interface EtcdMemberOptions {
   readonly healthyAfterMs?: number;
   /** turns this member's data into a cluster of one; see docs/guides/recovery.md */
   readonly forceNewCluster?: boolean;
-  /** with `ca`, clients need a certificate */
+  /** if it has a `ca`, clients must present a certificate */
   readonly clientTls?: TlsSettings;
   readonly peerTls?: TlsFiles;
   readonly auth?: AuthOptions;
-  /** the gRPC server of the client port: 'lean' (default) is our own */
+  /** the gRPC implementation that serves the client port; the default, 'lean', is our own */
   readonly grpcServer?: GrpcServerName;
   /** if absent, history is kept until a client compacts it */
   readonly autoCompaction?: AutoCompaction | undefined;
@@ -81,7 +81,7 @@ export interface EtcdMemberOptions {
   readonly corruptionCheck?: CorruptionCheckTimes & { readonly initial: boolean };
   /** limits of a client's connection */
   readonly connections?: ConnectionLimits;
-  /** the member logs a warning for requests and log entries that take longer; 0 for no warnings */
+  /** the member warns if serving a request, or applying a log entry, takes longer than this; 0 for no warnings */
   readonly slowRequestMs?: number;
   readonly slowApplyMs?: number;
   /** serves etcd's JSON gateway, POST /v3/…; default true */
@@ -90,7 +90,7 @@ export interface EtcdMemberOptions {
   readonly listenClientHttpUrls?: readonly string[];
   /** additional URLs for /metrics and health endpoints; default none */
   readonly listenMetricsUrls?: readonly string[];
-  /** the allowed hosts and origins of plain HTTP requests */
+  /** the allowed hosts and origins of HTTP requests other than gRPC */
   readonly httpPolicy?: HttpPolicy;
   /** writes the log without fsync, so a crash loses acknowledged data */
   readonly unsafeNoFsync?: boolean;

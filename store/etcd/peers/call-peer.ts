@@ -4,7 +4,7 @@ import { dialUrl } from '../../../raft/runtime/transport/dial-url.ts';
 import type { TlsFiles } from '../../../raft/runtime/types.ts';
 import type { CallPeer } from '../driver/ask-peer.ts';
 
-/** Sends each request over a new connection, because such calls are rare. */
+/** Returns a function that calls a peer. It opens a new connection each time, because these calls are rare. */
 export const callPeerOver =
   (tls: TlsFiles | undefined): CallPeer =>
   async (url, path, request, timeoutMs) => {

@@ -6,9 +6,9 @@ import { addressOf } from '../../../base/net/host-port.ts';
 export type HoldPorts = (urls: readonly string[]) => Promise<() => void>;
 
 /**
- * A new member listens on its peer ports while it asks its peers whether it may start. If nothing listened, a proxy in
- * front of the ports would accept connections but not respond. Members that start together would then treat each other
- * as slow, and wait.
+ * Keeps a new member's peer ports open while the member asks its peers whether it may start. If nothing listened, a
+ * proxy in front of the ports would accept connections but not respond. Members that start together would then treat
+ * each other as slow, and wait.
  */
 export const holdPorts: HoldPorts = async (urls) => {
   const servers = urls

@@ -30,8 +30,8 @@ const optionsOf = (place: number, more: Partial<EtcdMemberOptions> = {}): EtcdMe
 });
 
 /**
- * Models three members' data directories, and how the `kuorum` commands change them. Members start through the real
- * identifyMember and answer joining members as in a real cluster. There is no Raft log: this class tracks the
+ * Models three members' data directories, and how the `kuorum` commands change them. Members start with the real
+ * identifyMember, and use the real handler to answer members that join. There is no Raft log: this class tracks the
  * membership itself.
  */
 class Folders {
@@ -108,7 +108,7 @@ class Folders {
     this.#clock.advance(1000); // ids are derived from the time in seconds
     const id = newMemberId([peerUrls[place]!], this.#clock.nowMs());
     applyChange(this.#state, { kind: 'add', id, peerUrls: [peerUrls[place]!] });
-    // a member that is killed before it has caught up joins again, with the data that its first start left
+    // sometimes start twice, as if the member was killed before it caught up and then rejoined with its partial data
     const starts = 1 + this.#random.below(2);
     for (let i = 0; i < starts; i++)
       this.#identities[place] = await this.#start(place, { initialClusterState: 'vacant' });

@@ -29,7 +29,7 @@ import type { Identity } from '../state-machine/identity.ts';
 /** The identity with which a member starts. */
 export interface MemberIdentity extends Bootstrap {
   readonly initialState: 'new' | 'existing';
-  /** only in a restored cluster: the cluster id derived from the flags. A joining member gets it from its peers */
+  /** only in a restored cluster: the cluster id that the flags describe. A joining member learns it from its peers */
   readonly restoredFor: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export interface IdentityParts {
   readonly addresses?: PeerAddresses;
 }
 
-/** as etcd's --bootstrap-timeout */
+/** the timeout for asking a peer about its cluster, like etcd's --bootstrap-timeout */
 const askTimeoutMs = 1000;
 /** A joining member asks this many times, because a peer may not yet know that it was added. */
 const joinAttempts = 10;
@@ -85,8 +85,8 @@ export const knownIdsOf = ({ members, removed }: KnownMembers): KnownIds => new 
 /**
  * True if the data belongs to the cluster that the flags describe.
  *
- * Kuorum 0.1.0 did not tell joining members that a cluster was restored. We recognize such a cluster because it knows
- * all member ids derived from the flags. No other cluster does: ids depend on peer URLs and the token.
+ * Kuorum 0.1.0 did not tell joining members that a cluster was restored. So a joined member's data also matches if it
+ * has all member ids derived from the flags. No other cluster has these ids: they depend on peer URLs and the token.
  */
 export function isOfCluster(
   { clusterId, restoredFor, joined }: Identity,
@@ -247,7 +247,7 @@ async function join(parts: IdentityParts): Promise<Identity> {
   return identity;
 }
 
-/** Rewrites the flags' peer URLs as the cluster spells them, because ids depend on the spelling. */
+/** Replaces the flags' peer URLs with the equivalent URLs that the cluster has stored: ids depend on the exact text. */
 export async function withKnownUrls({ options, backend, addresses }: IdentityParts): Promise<EtcdMemberOptions> {
   if (addresses === undefined) return options;
   const own = await addresses.advertised(options);

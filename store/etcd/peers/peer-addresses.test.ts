@@ -30,7 +30,7 @@ void t.test('spelledAs returns the known URLs that resolve to the same addresses
   }
 });
 
-void t.test('names are resolved only if the URLs differ, and unknown names are retried', async (t) => {
+void t.test('DNS is used only if no known URL matches exactly, and failed lookups are retried', async (t) => {
   const { addresses, asked } = addressesAt();
   await addresses.spelledAs(['http://db1:1'], [['http://db2:1'], ['http://db1:1']]);
   t.strictSame(asked, []);
@@ -50,7 +50,7 @@ void t.test('names are resolved only if the URLs differ, and unknown names are r
   t.equal(patient.asked.filter((host) => host === 'gone').length, 31, 'retried each second for half a minute');
 });
 
-void t.test('advertised URLs take the spelling of equivalent URLs in --initial-cluster', async (t) => {
+void t.test('an advertised URL is replaced by the --initial-cluster URL with the same address', async (t) => {
   const options = {
     name: 'a',
     initialCluster: { a: ['http://db1:1'] },

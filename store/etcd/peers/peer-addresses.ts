@@ -1,5 +1,5 @@
 /**
- * One address can have several peer URLs: `http://db1:2380`, `http://10.0.0.1:2380`. Member ids are derived
+ * Different peer URLs can mean the same address: `http://db1:2380`, `http://10.0.0.1:2380`. Member ids are derived
  * from the URL string, so a member must use the same spelling as its cluster. Like etcd, we resolve names only
  * if the strings differ.
  */
@@ -23,7 +23,7 @@ type PeerUrls = readonly string[];
 
 const sorted = (urls: PeerUrls): string => [...urls].sort().join();
 
-/** The flags that a member checks against the cluster's member list. */
+/** The command-line options that a member checks against the cluster's member list. */
 export type DescribedMembers = Pick<EtcdMemberOptions, 'name' | 'initialCluster' | 'initialAdvertisePeerUrls'>;
 
 export class PeerAddresses {
@@ -49,7 +49,7 @@ export class PeerAddresses {
     return urls;
   }
 
-  /** Returns the flags with all URLs as spelled in `known`. */
+  /** Returns the options with each list of URLs replaced by its equivalent in `known`, if there is one. */
   async described<Options extends DescribedMembers>(options: Options, known: readonly PeerUrls[]): Promise<Options> {
     const initialCluster: Record<string, PeerUrls> = {};
     for (const [name, urls] of Object.entries(options.initialCluster)) {
@@ -58,7 +58,7 @@ export class PeerAddresses {
     return this.advertised({ ...options, initialCluster });
   }
 
-  /** Returns the flags with this member's advertised URLs as spelled in `own`. */
+  /** Returns the options with this member's advertised URLs replaced by `own`, if the two are equivalent. */
   async advertised<Options extends DescribedMembers>(
     options: Options,
     own: PeerUrls | undefined = options.initialCluster[options.name],

@@ -1,6 +1,6 @@
 import type { MemberContext } from '../driver/member-context.ts';
 
-/** The state of a member's connection to another one. */
+/** The state of a member's connection to another member. */
 export interface PeerLink {
   readonly isUp: boolean;
   /** the time since the peer's last message; undefined unless this member is the leader */

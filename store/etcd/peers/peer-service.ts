@@ -15,7 +15,7 @@ const promotePath = '/kuorum.store.v1.Peer/Promote';
 /** The response of `Members`, for a joining member. */
 export interface ClusterInfo {
   readonly clusterId: string;
-  /** only in a restored cluster: the id derived from the flags. `clusterId` is the new id from the restore */
+  /** the cluster id that the flags imply; set only after a restore, which gives the cluster a new `clusterId` */
   readonly restoredFor?: string;
   readonly members: readonly (MemberRecord & { readonly id: string })[];
   readonly removed: readonly string[];
@@ -113,7 +113,7 @@ export function askPeerThrough(call: CallPeer | undefined, context: () => Member
         try {
           return (await call?.(url, leaseTimePath, request, timeoutMs)) as LeaseTimeAnswer | undefined;
         } catch {
-          // try the peer's next URL, or the next leader
+          // try the leader's next URL; after the last one, the caller may ask a new leader
         }
       }
       return undefined;

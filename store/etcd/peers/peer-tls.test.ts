@@ -52,7 +52,7 @@ async function setUp(t: { teardown(fn: () => unknown): unknown }, allowed: TlsAl
   return { write, start, members, put, revisionOf };
 }
 
-void t.test('running and starting members connect with certificates from a new CA', async (t) => {
+void t.test('after the CA is replaced, a restarted member connects to the members that kept running', async (t) => {
   const old = await TestCa.make('CN=old');
   const next = await TestCa.make('CN=next');
   const { write, start, members, put, revisionOf } = await setUp(t);

@@ -21,7 +21,7 @@ export async function answerInOrder<Req, Res>(
     let last = Promise.resolve();
     for await (const request of stream.requests) {
       const answered = answer(request);
-      answered.catch(() => {}); // the error is thrown after the earlier answers
+      answered.catch(() => {}); // `sendAfter` throws this error once the earlier answers are sent
       last = sendAfter(last, answered);
       last.catch(fail);
       inFlight.push(last);

@@ -7,7 +7,7 @@ t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const keys = 12_032;
 const opsMax = 128;
 
-void t.test('a long range response that is built in slices is complete and consistent', async (t) => {
+void t.test('a large Range response that is built in several steps is complete and consistent', async (t) => {
   const cluster = await TestCluster.start(1);
   t.teardown(() => cluster.stop());
   const client = new TestClient(cluster.clientUrl(0));

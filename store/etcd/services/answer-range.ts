@@ -22,8 +22,8 @@ function isSliceable(r: RangeRequest): boolean {
 }
 
 /**
- * Answers a range request. It reads and encodes a long response in slices of the same revision, with other work in
- * between, so that the member still reacts to its peers.
+ * Answers a range request. It reads and encodes a long response in slices, all at the same revision. It yields to the
+ * event loop between slices, so that the member still reacts to its peers.
  */
 export function answerRange(context: MemberContext, request: RangeRequest): object | Promise<object> {
   const { mvcc } = context.machine.state;

@@ -21,10 +21,10 @@ import type { AuthCommand } from '../state-machine/auth-command.ts';
 import type { Caller } from '../auth/authorizer.ts';
 import { propose } from './propose.ts';
 
-/** An authentication is retried if users or roles change meanwhile, up to this many attempts. */
+/** The maximum number of attempts to authenticate. An attempt is repeated if users or roles change while it runs. */
 const authenticateTriesMax = 16;
 
-/** Returns the auth revision at which the password was checked. Throws if it is wrong. */
+/** Returns the auth revision at which the password was checked. Throws if the password is wrong. */
 async function checkPassword(context: MemberContext, { name, password }: AuthenticateRequest): Promise<number> {
   const { auth } = context.machine.state;
   const user = auth.candidate(name);
@@ -99,7 +99,7 @@ async function read<T>(
 }
 
 const admin = (access: Access): void => access.admin();
-/** Users may read their own data; everything else needs root. */
+/** Users may read their own user and roles; reading any others needs the root role. */
 const adminUnless = (access: Access, own: boolean): void => {
   if (!own) access.admin();
 };
@@ -129,7 +129,7 @@ function readMethods(context: MemberContext): Method[] {
   ];
 }
 
-/** Logs a change on the member that received it. */
+/** Logs a change of users or roles. Only the member that received the request logs it. */
 function logChange({ log }: MemberContext, auth: Loose<AuthCommand>): void {
   for (const [change, request] of Object.entries(auth)) {
     const { name, user, role } = request as { name?: string; user?: string; role?: string };

@@ -79,7 +79,7 @@ async function change(context: MemberContext, wanted: MemberChange): Promise<Mem
   return membersOf(context);
 }
 
-/** Throws if the learner is behind, or if this member is not the leader and cannot check that. */
+/** Throws if the learner has not caught up, or if this member is not the leader. Only the leader knows the progress. */
 function checkReady({ node }: MemberContext, id: string): void {
   const { role, progress, lastIndex } = node.status();
   if (role !== 'leader') throw etcdError('not-leader');
@@ -127,7 +127,7 @@ async function add(context: MemberContext, { peerURLs, isLearner: learner }: Mem
   return { member: { ID: idToBigint(id), peerURLs: peerUrls, isLearner: learner }, members };
 }
 
-/** Membership has no revision, so these headers have none, as in etcd. */
+/** Adds the response header. As in etcd, its revision is 0, because membership changes have no revision. */
 const clusterAnswer = <T extends object>(context: MemberContext, answer: T) => ({
   ...answer,
   header: headerOf(context, 0),

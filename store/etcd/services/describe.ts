@@ -13,7 +13,7 @@ export interface LeaderChangeDescription {
   readonly at: string;
   readonly term: number;
   readonly leader: string;
-  /** the time without a leader before this change, as this member saw it */
+  /** how long this member knew of no leader before this change */
   readonly withoutLeaderMs: number;
 }
 
@@ -79,8 +79,8 @@ export const describe = (context: MemberContext): MemberDescription => ({
 });
 
 /**
- * Describes the member without the store's hash, because hashing first finishes any clean-up after a compaction, which
- * blocks other work.
+ * Describes the member without the store's hash. Computing the hash would first have to finish the clean-up after a
+ * compaction, and would block the event loop meanwhile.
  */
 export function describeBriefly(context: MemberContext): Omit<MemberDescription, 'hash'> {
   const raft = context.node.status();

@@ -13,8 +13,8 @@ const [major = 0, minor = 0] = storageVersion.split('.').map(Number);
 const clusterVersion = `${major}.${minor}`;
 
 /**
- * etcd can downgrade a cluster by one minor version. There is no older Kuorum to downgrade to, so we refuse the target
- * versions that etcd would accept, and say why. In all other cases we answer as etcd does.
+ * etcd can downgrade a cluster by one minor version. There is no older Kuorum to downgrade to, so where etcd would
+ * accept the target version, we refuse it with an explanation. In all other cases we answer as etcd does.
  */
 export async function downgrade(context: MemberContext, request: DowngradeRequest): Promise<Loose<DowngradeResponse>> {
   // like etcd, accept a cancellation even if no downgrade is in progress

@@ -81,7 +81,7 @@ interface Proclamation {
   readonly kv: KeyValue;
 }
 
-/** Streams the leader and each value that it proclaims. When its key is deleted, continues with the next leader. */
+/** Streams each value that the leader proclaims. When the leader's key is deleted, continues with the next leader. */
 async function observe(
   context: MemberContext,
   calls: LocalCalls,

@@ -61,8 +61,8 @@ const compactPollMs = 5;
 
 async function compact(context: MemberContext, request: CompactionRequest, call: Caller): Promise<object> {
   const result = await propose(context, call, { compact: request });
-  // look up `mvcc` on each poll, because a snapshot may replace it. Give up if the store stops, because the compaction
-  // would never finish
+  // look up `mvcc` on each poll, because installing a Raft snapshot replaces it. Give up if the store stops, because
+  // the compaction would never finish
   while (request.physical && !context.machine.stopped && context.machine.state.mvcc.compactPending) {
     await new Promise<void>((resolve) => context.clock.after(compactPollMs, resolve));
   }

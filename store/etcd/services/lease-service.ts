@@ -83,7 +83,7 @@ async function leases(context: MemberContext, call: Caller): Promise<object> {
 
 /**
  * A leader answers keep-alives from memory after a quorum has confirmed its leadership (see Lessor).
- * On other members, and while authentication is enabled, they go through the log like any write.
+ * On other members, or if authentication is enabled, keep-alives go through the Raft log like any write.
  */
 export const leaseMethods = (context: MemberContext): Method[] => [
   unary(context, '/etcdserverpb.Lease/LeaseGrant', async (request: LeaseGrantRequest, call) =>

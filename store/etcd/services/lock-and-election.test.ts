@@ -107,7 +107,7 @@ void t.test('Lock: a cancelled call leaves the queue, and a lost lease is report
   await unlock(a!, holder);
 });
 
-void t.test('Lock: a waiting call survives a change of the leader, and an expired lease frees its lock', async (t) => {
+void t.test('Lock: a waiting call survives a Raft leader change, and an expired lease frees its lock', async (t) => {
   const { cluster, clients } = await threeMembers(t);
   const leader = await cluster.leader();
   const [a, b] = clients.filter((_, i) => i !== leader);
@@ -203,7 +203,7 @@ void t.test('with authentication, locking a name needs permission to write keys 
   }
 });
 
-void t.test('Election: Observe and a waiting Campaign survive a change of the leader', async (t) => {
+void t.test('Election: Observe and a waiting Campaign survive a Raft leader change', async (t) => {
   const { cluster, clients } = await threeMembers(t);
   const leads = await cluster.leader();
   const [a, b] = clients.filter((_, i) => i !== leads);

@@ -37,7 +37,7 @@ export interface ChunkSizes {
   readonly wantedBytes: number;
 }
 
-/** Yields a range in chunks, sorted by key and all of one revision. It reads each chunk on demand. */
+/** Yields a range in chunks, sorted by key. Each chunk is read on demand, always at `revision`. */
 export function* chunksOf(
   context: MemberContext,
   request: RangeRequest,
@@ -61,8 +61,8 @@ export function* chunksOf(
 }
 
 /**
- * Streams a range in chunks, all read at one revision: the requested one, or else the current one at the start. Only
- * the last chunk has `header`, `more` and `count`. Chunks do not pile up for a slow client.
+ * Streams a range in chunks, all read at one revision: the requested one, or else the latest when the call begins. Only
+ * the last chunk has `header`, `more` and `count`. A slow client causes backpressure.
  */
 export async function rangeStream(
   context: MemberContext,

@@ -3,8 +3,8 @@ import { reconfigFault } from './reconfig-check.ts';
 import type { MemberChange } from '../state-machine/member-change.ts';
 
 /**
- * Builds a cluster view from a short notation: `A3` this member; `B3` started and connected for a long time; `B2` just
- * connected; `B1` started, not connected; `B0` never started; a lowercase letter is a learner
+ * Builds a cluster view from a short notation. A letter names a member (`A` is this one; lowercase is a learner). Its
+ * digit means: 3 = connected for a long time, 2 = just connected, 1 = started but not connected, 0 = never started.
  */
 function view(text: string) {
   const parts = text.split(' ').map((part) => [part[0]!.toLowerCase(), part[0]!, Number(part[1])] as const);

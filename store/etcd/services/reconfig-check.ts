@@ -34,7 +34,7 @@ function faultOfAdding(view: ClusterView, voters: Voters, { learner }: MemberCha
     const growsFromOne = voters.length === 1 && started(voters) === 1;
     if (!growsFromOne && started(voters) < quorumOf(voters.length + 1)) return 'not-enough-started';
   }
-  // the new member counts as a voter that is down, even if it is a learner
+  // the healthy voters alone must form a quorum of the enlarged cluster, even if the new member is a learner
   const active = voters.filter(([id]) => healthy(view, id)).length;
   return voters.length === 1 || active >= quorumOf(voters.length + 1) ? undefined : 'unhealthy-cluster';
 }

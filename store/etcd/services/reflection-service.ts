@@ -53,7 +53,7 @@ class Conversation {
     if (file === undefined) return notFound(`${asked} is not known`);
     const fileDescriptorProto: Uint8Array[] = [];
     this.#collect(file, fileDescriptorProto);
-    // if the stream has already sent this file, the client is asking for it again, so resend it
+    // always send the requested file, even if this stream has sent it before
     return {
       fileDescriptorResponse: {
         fileDescriptorProto: fileDescriptorProto.length > 0 ? fileDescriptorProto : [file.bytes],

@@ -53,8 +53,8 @@ function rethrown(error: unknown): never {
 }
 
 /**
- * Defines a unary method. `complete` post-processes the response of a handler that returns a promise. That saves the
- * handler an extra `then` per call.
+ * Defines a unary method. If `handle` returns a promise, `complete` transforms its result. `complete` runs in the same
+ * `then` as the error conversion, which saves one promise per call.
  */
 export function unary<Req, Res>(
   context: MemberContext,

@@ -13,7 +13,7 @@ type Stream = ServerStream<unknown, Loose<SnapshotResponse>>;
 
 const blobBytesMax = 64 * 1024;
 
-/** Stops reading if the client disconnects. */
+/** Wraps a bucket so that reading it throws once the client has disconnected. */
 const abortable = (bucket: BoltBucket, signal: AbortSignal): BoltBucket => ({
   name: bucket.name,
   async *entries() {
@@ -24,7 +24,7 @@ const abortable = (bucket: BoltBucket, signal: AbortSignal): BoltBucket => ({
   },
 });
 
-/** Sends the blobs at the client's pace. */
+/** Sends the blobs with backpressure, followed by their SHA-256. */
 async function sendBlobs(stream: Stream, blobs: AsyncIterable<Uint8Array>, total: number): Promise<void> {
   const hash = createHash('sha256');
   let remainingBytes = total;

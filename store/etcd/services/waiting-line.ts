@@ -7,7 +7,7 @@ import type { LocalCalls } from './local-calls.ts';
 import type { WatchHub, WatchOptions } from '../driver/watch-hub.ts';
 
 /**
- * A place in the queue of a lock or an election. The queue has the same keys as in etcd's client library: each waiting
+ * A place in the queue of a lock or an election. The keys are laid out as in etcd's client library: each waiting
  * client has a leased key under the queue's prefix, and the oldest key holds the lock.
  *
  *     lock "a", leases 1f and 2c            a/1f   created at 7   holds
@@ -72,7 +72,7 @@ export async function enter(
   return { place: { prefix, key, revision, lease }, header, found: there?.value };
 }
 
-/** Puts the key, or deletes it if `operation` has no `put`, provided that its create revision is still `revision`. */
+/** Puts the key, or deletes it if `operation` has no `put`. Does neither unless its create revision is `revision`. */
 export const whileHeld = (
   calls: LocalCalls,
   { key, revision }: Pick<Place, 'key' | 'revision'>,
@@ -88,8 +88,8 @@ export const whileHeld = (
   );
 
 /**
- * Resolves with the current header once there is no older key. Rejects with `expired` if our own key is deleted first,
- * and with the signal's reason if the caller gives up.
+ * Resolves with the current header once the queue has no older key. Rejects with the message `expired` if our own key
+ * is deleted first, and with the signal's reason if the caller gives up.
  */
 export async function waitForTurn(
   { calls, hub }: { calls: LocalCalls; hub: WatchHub },
@@ -126,7 +126,7 @@ function throwIfAborted(signal: AbortSignal): void {
 }
 
 /**
- * Resolves with the first event of any watch. Undefined if a compaction may have removed events: read the keys again.
+ * Resolves with the first event of any watch, or with undefined if events were compacted: the caller must then reread.
  */
 export function nextEvent(
   hub: WatchHub,

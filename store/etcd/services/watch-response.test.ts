@@ -23,7 +23,7 @@ const gone: StoreEvent = {
   prevKv: undefined,
 };
 
-void t.test('the encoder produces the same bytes as the codec for each watcher', (t) => {
+void t.test('WatchResponseEncoder produces the same bytes as the plain codec, for all watch options', (t) => {
   const encoder = new WatchResponseEncoder();
   for (const watchId of [0, 1, 300, 9_999, 10_000, 2 ** 40]) {
     for (const prevKv of [false, true]) {

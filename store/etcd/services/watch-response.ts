@@ -6,7 +6,7 @@ import { etcd } from '../state-machine/command.ts';
 import { EncodedMessage, orEncoded } from './encoded-message.ts';
 
 const codec = etcd.codec<WatchResponse>('etcdserverpb.WatchResponse');
-/** ids below this are encoded once and cached */
+/** watch ids below this are encoded once and cached */
 const idsMax = 10_000;
 
 export type WatchAnswer = Loose<WatchResponse> | EncodedMessage;
@@ -32,7 +32,7 @@ const fragmentField = Uint8Array.of(0x38, 1);
 export class WatchResponseEncoder {
   readonly #plain = new WeakMap<StoreEvent, Uint8Array>();
   readonly #withPrevious = new WeakMap<StoreEvent, Uint8Array>();
-  /** encoded ids by watch id; the ids of a stream start at 0 */
+  /** the encoded watch ids, indexed by id. An array fits, because each stream numbers its watches from 0 */
   readonly #ids: Uint8Array[] = [];
   #header: { readonly revision: number; readonly raftTerm: number; readonly bytes: Uint8Array } | undefined;
 
@@ -51,7 +51,7 @@ export class WatchResponseEncoder {
     return new EncodedMessage(all);
   }
 
-  /** Reuses the last encoded header if revision and term are equal, because its cluster and member ids never change. */
+  /** Reuses the last encoded header if revision and term are unchanged. The header's other fields never change. */
   #headerBytes(header: ResponseHeader): Uint8Array {
     const { revision, raftTerm } = header;
     const known = this.#header;

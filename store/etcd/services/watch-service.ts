@@ -131,7 +131,7 @@ class WatchCall implements WatchOutlet {
     if (this.#byId.size > 0) await untilAborted(this.#stream.signal);
   }
 
-  /** Checks permissions only when a watch starts. Running watches continue, as in etcd. */
+  /** As in etcd, permissions are checked only when a watch starts. Revoking them does not end a running watch. */
   async #createIfPermitted(request: WatchCreateRequest): Promise<void> {
     const key = request.key.length === 0 ? zeroKey : request.key;
     // as in etcd, the error for a negative revision (from `#create`) takes precedence over "permission denied"
@@ -187,7 +187,7 @@ class WatchCall implements WatchOutlet {
     if (registered === undefined) return;
     this.#forget(registered);
     this.#stream.send({ header: headerOf(this.#context, this.#context.hub.revision), watchId: id, canceled: true });
-    // do this last: it may send a pending progress notification, which must follow the cancel response
+    // `hub.cancel` comes last: it may send a pending progress notification, which must follow the cancel response
     this.#context.hub.cancel(registered.watcher);
   }
 

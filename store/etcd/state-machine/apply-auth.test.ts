@@ -52,7 +52,7 @@ async function open(backend = new MemoryBackend()) {
 }
 type Opened = Awaited<ReturnType<typeof open>>;
 
-/** Adds the users root, cert (no password) and u (may read and write k, and read r), and enables authentication. */
+/** Adds the users root, cert (no password) and u (may read and write key k, and read key r), and enables auth. */
 function populate({ apply }: Opened): void {
   const commands: LooseCommand[] = [
     { auth: { userAdd: { name: 'root', hashedPassword } } },
@@ -125,7 +125,7 @@ void t.test('only users who may write all keys of a lease may use, renew or revo
   await machine.stop();
 });
 
-void t.test('authentication succeeds only if nothing changed since the password was checked', async (t) => {
+void t.test('authentication succeeds only if the auth revision is unchanged since the password check', async (t) => {
   const opened = await open();
   const { machine, apply, events, index } = opened;
   populate(opened);

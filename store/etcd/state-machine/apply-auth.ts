@@ -77,8 +77,8 @@ export function applyAuth(context: ApplyContext, command: AuthCommand): object {
 }
 
 /**
- * Throws unless the command's user is still allowed to run it, because permissions may have changed since the command
- * was proposed. Call it only while authentication is enabled. Commands that members propose themselves have no user.
+ * Throws if the command's user may not run it. Permissions are checked again here, as they may have changed since the
+ * proposal. Call it only while authentication is enabled. A member's own internal commands have no user.
  */
 export function checkAccess({ auth, mvcc }: StoreState, command: SignedCommand): void {
   const access = new Access(auth, mvcc.leases, { user: command.user, revision: command.authRevision });

@@ -14,7 +14,7 @@ export interface Applied {
   readonly changes: number;
 }
 
-/** Applies commands in order to the store of a stopped member. */
+/** Applies commands, one after another, to the store of a stopped member. */
 export async function applyChanges(backend: Backend, commands: readonly LooseCommand[]): Promise<Applied> {
   const ops: WriteOp[] = [];
   const stage = (key: Uint8Array, value?: Uint8Array): void => void ops.push({ key, value: value?.slice() });

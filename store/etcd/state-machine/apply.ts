@@ -102,5 +102,5 @@ export function applyCommand(context: ApplyContext, command: SignedCommand): obj
     if (refusedWhenCorrupt.has(name) && corrupt(context.state)) throw etcdError('corrupt');
     return (appliers[name] as (c: ApplyContext, b: object) => object)(context, body);
   }
-  return {}; // a command of a newer version; all members of this version ignore it
+  return {}; // an unknown command from a newer Kuorum version; every member with our version ignores it
 }

@@ -1,6 +1,6 @@
 /**
- * The commands in the log. An entry contains all commands of one turn of the event loop. It is
- * identified by its session (one run of one member) and its sequence number, so a repeated proposal is applied once.
+ * The commands in the Raft log. An entry batches all commands of one event loop turn. Each entry is identified by its
+ * session (one run of one member) and sequence number, so an entry that is proposed twice is applied only once.
  */
 import { etcdProto } from '../../../wire/proto/etcd.ts';
 import type {
@@ -94,7 +94,7 @@ export interface Command {
   publish: Publish | undefined;
   auth: AuthCommand | undefined;
 }
-/** While authentication is enabled, clients' commands name their user. Otherwise both fields are empty. */
+/** A command with the user who sent it. Both added fields are empty while authentication is disabled. */
 export interface SignedCommand extends Command {
   user: string;
   /** the auth store's revision when the user was authenticated */

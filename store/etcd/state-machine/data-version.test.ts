@@ -27,7 +27,7 @@ void t.test(
       writeFileSync(file, JSON.stringify({ kuorum: '9.9.9', format }));
       const { log, store } = format;
       const message = new RegExp(
-        `^${dataDir} was written by kuorum 9.9.9, in format ${log} of the log and ${store} of the store; ` +
+        `^${dataDir} was written by kuorum 9.9.9, in log format ${log} and store format ${store}; ` +
           `this is kuorum ${version}, which knows up to .* Run kuorum 9.9.9 or a newer one`,
       );
       await t.rejects(startEtcdMember(one!), { name: 'DataVersionError', message });

@@ -11,8 +11,8 @@ import { walFormatVersion } from '../../../raft/runtime/wal/record.ts';
  *
  *     {"kuorum": "0.2.0", "format": {"log": 1, "store": 2}}
  *
- * A directory without the file was written by the first version. `store` is the format of the store's records and the
- * log's commands. Increase it if an older program would fail on new data, or silently ignore it:
+ * A directory without the file was written by the first version. `store` versions the store's records and the commands
+ * in the Raft log. Increase it if an older Kuorum would reject or silently ignore the new data:
  *
  *     1   early builds of 0.1.0
  *     2   users and roles
@@ -49,7 +49,7 @@ function parse(file: string, text: string): DataVersion {
   );
 }
 
-const formats = ({ log, store }: DataVersion['format']): string => `format ${log} of the log and ${store} of the store`;
+const formats = ({ log, store }: DataVersion['format']): string => `log format ${log} and store format ${store}`;
 
 /** Throws DataVersionError if this program cannot read the directory. Returns undefined if there is no data yet. */
 export function checkDataVersion(dataDir: string): DataVersion | undefined {

@@ -4,11 +4,11 @@ import type { MemberRecord } from '../options/member-record.ts';
 export interface Identity {
   readonly memberId: string;
   readonly clusterId: string;
-  /** only in a restored cluster: the cluster id computed from the flags. `clusterId` is the one from the restore */
+  /** only in a restored cluster: the cluster id computed from the flags. The restore assigned a new `clusterId` */
   readonly restoredFor?: string;
   /**
-   * only for a member that joined: the member list that it received.
-   * It needs the list because its log does not start with the cluster's configuration
+   * only for a member that joined an existing cluster: the member list that it received when it joined. It needs the
+   * list because its log does not start with the cluster's configuration
    */
   readonly joined?: readonly (MemberRecord & { readonly id: string })[];
 }

@@ -58,7 +58,7 @@ const votersOf = (state: Members): number => state.members.size - learnersOf(sta
 /** Returns the reason to refuse the change, in etcd's order of checks; undefined if it is allowed. */
 export function changeFault(state: Members, change: MemberChange, maxLearners: number): EtcdErrorName | undefined {
   const { kind, id } = change;
-  // the id of a removed member cannot be reused; etcd returns the same error
+  // the id of a removed member cannot be reused; as in etcd, even an 'add' gets 'member-not-found'
   if (state.removed.has(id)) return 'member-not-found';
   const known = state.members.get(id);
   if (kind === 'add') {

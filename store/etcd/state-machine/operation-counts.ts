@@ -1,6 +1,6 @@
 import type { TxnResult } from '../../mvcc/types.ts';
 
-/** The operations on the store since the start, for metrics. As in etcd, a delete counts once for each key. */
+/** Counts store operations since the member started, for metrics. As in etcd, a delete counts once for each key. */
 export class OperationCounts {
   put = 0;
   delete = 0;

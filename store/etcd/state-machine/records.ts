@@ -8,7 +8,7 @@
  *     m <member>                           a member's name and URLs
  *     a <member>/<alarm>                   an alarm
  *     g <member>                           a removed member (gone)
- *     s <session>                          the applied entries of a session
+ *     s <session>                          a session's applied sequence numbers, to skip duplicate proposals
  *     u <name>, o <name>                   a user, a role (see auth-records.ts)
  *     x index, x meta, x auth              applied index; revision and compaction revision; state of authentication
  *     y identity                           this member's id and cluster id; stays when a snapshot replaces the rest

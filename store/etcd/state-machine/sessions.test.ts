@@ -19,7 +19,7 @@ void t.test('an entry that is older than the session window is never applied', (
   t.end();
 });
 
-void t.test('an unknown session can start at a huge sequence number without a delay', (t) => {
+void t.test('admit is fast even if a new session starts at a huge sequence number', (t) => {
   const sessions = new Sessions();
   t.ok(cpuMs(() => t.ok(sessions.admit('a', 1e12, 1))) < 1000);
   t.ok(sessions.admit('a', 1e12 - sessionWindow + 1, 2));

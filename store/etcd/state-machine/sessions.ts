@@ -1,4 +1,4 @@
-/** the maximum number of a session's entries in flight. An entry this far behind an applied one is never applied */
+/** an entry is never applied if its sequence number is at least this far below an applied one of its session */
 export const sessionWindow = 4096;
 /** the maximum number of remembered sessions (one per start of a member); the least recently used are dropped */
 const sessionsMax = 64;

@@ -84,7 +84,7 @@ void t.test('if a batch of entries fails midway, none of it is written, and the 
 
 /**
  * A snapshot may hold compacted records that the sender has not deleted yet.
- * If the receiver drops them only from memory, they reappear once all newer records of their key are gone.
+ * If the receiver keeps them on disk, they reappear at a restart once all newer records of their key are gone.
  */
 void t.test('compacted records in a restored snapshot are also deleted from disk', async (t) => {
   class NotCleanedUp extends MemoryBackend {
@@ -203,7 +203,7 @@ void t.test('a snapshot has the state at the time it was opened, and gives its r
 });
 
 void t.test(
-  'a restored store takes the index of the snapshot, even if the last entries did not change the store',
+  'a restore sets the applied index to the snapshot’s index, even if the snapshot’s data has a lower one',
   async (t) => {
     const { machine, apply } = await open();
     apply(1, put('a'));
@@ -236,7 +236,7 @@ void t.test('a snapshot whose data is ahead of its index is refused, and the sto
   await again.machine.stop();
 });
 
-void t.test('closing an unread snapshot releases the backend’s snapshot', async (t) => {
+void t.test('closing a snapshot stream before reading it releases the backend’s snapshot', async (t) => {
   const held = { count: 0 };
   class Counting extends MemoryBackend {
     override snapshot(): BackendSnapshot {

@@ -265,8 +265,8 @@ export class StoreMachine implements StateMachine {
   }
 
   /**
-   * Opens a snapshot that is at least as new as the last `apply`; close it after use. `swept` is true if the snapshot
-   * has no records left that the last compaction made obsolete.
+   * Opens a snapshot that is at least as new as the last `apply`; close it after use. `swept` is true if all records
+   * that the last compaction made obsolete are already gone from the snapshot.
    */
   async openBackup(): Promise<{ snapshot: BackendSnapshot; swept: boolean }> {
     await this.#writer.flush();
@@ -352,9 +352,9 @@ export class StoreMachine implements StateMachine {
   }
 
   /**
-   * Returns the records that end a batch: the changed sessions, the store's revisions, and finally the applied index.
-   * They change with every entry, but we write them only once per batch, because a session's record can be large: while
-   * one proposal is missing, the record lists each later proposal that was applied.
+   * Returns the last records of a batch: changed sessions, the current and compaction revisions, and the applied index.
+   * They change with every entry, but we write them only once per batch, because a session's record can be large: after
+   * a gap in the sequence numbers, it lists every later proposal that was applied.
    */
   #closing(index: number): WriteOp[] {
     const { mvcc, sessions } = this.#state;

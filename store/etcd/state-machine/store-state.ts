@@ -12,7 +12,7 @@ import type { MemberRecord } from '../options/member-record.ts';
 export interface StoreState {
   readonly mvcc: MvccStore;
   readonly sessions: Sessions;
-  /** by id, 16 hex digits */
+  /** keyed by member id, written as 16 hex digits */
   readonly members: Map<string, MemberRecord>;
   /** ids of removed members, which can never rejoin */
   readonly removed: Set<string>;
@@ -27,7 +27,7 @@ export interface MetaRecord {
   readonly compactRevision: number;
 }
 
-/** the backend's ranges for everything except MVCC values. They are small, and must be loaded before the values */
+/** the backend's key ranges for all but the MVCC records. They hold little data, and must be loaded first */
 const smallRanges = [{ lt: recordRange.gte }, { gte: recordRange.lt }];
 
 /** Loads a backend into memory. The backend must not change meanwhile. */
@@ -64,7 +64,7 @@ export async function loadState(backend: Pick<Backend, 'entries' | 'scan'>, sink
   const load: VisitEntry = (key, value) => {
     if (key[0] === recordRange.gte[0]) mvcc.loadRecord(parseRecord(key, value));
   };
-  // scan the whole backend: nearly all entries are values, and a full scan is faster than a range read
+  // scan the whole backend: nearly all entries are MVCC records, and a full scan is faster than a range read
   await (backend.scan?.(load) ?? visitEntries(backend, load));
   mvcc.endLoad();
   return { mvcc, sessions, members, removed, alarms, auth, appliedIndex: index };

@@ -27,7 +27,7 @@ export async function enableAuth(client: TestClient): Promise<Fields> {
   return tokenOf(client, 'root', 'rootpw');
 }
 
-/** Adds a user with the password `pw`, and gives it a role, also called `name`, for all keys with `prefix`. */
+/** Adds a user with the password `pw`, and a role of the same name that grants access to all keys with `prefix`. */
 export async function addUser(
   client: TestClient,
   name: string,

@@ -1,4 +1,4 @@
-/** A timer of `TestClock`, a clock for tests that advances only on request. */
+/** A clock for tests. Its time moves only when the test calls `advance`. */
 import type { Clock } from '../../../base/clock.ts';
 
 interface Timer {

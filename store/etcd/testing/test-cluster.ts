@@ -116,7 +116,7 @@ export class TestCluster {
     return this.members.filter((member) => member !== undefined);
   }
 
-  /** the index of the leader, once all running members agree */
+  /** waits until all running members agree on a leader, and returns that member's index */
   async leader(): Promise<number> {
     for (const endMs = systemClock.monotonicMs() + timeoutMs; systemClock.monotonicMs() < endMs; await sleep(50)) {
       const leaders = new Set(this.running.map((member) => member.status().leader));

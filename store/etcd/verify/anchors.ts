@@ -22,7 +22,7 @@ function* putsIn({ requestPut, requestTxn }: Partial<RequestOp>): Generator<PutR
   for (const op of requestTxn ? [...requestTxn.success, ...requestTxn.failure] : []) yield* putsIn(op);
 }
 
-/** The position of each fingerprint; undefined if it occurs more than once. */
+/** Maps a key-value pair's fingerprint to its log position or revision, or to undefined if the pair is not unique. */
 class UniquePositions {
   readonly #positions = new Map<string, number | undefined>();
 

@@ -64,7 +64,7 @@ function operationsOf(view: View, { compare, success, failure }: TxnRequest): Re
   return (succeeded ? success : failure).flatMap((op) => (op.requestTxn ? operationsOf(view, op.requestTxn) : [op]));
 }
 
-/** The changes, in order, that the command makes if it runs on the state at `revision`, which must not be compacted. */
+/** Returns the changes, in order, that the command would make at `revision`. That revision must not be compacted. */
 export function expectedChanges(mvcc: MvccStore, revision: number, command: Partial<RequestOp>): readonly Expected[] {
   const view = new View(mvcc, revision);
   const operations = command.requestTxn ? operationsOf(view, command.requestTxn) : [command];

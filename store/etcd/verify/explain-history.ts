@@ -13,12 +13,12 @@ import type { Write } from './write-effects.ts';
  *     log     17 put a=1     18 txn: if b is at 40, put b=2     19 delete c     20 put a=3
  *     store   41 a=1         (the comparison failed)            42 c is gone    43 a=3
  *
- * The store has all data at each revision since its compaction. So we can replay each command on the preceding
+ * The store can read every revision since its last compaction. So we can replay each command on the preceding
  * revision, and the result must equal the store's next revision. We search for the start revision from which the whole
  * replay matches the store.
  */
 export interface Explanation {
-  /** the number of writes that are older than the store's history */
+  /** the number of writes at the log's start whose revisions the store has compacted */
   readonly skipped: number;
   /** the number of revisions that match the log */
   readonly revisions: number;

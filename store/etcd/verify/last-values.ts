@@ -18,8 +18,8 @@ export interface ValueComparison {
 }
 
 /**
- * The possible last values of keys whose history is compacted. Without the history, we cannot know which branch a
- * transaction took, so both count as possible.
+ * Tracks which values each key may have after the writes whose history is compacted. Without the history, we cannot
+ * know which branch a transaction took, so the puts of both branches count as possible.
  */
 class LastValues {
   readonly #values = new Map<KeyName, LastValue>();
@@ -55,9 +55,9 @@ class LastValues {
 }
 
 /**
- * Compares the store's values at its compaction revision with the possible results of the log's first writes. The first
- * `older` writes are known to precede the compaction. Some later writes may precede the compaction too, so their values
- * count as possible but not certain.
+ * Compares the store's values at its compaction revision with the values that the log's writes may have left. `older`
+ * is the number of writes that are known to precede the compaction. Some later writes may precede the compaction too,
+ * so their values count as possible but not certain.
  */
 export function compareLastValues(mvcc: MvccStore, writes: readonly Write[], older: number): ValueComparison {
   const revision = Math.max(1, mvcc.compactRevision);

@@ -82,7 +82,7 @@ class Member {
     return compareLogAndStore('/store', state, log, identity);
   }
 
-  /** Changes one byte of a value that this revision put. */
+  /** Corrupts one byte of the value that was written at this revision. */
   async damage(revision: number): Promise<void> {
     const key = recordKey({ modRevision: revision, sub: 0 });
     const record = parseRecord(key, (await this.backend.get(key))!);

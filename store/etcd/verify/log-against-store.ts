@@ -16,7 +16,7 @@ import { findConsistentInterpretation } from './sound-reading.ts';
 export interface Comparison {
   readonly text: string;
   readonly faults: readonly Fault[];
-  /** false if log and store have nothing in common, or if the log is too short */
+  /** false if the log has no entries that can be checked against the store, or too few of them */
   readonly compared: boolean;
 }
 
@@ -102,8 +102,8 @@ function compareSome(directory: string, stored: StoreState, applied: readonly En
 
 /**
  * Checks the store against the log entries that it has applied. If the log is complete, it replays everything;
- * otherwise it checks the effects of the remaining entries. Then it applies the rest of the log to `stored`, in memory.
- * `directory` is the store's directory, for messages.
+ * otherwise it checks the effects of the entries that the log still has. Then it applies the unapplied entries to
+ * `stored`, in memory. `directory` is the store's directory, for messages.
  */
 export async function compareLogAndStore(
   directory: string,

@@ -44,7 +44,7 @@ class WriteReader {
     // the proposal number equals the sequence number until the session first retries an entry
     const isFirstCopy = proposal === sequence;
     // Once the session has retried, an entry may duplicate one from before the log's start. We treat it as new only if
-    // its sequence number is above all earlier ones of its session in the log.
+    // the log has earlier entries of its session, and all have lower sequence numbers.
     const isFirst = isFirstCopy || (highest !== undefined && sequence > highest);
     for (const bytes of commands) this.#command(commandCodec.decode(bytes), { index, isFirstCopy }, isFirst);
   }

@@ -15,8 +15,8 @@ interface LastValue {
 const printable = (key: Uint8Array): string => JSON.stringify(Buffer.from(key).toString('latin1'));
 
 /**
- * Checks the store's key-value records. Revisions since the last compaction and each key's versions must have no gaps.
- * No record may be newer than the store's revision, and each key's lease must exist.
+ * Checks the store's key-value records. There must be no gaps in the revisions after the last compaction, or in a key's
+ * versions. No record may be newer than the store's revision, and each key's lease must exist.
  */
 export class RecordCheck {
   readonly #directory: string;

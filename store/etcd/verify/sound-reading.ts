@@ -5,9 +5,9 @@ import { differenceFrom, expectedOf } from './write-effects.ts';
 import type { Write } from './write-effects.ts';
 
 /**
- * The maximum number of coincidences in one interpretation of the log. A coincidence is a write that looks applied, but
- * did not create the revision that matches it: either it duplicates an entry from before the log, or an older write had
- * the same value. A real log has only a few.
+ * The maximum number of coincidences allowed when matching the log's writes to revisions. A coincidence is a write that
+ * looks applied but did not create the matching revision: either it duplicates an entry from before the log's start, or
+ * an older write had the same value. A real log has only a few.
  */
 const coincidencesMax = 4;
 /** the maximum number of search steps, because many writes of equal values make the search very long */
@@ -22,7 +22,7 @@ export type Verdict = 'possible' | 'impossible' | 'unknown';
  *     revision   41 ── 42 ── 43          each write either created its revision,
  *     writes       a=1   c=2   a=3       or had no effect
  *
- * For each possible revision before a write, it stores the lowest number of coincidences.
+ * For each revision that the store could have had before a write, it tracks the fewest coincidences needed.
  */
 export function findConsistentInterpretation(mvcc: MvccStore, writes: readonly Write[]): Verdict {
   const first = Math.max(1, mvcc.compactRevision);
@@ -61,6 +61,6 @@ export function findConsistentInterpretation(mvcc: MvccStore, writes: readonly W
     }
     after = before;
   }
-  // the log may start at any revision after the compaction
+  // any revision still reachable will do, because the log may start at any revision after the compaction
   return after.size > 0 ? 'possible' : 'impossible';
 }

@@ -37,7 +37,7 @@ function listing(directory: string): string[] {
     .sort();
 }
 
-/** Returns the data directory of a stopped member. With `cutAt`, waits until the log is truncated past that index. */
+/** Returns the data directory of a stopped member. With `cutAt`, the member first compacts its log past that index. */
 async function stoppedMember(t: Test, more = {}, cutAt?: number): Promise<string> {
   const cluster = await TestCluster.start(1, more);
   t.teardown(() => cluster.stop());
@@ -45,8 +45,8 @@ async function stoppedMember(t: Test, more = {}, cutAt?: number): Promise<string
   await fill(client);
   for (let i = 0; i < 60; i++) await client.call('KV/Put', { key: bytes(`p${i % 10}`), value: bytes(`value ${i}`) });
   if (cutAt !== undefined) {
-    // every few seconds, the store is synced and the log is truncated
-    await eventually('the log is truncated', () => cluster.running[0]!.status().snapshotIndex > cutAt);
+    // every few seconds, the store is synced and the log is compacted
+    await eventually('the log is compacted', () => cluster.running[0]!.status().snapshotIndex > cutAt);
   }
   client.close();
   await cluster.stopMember(0);
@@ -70,7 +70,7 @@ async function changeStore(directory: string, change: (backend: LevelBackend) =>
   await backend.close();
 }
 
-void t.test('verifying an intact member reads every part and changes nothing', async (t) => {
+void t.test('verifying an intact member reads its log and its store, and changes nothing', async (t) => {
   const dataDir = await stoppedMember(t);
   const before = listing(dataDir);
   const { faults, lines } = await verifyDirectory(dataDir, 'member');
@@ -204,7 +204,7 @@ void t.test('verify finds a store that contradicts the log', async (t) => {
   t.match(await faultsOf(behind), [{ what: /^the store is at revision 87, but the log puts it at \d\d?$/ }]);
 });
 
-void t.test('if the log is truncated, verify compares the last put of each key with the store', async (t) => {
+void t.test('if the log is compacted, verify compares the last put of each key with the store', async (t) => {
   const dataDir = await stoppedMember(t, { snapshotCount: 20, catchUpEntries: 15 }, 70);
   const sound = await verifyDirectory(dataDir, 'member');
   t.strictSame(sound.faults, []);

@@ -31,7 +31,7 @@ export interface VerifyReport {
 
 export type DirectoryKind = 'member' | 'raft' | 'store';
 
-/** Returns whether the directory holds a whole member, only its log or only its store; otherwise undefined. */
+/** Tells what a directory holds: all data of a member, only its log, or only its store. Undefined for anything else. */
 export function kindOfDirectory(directory: string): DirectoryKind | undefined {
   if (existsSync(join(directory, 'store')) || existsSync(join(directory, 'raft'))) return 'member';
   if (existsSync(join(directory, 'wal'))) return 'raft';
@@ -134,7 +134,7 @@ export async function verifyDirectory(directory: string, kind: DirectoryKind): P
   if (!existsSync(raftDir)) return verifyKind(directory, kind);
   const lock = await lockDataDir(raftDir).catch((error: unknown) => {
     if (error instanceof DataDirLockedError) throw error;
-    return undefined; // we cannot write here, so none of our processes has it open either
+    return undefined; // the directory is not writable, so no Kuorum process can be using it
   });
   try {
     return await verifyKind(directory, kind);

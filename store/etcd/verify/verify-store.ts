@@ -76,7 +76,7 @@ async function checkContent(directory: string, backend: Backend): Promise<StoreR
   return { lines, faults: [...missingIdentity, ...faults], identity, removed, state };
 }
 
-/** The active database, which the file `current` names. */
+/** Returns the folder of the active database. Its name is stored in the file `current`. */
 function databaseOf(directory: string): string {
   const current = join(directory, 'current');
   const name = existsSync(current) ? readFileSync(current, 'utf8').trim() : 'db-1';

@@ -16,8 +16,8 @@ export interface Write {
    */
   readonly certain: boolean;
   /**
-   * True if the entry is certainly not a retry. If false, the store may have applied the original before the log's
-   * start, and ignored this duplicate. That is rare, because entries are retried only after the loss of a leader.
+   * True if the entry is certainly not a retry. If false, the original may precede the log's first entry, and the store
+   * may have ignored this entry as a duplicate. That is rare: entries are retried only after a leader is lost.
    */
   readonly isFirstCopy: boolean;
 }
@@ -33,7 +33,7 @@ const namesExpected = (expected: readonly Expected[]): string =>
 
 const sameBytes = (a: Uint8Array, b: Uint8Array): boolean => Buffer.compare(a, b) === 0;
 
-/** Returns the keys that `revision + 1` deletes, if it only deletes keys of this lease. Otherwise returns none. */
+/** If every change in `revision + 1` deletes a key of this lease, returns those keys. Otherwise returns none. */
 function attachedTo(mvcc: MvccStore, lease: bigint, revision: number): readonly Expected[] {
   const changes = mvcc.changesAt(revision + 1);
   const all = changes.every(({ type, event }) => {

@@ -45,7 +45,7 @@ export class Call extends SendingStream implements ServerStream<unknown, unknown
   receiveWindow = streamWindow;
   /** received bytes that are not yet acknowledged with a window update */
   owedBytes = 0;
-  /** the received bytes of an incomplete message; the connection limits their sum over all calls */
+  /** the bytes received so far of an incomplete message; the connection limits the total across its calls */
   pendingBytes = 0;
   /** true if the client has finished its request */
   halfClosed = false;

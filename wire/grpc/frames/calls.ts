@@ -24,8 +24,8 @@ const assemblingBytesMax = 64 * 1024 * 1024;
 const queuedBytesMax = 32 * 1024 * 1024;
 const queuedBytesHardMax = 1024 * 1024 * 1024;
 /**
- * A client counts as not reading after this many checks by `expire` (about two seconds) without progress. We count
- * checks rather than time, so that a pause of the server is not blamed on the client.
+ * We assume that a client has stopped reading if it reads nothing during this many checks by `expire` (about 2 s). We
+ * count checks rather than time, so that a pause of the server is not blamed on the client.
  */
 const idleChecksMax = 20;
 
@@ -134,7 +134,7 @@ export class CallTable implements CallOutlet, StreamTable<Call, CallHead> {
     call.close();
   }
 
-  /** Aborts a call whose stream either side has reset. */
+  /** Aborts a call after the client or the server has reset its stream. */
   drop(call: Call): void {
     this.#writer.windows.forget(call);
     call.abort();

@@ -12,7 +12,7 @@ export interface CallListener extends StreamListener {
 /** The client's half of one call. */
 export class ClientCall extends SendingStream implements ServedStream, ReceivingStream {
   readonly listener: CallListener;
-  /** a time of the monotonic clock */
+  /** when the call times out, on the monotonic clock */
   readonly deadlineMs: number;
   /** true if END_STREAM must follow the queued requests */
   endsLater = false;

@@ -38,7 +38,7 @@ export interface ClientConnectionOptions {
   readonly messageBytesMax?: number;
   /**
    * Schedules a write of the buffered output.
-   * The default is the end of the event loop turn, so that all requests of that turn go out in one write.
+   * By default it runs at the end of the event loop turn, so that all requests of that turn go out in one write.
    */
   readonly soon?: (write: () => void) => void;
 }
@@ -54,7 +54,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   readonly #messageBytesMax: number;
   /**
    * The header blocks of calls that wait for the connection to open. A send window of zero holds back their requests,
-   * so a call that is cancelled before then never reaches the server. Undefined once connected.
+   * so a call that is cancelled while it waits never reaches the server. Undefined once connected.
    */
   #early: Map<ClientCall, Buffer> | undefined = new Map();
   #isClosing = false;
@@ -132,7 +132,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     this.#forget(call);
   }
 
-  /** Returns the next deadline after `afterMs`, or Infinity. */
+  /** Returns the earliest call deadline after `afterMs`, or Infinity. */
   nextDeadlineMs(afterMs: number): number {
     let nextMs = Infinity;
     for (const { deadlineMs } of this.#calls.values()) {

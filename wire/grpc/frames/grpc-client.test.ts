@@ -260,7 +260,7 @@ void t.test('the server never sees a call that was cancelled before the connecti
   t.strictSame(heard, ['late']);
 });
 
-void t.test('a call cut off by a disconnect is not marked unsent; a server without HTTP/2 is reported', async (t) => {
+void t.test('a call cut off by a disconnect is not marked unsent; a call to an HTTP/1.1 server fails', async (t) => {
   const deaf = await listening(
     t,
     createServer((socket) => socket.once('data', () => socket.destroy())),

@@ -19,7 +19,7 @@ function grpcTimeout(timeoutMs: number): string {
   return timeoutMs <= timeoutMax ? `${Math.ceil(timeoutMs)}m` : seconds;
 }
 
-/** Resolves with the response of a unary call. */
+/** Listens to the stream of a unary call, and settles the call's promise with the response or the error. */
 class UnaryAnswer implements StreamListener {
   readonly #resolve: (answer: Uint8Array) => void;
   readonly #reject: (error: GrpcError) => void;

@@ -111,7 +111,7 @@ void t.test('Huffman: the code table is complete, and it decodes 400 strings enc
   t.strictSame(seen, values);
 });
 
-void t.test('plain HTTP/2 on the same port reaches the handler, or gets 415 without one', async (t) => {
+void t.test('plain HTTP/2 on the same port reaches the HTTP handler, or gets 415 if there is no handler', async (t) => {
   const get = (url: string): Promise<{ status: number; text: string }> =>
     new Promise((resolve, reject) => {
       const client = http2.connect(url);
@@ -138,7 +138,7 @@ void t.test('plain HTTP/2 on the same port reaches the handler, or gets 415 with
 });
 
 /**
- * Sends bytes and returns the GOAWAY's error code; undefined if the connection stayed open or closed without a GOAWAY.
+ * Sends bytes and returns the error code of the server's GOAWAY; undefined if the server sent no GOAWAY.
  */
 function goAwayAfter(port: number, bytes: Buffer): Promise<number | undefined> {
   return new Promise((resolve) => {

@@ -121,7 +121,7 @@ class SocketServer implements GrpcServer {
 
   #peerOf(socket: Socket): Peer {
     const nowMs = (): number => systemClock.monotonicMs();
-    // flush after the pending promise callbacks have run, so that their responses go out in one write
+    // flush after the pending promise callbacks, so that all responses that they send go out in one write
     const soon = (action: () => void): void => process.nextTick(action);
     const writer = new AnswerWriter(socket, soon, (call) => calls.done(call));
     let name: { readonly of: string | undefined } | undefined;

@@ -53,7 +53,7 @@ void t.test('messages of all sizes pass in both directions, in order and with fl
   t.strictSame(seen.ends, []);
 });
 
-void t.test("the server's status ends the call, with its message", async (t) => {
+void t.test('the call ends with the status code and message that the server sent', async (t) => {
   const url = await serve(t, () => Promise.reject(new GrpcError(grpcCode.failedPrecondition, 'not ours: 100 % – ü')));
   const { seen } = open(t, url);
   await eventually('end', () => seen.ends.length > 0);

@@ -43,7 +43,7 @@ export class GrpcStream {
     this.#events = events;
     this.#connection = new ClientConnection(openSocket(url, tls && clientTls(tls)), {
       messageBytesMax: maxMessageBytes,
-      soon: (write) => process.nextTick(write), // the messages of one callback are sent together
+      soon: (write) => process.nextTick(write), // batches the messages that are sent in the same tick
     });
     const ended = (error: GrpcError | undefined): void => this.#end(error?.code ?? grpcCode.ok, error?.message ?? '');
     const listener = { message: (bytes: Uint8Array) => events.onMessage(bytes), ended };

@@ -7,9 +7,9 @@ interface Pinged {
 }
 
 export interface KeepAliveLimits {
-  /** pings the peer after this time of silence; 0 for never */
+  /** the peer is pinged after it has been silent for this long; 0 for never */
   readonly silenceMs: number;
-  /** the timeout for the response; 0 for no limit */
+  /** how long to wait for the response to a ping; 0 for no limit */
   readonly answerMs: number;
 }
 

@@ -24,7 +24,7 @@ export interface RequestAssembler {
   readonly pendingBytes: number;
   /** Calls `take` for each complete message. Throws GrpcError if one is too large or cannot be decompressed. */
   add(data: Buffer, take: (message: Buffer) => void): void;
-  /** Called when the client has finished. Returns false if a message is incomplete. */
+  /** Called when the client has finished sending. Returns false if a message is incomplete. */
   end(): boolean;
 }
 

@@ -1,6 +1,6 @@
 import { WaitingWriters } from '../../http2/waiting-writers.ts';
 
-/** writers should wait while more than this is unread */
+/** the high-water mark: writers should wait while at least this many bytes are unread */
 const highBytes = 256 * 1024;
 
 /**
@@ -76,7 +76,7 @@ export class MessageQueue<T> implements AsyncIterable<T>, AsyncIterator<T, undef
     return new Promise((resolve) => (this.#waiting = resolve));
   }
 
-  /** Called if the reader stops. Further messages are dropped. */
+  /** Called if the reader leaves its `for await` loop early. Drops all buffered and later messages. */
   return(): Promise<IteratorResult<T, undefined>> {
     this.#items = [];
     this.#bytes = 0;

@@ -23,7 +23,7 @@ export interface PodState {
   readonly startedSecondsAgo?: number;
   /** the last change of readiness; default: a second after the start */
   readonly changedSecondsAgo?: number;
-  /** the request of a sidecar, which is an init container */
+  /** if set, the pod gets a sidecar (a restartable init container) with this CPU request in millicores */
   readonly sidecarRequest?: number;
 }
 

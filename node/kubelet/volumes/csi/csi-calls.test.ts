@@ -130,7 +130,7 @@ for (const seed of [1, 2, 3]) {
   });
 }
 
-void t.test('a driver gets only the kinds of volumes that its CSIDriver lists', async (t) => {
+void t.test('a driver gets only volumes whose lifecycle mode its CSIDriver lists', async (t) => {
   const cases: [modes: string[] | undefined, inline: RegExp, persistent: RegExp][] = [
     [
       undefined,

@@ -7,7 +7,7 @@ import { FakeApiServer } from '../../../../client/testing/fake-api-server.ts';
 import { eventually } from '../../../../testing/eventually.ts';
 import { CsiDrivers } from './csi-drivers.ts';
 
-void t.test('a kubelet unregisters a driver that was removed while it was down', async (t) => {
+void t.test('a kubelet unregisters a driver that was removed while the kubelet was down', async (t) => {
   const server = new FakeApiServer([nodes, csiNodes]);
   const client = createKubeClient({ servers: [await server.listen()] });
   const annotations = { 'csi.volume.kubernetes.io/nodeid': '{"gone":"1"}' };

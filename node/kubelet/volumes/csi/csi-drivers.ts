@@ -29,7 +29,7 @@ interface Driver {
   /** the socket of its CSI services */
   readonly socket: string;
   readonly info: NodeInfo;
-  /** distinguishes its registration socket from a later one at the same path */
+  /** the inode and mtime of its registration socket, to detect a new socket at the same path */
   readonly stamp: string;
 }
 
@@ -156,7 +156,7 @@ export class CsiDrivers {
 
   async #publish(): Promise<void> {
     const { client, nodeName, node } = this.#options;
-    // keep only the newest entry of each driver, which may have two sockets during an update
+    // a driver may have two sockets during its rolling update, so keep only the newest entry for each name
     const all = [...new Map([...this.#drivers.values()].map((driver) => [driver.name, driver])).values()];
     const ids = Object.fromEntries(all.map(({ name, info }) => [name, info.nodeId]));
     const labels = Object.assign({}, ...all.map(({ info }) => info.accessibleTopology?.segments ?? {})) as object;

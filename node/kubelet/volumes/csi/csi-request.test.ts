@@ -11,7 +11,7 @@ const sources = {
   token: (_namespace, account, { audience }) => Promise.resolve(`${account}-${audience}.${payload}.x`),
 } as Partial<PodSources> as PodSources;
 
-void t.test('a driver gets tokens for its audiences, in the requested field', async (t) => {
+void t.test('a driver gets a token per audience, in volumeContext or, on request, in secrets', async (t) => {
   const contextFor = (spec: CSIDriverSpec) => podContext(pod, { spec }, sources, true);
   const tokenRequests = [{ audience: 'vault' }];
   const token = { vault: { token: `default-vault.${payload}.x`, expirationTimestamp: '2027-01-15T08:00:00Z' } };
@@ -22,7 +22,7 @@ void t.test('a driver gets tokens for its audiences, in the requested field', as
   t.hasStrict(secretly.volumeContext, { 'csi.storage.k8s.io/pod.name': 'p', 'csi.storage.k8s.io/ephemeral': 'true' });
 });
 
-void t.test('capabilityOf uses only the access modes and the mount group that the driver supports', (t) => {
+void t.test('capabilityOf uses the newer access modes and volumeMountGroup only if the driver supports them', (t) => {
   const wanted = {
     name: 'v',
     source: { driver: 'd', volumeHandle: 'h' },

@@ -150,8 +150,8 @@ export class CsiVolumes {
   }
 
   /**
-   * Maintains mounted volumes: expands those whose claims have grown, and publishes them again if their drivers require
-   * that, for example to renew a certificate.
+   * Maintains mounted volumes: expands those whose claims have grown, and republishes those whose drivers require it,
+   * for example to renew a certificate.
    */
   async refresh(pod: Pod, podDir: string): Promise<void> {
     const mounted = new Set(await readdir(podVolumes(podDir)).catch(() => []));
@@ -220,8 +220,7 @@ export class CsiVolumes {
   }
 
   /**
-   * Stages the volume if the driver needs that. It first records the volume, so that a restarted kubelet can unmount
-   * it.
+   * Stages the volume if the driver needs that. It first writes vol_data.json, for unmounting after a restart.
    */
   async #stage(pod: Pod, podDir: string, mounting: Mounting): Promise<void> {
     const { wanted, socket, stagingPath, targetPath } = mounting;

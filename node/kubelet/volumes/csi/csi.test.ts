@@ -140,7 +140,7 @@ void t.test('pods use volumes of a CSI driver', { skip: ociMissing() ?? false },
   await eventually('the volume is republished, as the driver requires', () => published().length > 1);
 
   await client.resource(persistentVolumes).patch('pv-1', 'merge', { spec: { capacity: { storage: '2Mi' } } });
-  await eventually('a volume that has grown is expanded', () => driver.calls.includes('expand vol-1 2097152'));
+  await eventually('the node expands the resized volume', () => driver.calls.includes('expand vol-1 2097152'));
   const claimed = async () => (await client.resource(persistentVolumeClaims).get('data', 'default')).status;
   await eventually('the claim shows the new capacity', async () => (await claimed())?.capacity?.['storage'] === '2Mi');
   t.strictSame((await claimed())?.conditions, [], 'the claim has no pending resize condition');
