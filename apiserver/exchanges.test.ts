@@ -3,7 +3,7 @@
  * ones. The recorded error messages were edited to format values as 1.37 does.
  */
 import t from 'tap';
-import { isObject } from '../api/meta/clone.ts';
+import { isObject } from '../base/json-object.ts';
 import { readTestdata } from '../api/testdata/read-testdata.ts';
 import { startTestServer } from '../testing/api-server.ts';
 

@@ -1,4 +1,4 @@
-import { isObject } from '../api/meta/clone.ts';
+import { isObject } from '../base/json-object.ts';
 import type { APIResourceList } from '../api/types/meta-v1.ts';
 import { sleep, systemClock } from '../base/clock.ts';
 import { UserError, messageOf } from '../base/user-error.ts';

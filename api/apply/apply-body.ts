@@ -1,5 +1,5 @@
 import { yamlText } from '../../base/text/yaml-text.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { newBadRequest } from '../meta/status.ts';
 import { JsonSyntaxError } from '../codec/json-scanner.ts';
 import { goJsonType } from '../codec/strict.ts';

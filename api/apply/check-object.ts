@@ -1,5 +1,5 @@
 /** Checks that an applied configuration matches its type (structured-merge-diff, typed/validate.go). */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { roundedIfLarge } from '../meta/large-integer.ts';
 import { itemElement, ListItemError } from './list-items.ts';
 import { fieldElement, type PathElement } from './path-element.ts';

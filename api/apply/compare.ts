@@ -1,6 +1,6 @@
 /** Compares two objects and returns the differences as sets of fields (structured-merge-diff, typed/compare.go). */
 import { grouped } from '../../base/grouped.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import type { FieldSet } from './field-set.ts';
 import { itemElement } from './list-items.ts';

@@ -3,7 +3,8 @@
  * the `Update` entries, caps their number, and strips fields that no manager can own. updater.ts computes which manager
  * owns which field.
  */
-import { clone, isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { clone } from '../meta/clone.ts';
 import { newBadRequest, StatusError } from '../meta/status.ts';
 import { parseGroupVersion } from '../schema/schema.ts';
 import type { ManagedFieldsEntry } from '../types/meta-v1.ts';

@@ -9,7 +9,7 @@
  * A node is a member of the set if it has a "." or is empty. The root is never a member. Every other node is a member
  * or has one among its descendants. Sets are immutable.
  */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { canonicalElement, compareElements, PathElementError, type PathElement } from './path-element.ts';
 
 export interface FieldSet {

@@ -1,6 +1,7 @@
 /** Writes the `last-applied-configuration` annotation of client-side apply, and derives field ownership from it. */
 import { lastAppliedAnnotation } from '../meta/annotations.ts';
-import { clone, isObject, setOwn } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { clone, setOwn } from '../meta/clone.ts';
 import { annotationsBytesMax } from '../meta/object-meta.ts';
 import { byteLength } from '../meta/names.ts';
 import { compareObjects } from './compare.ts';

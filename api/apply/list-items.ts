@@ -1,5 +1,5 @@
 /** Identifies the items of associative lists. */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { compareText, keyElement, valueElement, type PathElement } from './path-element.ts';
 import type { ListSchema } from './typed-schema.ts';

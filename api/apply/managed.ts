@@ -3,7 +3,7 @@
  * A manager is identified by its name, its operation, its subresource and, for updates, the API version that it used.
  */
 import { memoized } from '../../base/memoized.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { goQuote } from '../meta/go-text.ts';
 import type { ManagedFieldsEntry } from '../types/meta-v1.ts';

@@ -2,7 +2,8 @@
  * Merges an applied configuration into an object (structured-merge-diff, typed/merge.go).
  * The result shares unchanged parts with the object, so that later comparisons can skip them by identity.
  */
-import { isObject, setOwn } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { setOwn } from '../meta/clone.ts';
 import { isEmptyValue } from './compare.ts';
 import { itemElement } from './list-items.ts';
 import type { PathElement } from './path-element.ts';

@@ -1,5 +1,5 @@
 /** Collects all fields of an object as a set (structured-merge-diff, typed/tofieldset.go). */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import type { FieldSet } from './field-set.ts';
 import { itemElement } from './list-items.ts';
 import { isEmptyValue } from './compare.ts';

@@ -9,7 +9,7 @@
  * Equal steps are equal strings, because keys are sorted and values are always encoded as in Kubernetes.
  */
 import { memoized } from '../../base/memoized.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { goJson, goQuote } from '../meta/go-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
 

@@ -1,5 +1,6 @@
 /** Removes fields from an object, like typed/remove.go in structured-merge-diff. Unchanged parts are not copied. */
-import { isObject, setOwn } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { setOwn } from '../meta/clone.ts';
 import { childOf, hasBelow, isMember, type FieldSet } from './field-set.ts';
 import { itemElement } from './list-items.ts';
 import { fieldElement } from './path-element.ts';

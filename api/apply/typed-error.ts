@@ -1,6 +1,6 @@
 import { goQuote } from '../meta/go-text.ts';
 import { largeIntegerOf } from '../meta/large-integer.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { pathText, type PathElement } from './path-element.ts';
 
 export interface TypedProblem {

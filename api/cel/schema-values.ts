@@ -1,6 +1,6 @@
 /** Converts JSON to CEL values by its schema. A nested value is converted only when an expression reads it. */
 import { base64ToBytes } from '../meta/base64.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { integerValue, largeIntegerOf, roundedIfLarge } from '../meta/large-integer.ts';
 import { canonicalJson, deepEqual } from '../meta/deep-equal.ts';
 import { EvaluationError } from './errors.ts';

@@ -3,7 +3,7 @@
  */
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { invalid } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { QuantityError } from '../meta/quantity.ts';

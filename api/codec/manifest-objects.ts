@@ -3,7 +3,7 @@
  * format.
  */
 import { UserError } from '../../base/user-error.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { JsonSyntaxError } from './json-scanner.ts';
 import { parseYamlDocuments } from './yaml.ts';
 import type { ParsedYaml } from './yaml.ts';

@@ -2,7 +2,8 @@
  * Decodes JSON values against the API's type schemas, like Kubernetes' typed JSON decoder. A wrong type throws Go's
  * error. Unknown and duplicate fields are reported. The result is normalized as in Go (see go-values.ts).
  */
-import { isObject, setOwn } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { setOwn } from '../meta/clone.ts';
 import { largeIntegerOf } from '../meta/large-integer.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { formatQuantity, parseQuantity } from '../meta/quantity.ts';

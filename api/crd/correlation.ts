@@ -1,5 +1,6 @@
 import { deepEqual } from '../meta/deep-equal.ts';
-import { getOwn, isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { getOwn } from '../meta/clone.ts';
 import { fieldSchemaOf, itemsOf, listMapKeys, listType, type SchemaProps } from './schema-props.ts';
 
 /** The value at the same path in the object before the update. If there was none, callers pass no OldValue. */

@@ -3,7 +3,7 @@ import type { DecodedBody, FieldValidation, JsonObject } from '../codec/body.ts'
 import { duplicateFields, readBody } from '../codec/body.ts';
 import { plain } from '../codec/json-scanner.ts';
 import { DecodeError } from '../codec/strict.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { nameIsDnsSubdomain } from '../meta/names.ts';

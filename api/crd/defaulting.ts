@@ -1,4 +1,5 @@
-import { clone, isObject, setOwn } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { clone, setOwn } from '../meta/clone.ts';
 import { additionalOf, itemsOf, propertyOf, type SchemaProps } from './schema-props.ts';
 
 /** True if the value is a null that the schema forbids, and the schema has a default to replace it. */

@@ -4,7 +4,7 @@
  *     .spec.replicas   .spec['a.b']   .metadata.labels.app\.kubernetes\.io/name   .items[0]   .items[-1]   .items[*].name
  *     .items[0:2]   .status.conditions[?(@.type=="Ready")].status
  */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { largeIntegerOf } from '../meta/large-integer.ts';
 
 type Step =

@@ -1,5 +1,5 @@
 /** Reports duplicate items in lists whose `x-kubernetes-list-type` is `set` or `map`. */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { canonicalJson } from '../meta/deep-equal.ts';
 import { duplicate, invalid, type FieldError } from '../meta/field-error.ts';
 import { additionalOf, itemsOf, listMapKeys, listType, propertyOf, type SchemaProps } from './schema-props.ts';

@@ -1,6 +1,6 @@
 /** Converts the metadata of custom objects, and of objects embedded in them, to Go's form (see codec/go-values.ts). */
 import { DecodeError, decodeStruct } from '../codec/strict.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { errorText, invalid, required, type FieldError } from '../meta/field-error.ts';
 import { isDns1035Label, nameIsPathSegment } from '../meta/names.ts';
 import { validateObjectMeta } from '../meta/object-meta.ts';

@@ -1,5 +1,5 @@
 /** Drops fields that are not in a structural schema. */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import {
   additionalOf,
   embedded,

@@ -4,7 +4,7 @@ import { CostExceeded } from '../cel/errors.ts';
 import { hasShape, shapeOf, type Shape } from '../cel/schema-shape.ts';
 import { valueOf } from '../cel/schema-values.ts';
 import { CelOptional, type CelValue } from '../cel/values.ts';
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { duplicate, forbidden, invalid, omitValue, required, type FieldError } from '../meta/field-error.ts';
 import { compileRules, selfTypeName, type CompiledRule } from './compiled-rule.ts';
 import { isUnchanged, oldItems, type OldValue } from './correlation.ts';

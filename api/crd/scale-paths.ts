@@ -1,4 +1,4 @@
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { roundedIfLarge } from '../meta/large-integer.ts';
 import { goTypeOf } from '../apply/typed-error.ts';
 import { invalid, type FieldError } from '../meta/field-error.ts';

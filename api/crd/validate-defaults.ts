@@ -1,5 +1,6 @@
 import { DecodeError } from '../codec/strict.ts';
-import { clone, isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { clone } from '../meta/clone.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { aggregateText, invalid, type FieldError } from '../meta/field-error.ts';
 import { coerceEmbedded, validateEmbedded } from './metadata.ts';

@@ -2,7 +2,7 @@
  * Validates values against OpenAPI schemas, with the errors of kube-openapi's validator. We cannot use a library,
  * because ratcheting (ignoring errors in unchanged parts) needs the old value at every level.
  */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { printedValue } from './json-path.ts';
 import { exactJson, roundedIfLarge } from '../meta/large-integer.ts';
 import { deepEqual } from '../meta/deep-equal.ts';

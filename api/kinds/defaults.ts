@@ -3,7 +3,7 @@
  * generated type table, and each kind's `defaults` and `partDefaults` functions. A type gets its defaults wherever it
  * is nested, and a parent gets them before its children.
  */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { formatQuantity, milliQuantityOf, millisOf, parseQuantity } from '../meta/quantity.ts';
 import { schemaOf, structOf, type GroupVersionKind, type StructSchema, type TypeNode } from '../schema/schema.ts';
 import type { Defaulter, Kind } from './kind.ts';

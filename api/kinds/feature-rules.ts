@@ -2,7 +2,7 @@
  * While a feature gate is off, the server drops the feature's fields and refuses values that need the feature.
  * An update may keep the fields and values that the old object already has.
  */
-import { isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { invalid, notSupported, type FieldError } from '../meta/field-error.ts';
 import type { KubeObject } from '../meta/kube-object.ts';
 import type { Feature, Features } from '../schema/features.ts';

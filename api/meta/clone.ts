@@ -17,5 +17,3 @@ export function setOwn(target: Record<string, unknown>, key: string, value: unkn
 /** Returns the key's own value, never an inherited one. */
 export const getOwn = (target: Record<string, unknown>, key: string): unknown =>
   Object.hasOwn(target, key) ? target[key] : undefined;
-
-export { isObject } from '../../base/json-object.ts';

@@ -1,5 +1,5 @@
 /** Reads fields of configuration files. Values of the wrong type count as missing. */
-import { isObject } from './clone.ts';
+import { isObject } from '../../base/json-object.ts';
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,4 +1,4 @@
-import { isObject } from './clone.ts';
+import { isObject } from '../../base/json-object.ts';
 
 const isEmptyList = (value: unknown): boolean =>
   value === undefined || value === null || (Array.isArray(value) && value.length === 0);

@@ -1,5 +1,5 @@
 /** Field validation errors, with the messages of Kubernetes' field package. */
-import { isObject } from './clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { roundedIfLarge } from './large-integer.ts';
 import { goJson, goQuote } from './go-text.ts';
 

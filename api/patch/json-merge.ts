@@ -1,5 +1,6 @@
 /** JSON merge patch (RFC 7386): maps merge, null removes, everything else replaces. */
-import { clone, isObject, setOwn } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { clone, setOwn } from '../meta/clone.ts';
 
 /** Returns a new value; neither argument is changed. */
 export function applyMergePatch(target: unknown, patch: unknown): unknown {

@@ -1,7 +1,8 @@
 /** JSON patch (RFC 6902). */
 import jsonpatch from 'fast-json-patch';
 import type { Operation } from 'fast-json-patch';
-import { clone, isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { clone } from '../meta/clone.ts';
 import { newBadRequest, newRequestEntityTooLarge, newUnprocessablePatch } from '../meta/status.ts';
 
 /** the maximum number of operations in one patch */

@@ -1,5 +1,6 @@
 /** Orders the items of a merged list. Items are identified by their merge key, or by value if `mergeKey` is ''. */
-import { getOwn, isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { getOwn } from '../meta/clone.ts';
 
 const identity = (item: unknown, mergeKey: string): unknown =>
   mergeKey !== '' && isObject(item) ? getOwn(item, mergeKey) : item;

@@ -8,7 +8,8 @@
  * Directives: `$patch: replace|delete` in maps and list items, `$retainKeys`, `$setElementOrder/<list>`,
  * `$deleteFromPrimitiveList/<list>`. Rules and messages are those of apimachinery's strategicpatch package.
  */
-import { clone, getOwn, isObject, setOwn } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { clone, getOwn, setOwn } from '../meta/clone.ts';
 import { newBadRequest, newUnprocessablePatch, StatusError } from '../meta/status.ts';
 import { structOf } from '../schema/schema.ts';
 import type { SchemaField, TypeNode } from '../schema/schema.ts';

@@ -2,7 +2,8 @@ import t from 'tap';
 import { decodeBody } from '../codec/body.ts';
 import type { JsonObject } from '../codec/body.ts';
 import { applyDefaults } from '../kinds/apply-defaults.ts';
-import { clone, isObject } from '../meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
+import { clone } from '../meta/clone.ts';
 import { deepEqual } from '../meta/deep-equal.ts';
 import { parseLabelSelector } from '../meta/labels.ts';
 import {

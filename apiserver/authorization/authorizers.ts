@@ -45,7 +45,7 @@ export class ConfiguredAuthorizer implements Authorizer {
     this.#options = options;
   }
 
-  #current(): Authorizer {
+  #current(): UnionAuthorizer {
     const settings = this.#options.settings();
     if (settings !== this.#settings) {
       this.close();

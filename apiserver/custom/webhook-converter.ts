@@ -1,6 +1,6 @@
 import { messageOf } from '../../base/message-of.ts';
 import { randomUUID } from 'node:crypto';
-import { isObject } from '../../api/meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { aggregateText } from '../../api/meta/field-error.ts';
 import { validateLabels } from '../../api/meta/labels.ts';
 import { validateAnnotations } from '../../api/meta/object-meta.ts';

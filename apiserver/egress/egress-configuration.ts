@@ -1,6 +1,6 @@
 /** Reads an EgressSelectorConfiguration (apiserver.k8s.io). Errors have Kubernetes' messages. */
 import { existsSync, readFileSync } from 'node:fs';
-import { isObject } from '../../api/meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import {
   aggregateText,
   duplicate,

@@ -4,7 +4,7 @@ import { nameSuffix } from '../../base/random.ts';
 import { normalizeObject } from '../../api/codec/body.ts';
 import { dropDisabledFields } from '../../api/kinds/feature-rules.ts';
 import { applyDefaults } from '../../api/kinds/apply-defaults.ts';
-import { isObject } from '../../api/meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { deepEqual, specEqual } from '../../api/meta/deep-equal.ts';
 import { dropStopSignals } from '../../api/pods/stop-signals.ts';
 import type { Features } from '../../api/schema/features.ts';

@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { parseCidr } from '../../api/meta/ip.ts';
-import { isObject } from '../../api/meta/clone.ts';
+import { isObject } from '../../base/json-object.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';

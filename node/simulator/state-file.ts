@@ -32,7 +32,8 @@ export class StateFile<T> {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
     }
-    // a power failure can leave the file empty or zero-filled. No container survives one, so start without state
+    // a power failure can leave the file empty or zero-filled. No container survives a power failure, so start without
+    // state
     if (text === '' || text.includes('\0')) return undefined;
     try {
       return JSON.parse(text) as T;

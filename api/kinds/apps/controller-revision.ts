@@ -1,5 +1,5 @@
 import { age, nameOf, none } from '../../columns/cell-text.ts';
-import { isObject } from '../../meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 import { required, type FieldError } from '../../meta/field-error.ts';
 import { nameIsDnsSubdomain } from '../../meta/names.ts';
 import { validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';

@@ -1,4 +1,4 @@
-import { isObject } from '../../meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 import { semanticEqual } from '../../meta/deep-equal.ts';
 import { forbidden, invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
 import { isDns1123Label, nameIsDnsSubdomain } from '../../meta/names.ts';

@@ -1,5 +1,5 @@
 /** Validation shared by ResourceClaims, ResourceClaimTemplates and DeviceClasses. */
-import { isObject } from '../../meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 import {
   duplicate,
   invalid,

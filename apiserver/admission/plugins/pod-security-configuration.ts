@@ -1,4 +1,4 @@
-import { isObject } from '../../../api/meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 import { policyOf, privilegedPolicy, levelLabel, versionLabel } from '../../../api/pod-security/policy.ts';
 import { podSecurityDefault, type PodSecurityConfiguration } from './pod-security.ts';
 

@@ -5,7 +5,7 @@ import { tableSchemaOf } from '../../../api/apply/table-schema.ts';
 import { TypedError } from '../../../api/apply/typed-error.ts';
 import { deducedSchema, type TypedSchema } from '../../../api/apply/typed-schema.ts';
 import { decodePatched } from '../../../api/codec/body.ts';
-import { isObject } from '../../../api/meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { newBadRequest } from '../../../api/meta/status.ts';
 import { parseGroupVersion, typeOf, type GroupVersionKind } from '../../../api/schema/schema.ts';

@@ -1,7 +1,7 @@
 import { messageOf } from '../../../base/message-of.ts';
 import { withMarkedIntegers } from '../../../api/meta/large-integer.ts';
 import { randomUUID } from 'node:crypto';
-import { isObject } from '../../../api/meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 import type { Status } from '../../../api/types/meta-v1.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';

@@ -1,6 +1,6 @@
 /** Reads an EncryptionConfiguration (apiserver.config.k8s.io/v1). Errors have Kubernetes' messages. */
 import { lookupTable } from '../../../base/lookup-table.ts';
-import { isObject } from '../../../api/meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 import { listOf, textOf, type Fields } from '../../../api/meta/configuration-fields.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../../api/meta/field-error.ts';
 import { aesCbc, aesGcm, identity, secretbox, type ValueCipher } from './value-ciphers.ts';

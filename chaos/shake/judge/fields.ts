@@ -1,5 +1,5 @@
 import { lookupTable } from '../../../base/lookup-table.ts';
-import { isObject } from '../../../api/meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 import type { KubeObject } from '../../../client/types.ts';
 
 /** A flattened object: maps each field's path to its value as JSON, such as `spec.ports[http].port` → `80`. */

@@ -8,7 +8,7 @@ import { monitoredParts, monitoredPorts, monitoringSocket } from '../../state/la
 
 /**
  * Lets pods scrape the replicas' metrics. Listens on the metrics ports at each replica's address in the nodes' network,
- * and forwards connections to the replica. This process must run in that network.
+ * and forwards each connection to that replica's monitoring socket. This process must run in that network.
  */
 export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
   const relays: Relay[] = [];

@@ -78,7 +78,11 @@ void t.test('a machine changes its keys only if every machine can still read the
   for (const [before, wanted, other, expected] of cases) {
     const reports = reportsOf({}, other === 'silent' || other === 'older' ? other : { keys: keysOf(other) });
     const obstacle = keyChangeObstacle(keysOf(before), keysOf(wanted), [machines[1]!], reports);
-    t.match(obstacle ?? 'none', expected ?? /^none$/, `${before} to ${wanted} beside ${other}`);
+    t.match(
+      obstacle ?? 'none',
+      expected ?? /^none$/,
+      `keys change from ${before} to ${wanted}; other machine: ${other}`,
+    );
   }
   const reload = (before: string, wanted: string) =>
     keyChangeObstacle(keysOf(before), keysOf(wanted), [machines[1]!], reportsOf({}, 'silent'), true);

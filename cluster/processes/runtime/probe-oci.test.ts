@@ -92,7 +92,7 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
   'Fedora without script': [{ without: ['script'], files: ['/usr/bin/dnf'] }, /dnf install util-linux-script`$/],
 };
 for (const [name, [machine, wanted]] of Object.entries(cases)) {
-  void t.test(`probeOci names the cause and the fix for ${name}`, async (t) => {
+  void t.test(`probeOci gives the expected advice, if any, for ${name}`, async (t) => {
     t.match(await adviceOn(machine), wanted);
   });
 }

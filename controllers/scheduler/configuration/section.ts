@@ -1,5 +1,5 @@
 import { goDurationMs } from '../../../base/time/go-duration.ts';
-import { isObject } from '../../../api/meta/clone.ts';
+import { isObject } from '../../../base/json-object.ts';
 
 /** Reports an invalid field of a KubeSchedulerConfiguration. */
 export class ConfigurationError extends Error {

@@ -11,7 +11,6 @@ export interface Cause {
   /** the text printed after the object's name, such as `cannot start: its image does not exist` */
   readonly what: string;
   readonly why: string;
-  /** advice for the reader */
   readonly advice: string;
   /** the field that is wrong, as a path such as `spec.containers.0.image` */
   readonly field?: string;
@@ -21,9 +20,9 @@ export interface Cause {
   readonly isVague?: boolean;
   /** true for a note that also explains why the object is not in its wanted state, such as a paused rollout */
   readonly explainsState?: boolean;
-  /** true if a mistake found in the container's log must not change the advice */
+  /** true to keep `advice` even if the container's log suggests other advice (see ../mistakes) */
   readonly isAdviceFinal?: boolean;
-  /** the last sentence of `advice`. It stays when a mistake found in the log or the settings replaces the advice */
+  /** the last sentence of `advice`; it is kept if more specific advice replaces the rest */
   readonly lastAdvice?: string;
   /** RFC 3339; when the problem began, if the object's conditions do not show that */
   readonly since?: string;
@@ -71,7 +70,7 @@ export const guess = (advice: string): string =>
 export const downgradeToNote = (cause: Cause): Cause => ({
   ...cause,
   level: 'good',
-  why: `${cause.why} Nothing was seen to fail.`.trim(),
+  why: `${cause.why} No failure was observed.`.trim(),
   advice: guess(cause.advice),
 });
 

@@ -129,7 +129,7 @@ void t.test('a request counts as lost if a later one is applied first, but not i
   t.strictSame(sequences(), [2, 3]);
   proposer.repeated(5n, { sequence: 1, proposal: 6 });
   await turn();
-  t.strictSame(sequences(), [5], 'proposal 6, a duplicate, overtook proposal 5, so 5 is retried');
+  t.strictSame(sequences(), [5], 'the retry of request 1 overtook request 5, so 5 is retried');
   for (const sequence of [2, 3, 5]) proposer.applied(5n, arrived(sequence), [{ result: {} }]);
   t.strictSame(new Set(await Promise.all(answers)), new Set(['ok']));
 });
