@@ -1,5 +1,5 @@
 import { restartPolicyOf } from '../../../api/pods/restart-policy.ts';
-import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { counted } from '../../../base/text/counted.ts';
 import { ageText } from '../age.ts';
 import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
@@ -206,6 +206,15 @@ function lastExitCause(own: PodContainer): Cause {
 
 const isProbeKill = ({ reason, message }: EventNote): boolean => reason === 'Killing' && message.includes(' failed');
 
+/**
+ * True for the exit codes 0 and 143 (SIGTERM). A program that ignores SIGTERM ends with 137 (SIGKILL), which counts
+ * only if the kubelet has replaced the pod's sandbox since then, as it does when a node starts again.
+ */
+function endedAsOnShutdown({ exitCode, finishedAt }: ContainerStateTerminated, events: readonly EventNote[]): boolean {
+  if (exitCode !== 137) return [0, 143].includes(exitCode ?? 0);
+  return Date.parse(lastEvent(events, 'SandboxChanged')?.lastAt ?? '') >= Date.parse(finishedAt ?? '');
+}
+
 function runningCause(own: PodContainer): Cause | undefined {
   const { pod, container, path, status, cluster } = own;
   const runsMs = msSince(status.state?.running?.startedAt, cluster);
@@ -215,9 +224,9 @@ function runningCause(own: PodContainer): Cause | undefined {
   const events = cluster.events(pod, container.name);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
-    // the container was probably stopped with its node if it ran for 10 s or more, exited with 0 or 143 (SIGTERM), and
-    // no probe killed it. A run of `crashMsMax` or longer does not count as a crash either
-    const wasStopped = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
+    // the container was probably stopped with its node if it ran for 10 s or more, ended as on a shutdown, and no probe
+    // killed it. A run of `crashMsMax` or longer does not count as a crash either
+    const wasStopped = endedAsOnShutdown(last, events) && livedMs >= 10_000 && !events.some(isProbeKill);
     const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);
   }

@@ -289,3 +289,17 @@ void t.test('a container’s diagnosis is not affected by the events of another 
     }
   }
 });
+
+void t.test('a container that got SIGKILL when its node stopped does not count as crashing', async (t) => {
+  const problemsAfter = async (exitCode: number, endedSecondsAgo: number, ...events: AnyObject[]): Promise<string> => {
+    const last = { terminated: { exitCode, reason: 'Error', startedAt: ago(100), finishedAt: ago(endedSecondsAgo) } };
+    const state = { running: { startedAt: ago(5) } };
+    const pod = podWith({ name: 'restarted', what: undefined, state, last, restarts: 1 });
+    return JSON.stringify(await problemsIn([objectOf('v1/Pod', 'web-1', { ...pod }), ...events]));
+  };
+  const newSandbox = event('SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.'); // 30 s ago
+  t.notMatch(await problemsAfter(137, 40, newSandbox), /keeps crashing/);
+  t.match(await problemsAfter(137, 40), /keeps crashing/, 'in the same sandbox');
+  t.match(await problemsAfter(137, 10, newSandbox), /keeps crashing/, 'killed after the node started');
+  t.match(await problemsAfter(1, 40, newSandbox), /keeps crashing/, 'another exit code');
+});
