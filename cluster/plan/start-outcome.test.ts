@@ -1,4 +1,5 @@
 import t from 'tap';
+import { plainName } from '../state/layout/component-names.ts';
 import { StartOutcome } from './start-outcome.ts';
 
 const members = ['replica-1', 'replica-2', 'replica-3'];
@@ -22,8 +23,15 @@ for (const [name, isNew, failing, goesOn] of cases) {
     await (goesOn ? added : t.rejects(added, / broke$/));
     t.strictSame([...outcome.faults.keys()], failing);
     for (const [component, text] of outcome.faults) {
-      t.match(text, new RegExp(`^${component} broke\n.*\`kuorum start ${component}\``));
+      t.match(text, new RegExp(`^${component} broke\n.*\`kuorum start ${plainName(component)}\``));
       t.equal(text.includes('kuorum replace'), component.startsWith('replica'));
     }
   });
 }
+
+void t.test('StartOutcome: a start that fails on a paused component says how to resume it', async (t) => {
+  const outcome = new StartOutcome({ members, quorum: 2, isNew: false, progress: () => {} });
+  await outcome.addPaused('replica-1');
+  await t.rejects(outcome.addPaused('replica-2'), /^replica-2 is paused\n.*`kuorum resume replica-2`$/);
+  await t.rejects(outcome.addPaused('front'), /^balancer is paused\n.*`kuorum resume balancer`$/);
+});

@@ -1,4 +1,5 @@
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { plainName } from '../state/layout/component-names.ts';
 
 /** Called when a component is ready, with its name, a status such as "ready", and its startup time. */
 export type Progress = (component: string, what: string, ms: number) => void;
@@ -26,22 +27,24 @@ export class StartOutcome {
   }
 
   /**
-   * Waits for a component. `ready` resolves with its startup time in ms. If `ready` rejects, records the error with the
-   * advice `next`, and rethrows only if the cluster cannot work without the component.
+   * Waits for a component. `ready` resolves with its startup time in ms. If `ready` rejects, records the error with
+   * advice, and rethrows only if the cluster cannot work without the component.
    */
-  async add(component: string, what: string, ready: Promise<number>, next = this.#whatToDo(component)): Promise<void> {
+  async add(component: string, what: string, ready: Promise<number>): Promise<void> {
     try {
       this.#options.progress(component, what, await ready);
     } catch (error) {
-      this.faults.set(component, `${messageOf(error)}\n    ${next}`);
+      this.faults.set(component, `${messageOf(error)}\n    ${this.#whatToDo(component)}`);
       if (!this.#worksWithout()) throw error;
     }
   }
 
-  /** Counts a paused component as failed. */
-  addPaused(component: string): Promise<void> {
-    const paused = Promise.reject(new UserError(`${component} is paused`));
-    return this.add(component, 'was running', paused, `let it continue with \`kuorum resume ${component}\``);
+  /** Counts a paused component as failed. Throws if the cluster cannot work without it. */
+  async addPaused(component: string): Promise<void> {
+    const name = plainName(component);
+    const fault = `${name} is paused\n    let it continue with \`kuorum resume ${name}\``;
+    this.faults.set(component, fault);
+    if (!this.#worksWithout()) throw new UserError(fault);
   }
 
   #worksWithout(): boolean {
@@ -51,7 +54,7 @@ export class StartOutcome {
   }
 
   #whatToDo(component: string): string {
-    const again = `see \`kuorum logs ${component}\`, then start it again with \`kuorum start ${component}\``;
+    const again = `see \`kuorum logs ${component}\`, then start it again with \`kuorum start ${plainName(component)}\``;
     if (!component.startsWith('replica-')) return again;
     return `${again} or replace it with \`kuorum replace ${component}\``;
   }
