@@ -27,6 +27,7 @@ import {
 } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
+import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { storeFlagsOf } from '../../cluster/state/layout/store-flags.ts';
 import { fromLogText, withUserErrors } from './snapshot-actions.ts';
 
@@ -41,7 +42,7 @@ const instead = 'Use `etcdutl snapshot restore`';
 const unchanged = 'Nothing was changed';
 
 function refuseRunning(layout: Layout): void {
-  const running = runningComponents(layout);
+  const running = runningComponents(layout).map(plainName);
   if (running.length === 0) return;
   throw new UserError(
     `${unchanged}, because the cluster is running (${running.join(', ')}). Stop it first with \`kuorum down\``,

@@ -1,5 +1,6 @@
 import t from 'tap';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { plainName } from '../state/layout/component-names.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import type { Observed } from './observe.ts';
 import { plan } from './plan.ts';
@@ -31,8 +32,8 @@ const absent = { stored: undefined, places: 0, hasStarted: false, dueCertificate
 
 const kubeconfig = 'keep the kubeconfig up to date';
 const unchanged = ['keep the settings', kubeconfig];
-const start = (names: string[]) => names.map((name) => `start ${name}`);
-const wait = (names: string[]) => `wait until these are ready: ${names.join(', ')}`;
+const start = (names: string[]) => names.map((name) => `start ${plainName(name)}`);
+const wait = (names: string[]) => `wait until these are ready: ${names.map(plainName).join(', ')}`;
 const healAny = 'heal any replica that finds its data damaged';
 const objects = "create the cluster's own objects where they are missing";
 const inApi = [objects, 'make the Node objects match nodes.count and nodes.groups'];
@@ -72,7 +73,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
       certificates,
       kubeconfig,
       ...start(except('node-1')),
-      'start node-1, and the router (boundary) if the node runs real containers',
+      'start node-1, and the router if the node runs real containers',
       wait(all),
       objects,
     ],
@@ -196,7 +197,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     [
       'save the changed settings: nodes.count',
       kubeconfig,
-      ...except('node-1').map((name) => `restart ${name}`),
+      ...except('node-1').map((name) => `restart ${plainName(name)}`),
       ...start(['node-1', 'boundary']),
       wait([...all, 'boundary']),
       ...inApi,
@@ -266,7 +267,7 @@ const upgradeOf = (running: string[], outdated: string[], allowsOutage = false, 
 
 void t.test('planUpgrade restarts the outdated followers, then the leader, then the other components', (t) => {
   const leader = 'restart replica-1, the current leader';
-  const others = ['restart front', 'restart boundary', 'restart the kubelet of node-1'];
+  const others = ['restart balancer', 'restart router', 'restart the kubelet of node-1'];
   const every = [...all, 'boundary'];
   t.strictSame(upgradeOf(every, every), ['restart replica-2', 'restart replica-3', leader, ...others]);
   t.strictSame(upgradeOf(every, ['replica-1']), [leader], 'after an interruption');
@@ -280,6 +281,6 @@ void t.test('planUpgrade refuses a restart that would cost the majority', (t) =>
   t.throws(() => upgradeOf(first, first, false, sized(1)), /because the cluster has 1 replica. .*--allow-outage/);
   t.equal(upgradeOf(two, two, true).length, 4);
   t.equal(upgradeOf(two, two, false, onEtcd(3)).length, 4, 'one replica is enough on an external etcd');
-  t.strictSame(upgradeOf(two, ['front']), ['restart front']);
+  t.strictSame(upgradeOf(two, ['front']), ['restart balancer']);
   t.end();
 });

@@ -1,5 +1,6 @@
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
+import { plainName } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { buildOf, hasNoClients, noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
@@ -13,7 +14,7 @@ import { namespacesOf } from './real-nodes.ts';
 export async function killComponent(layout: Layout, component: string, kubeletOnly = false): Promise<number> {
   const node = namespacesOf(layout).initOf(component);
   if (kubeletOnly && !layout.nodes.some(({ name }) => name === component)) {
-    throw new UserError(`--kubelet-only needs a node, and ${component} is not a node`);
+    throw new UserError(`--kubelet-only needs a node, and ${plainName(component)} is not a node`);
   }
   if (kubeletOnly || node.pid === undefined) {
     const pid = signalComponent(layout, component, 'SIGKILL');

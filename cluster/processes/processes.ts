@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
 import { exitMessage } from './exit-message.ts';
+import { plainName } from '../state/layout/component-names.ts';
 import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
 import type { KeyValues } from '../state/config/config-keys.ts';
 import type { Layout } from '../state/layout/layout.ts';
@@ -149,7 +150,8 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
 /** Opens the log of a component that is about to start. Throws if the component is already running. */
 export function openLogToStart(layout: Layout, component: string): { readonly log: number; readonly logBytes: number } {
   const before = stateOf(layout, component);
-  if (before.pid !== undefined) throw new UserError(`${component} is already ${before.state} (pid ${before.pid})`);
+  if (before.pid !== undefined)
+    throw new UserError(`${plainName(component)} is already ${before.state} (pid ${before.pid})`);
   const log = openLog(layout, component);
   return { log, logBytes: logBytesOf(layout, component) };
 }
@@ -231,7 +233,9 @@ export function signalComponent(layout: Layout, component: string, signal: NodeJ
   if (signal === 'SIGKILL') endRestarts(layout, component);
   const { pid } = stateOf(layout, component);
   if (pid === undefined)
-    throw new UserError(`${component} is not running; start it with \`kuorum start ${component}\``);
+    throw new UserError(
+      `${plainName(component)} is not running; start it with \`kuorum start ${plainName(component)}\``,
+    );
   if (signal === 'SIGKILL') noteEnd(layout, component, { killed: true });
   process.kill(pid, signal);
   return pid;

@@ -4,7 +4,8 @@ import { removeLeftoverCgroups } from '../../../node/namespaces/left-cgroups.ts'
 import { type Work, finishWork } from '../../members/changes/unfinished-work.ts';
 import { valuesOf } from '../../state/config/config-keys.ts';
 import { renewKubeconfigs } from '../../state/kubeconfig/merged-contexts.ts';
-import { replicaNamed, routerName } from '../../state/layout/layout.ts';
+import { plainName } from '../../state/layout/component-names.ts';
+import { replicaNamed } from '../../state/layout/layout.ts';
 import { keepSchedulerFile } from '../../state/layout/scheduler-configuration.ts';
 import { findState, loadState, saveState } from '../../state/layout/state.ts';
 import { everStarted, lossText } from '../../members/lost-replicas.ts';
@@ -90,14 +91,14 @@ export const kubeconfig: StepKind = {
 /** Starts a component without waiting until it is ready, so that all components start at the same time. */
 export const start: StepKind<{ component: string; mayStartRouter?: boolean }> = {
   text: ({ component, mayStartRouter }) =>
-    `start ${component}${mayStartRouter ? `, and the router (${routerName}) if the node runs real containers` : ''}`,
+    `start ${plainName(component)}${mayStartRouter ? ', and the router if the node runs real containers' : ''}`,
   perform: ({ component }, { layout, starts }) => starts.set(component, startNow(layout, component)),
 };
 
 export const restart: StepKind<{ component: string; leads: boolean; allowsOutage: boolean }> = {
   text({ component, leads }) {
     if (component.startsWith('node-')) return `restart the kubelet of ${component}`;
-    return `restart ${component}${leads ? ', the current leader' : ''}`;
+    return `restart ${plainName(component)}${leads ? ', the current leader' : ''}`;
   },
   async perform({ component, allowsOutage }, { layout, lease }, report) {
     await restartComponent(layout, component, allowsOutage ? undefined : lease);
@@ -117,7 +118,7 @@ export const skipLost: StepKind<{ replica: string }> = {
 /** `was` is a component's state before the plan runs. */
 export const wait: StepKind<{ components: readonly { component: string; was: RunState }[] }> = {
   text: ({ components }) =>
-    `wait until these are ready: ${list(components.map(({ component, was }) => (was === 'paused' ? `${component} (paused)` : component)))}`,
+    `wait until these are ready: ${list(components.map(({ component, was }) => plainName(component) + (was === 'paused' ? ' (paused)' : '')))}`,
   perform({ components }, { layout, outcome, starts, client }) {
     const readiness = readinessChecks(layout, client());
     const waits = components.map(({ component, was }) => {
