@@ -2,10 +2,11 @@ import { checkDataVersion } from '../../../store/etcd/state-machine/data-version
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
 import { linkName } from '../../state/config/machine-table.ts';
-import { componentsOf } from '../../state/layout/layout.ts';
+import { plainName } from '../../state/layout/component-names.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { portAdvice, takenPorts } from '../../processes/ports.ts';
 import { awaitedMachines, awaitedText } from '../../processes/other-machines.ts';
+import { ownComponents } from '../../processes/own-components.ts';
 import { everyComponent, stateOf, stopReasonOf } from '../../processes/processes.ts';
 import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
@@ -97,12 +98,13 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const damages = damagesOf(layout);
   const running = states.filter(({ state }) => state === 'running').length;
   for (const { component, state } of states) {
-    if (state === 'paused') findings.push(warning('processes', `${component} is paused`, `kuorum resume ${component}`));
+    const name = plainName(component);
+    if (state === 'paused') findings.push(warning('processes', `${name} is paused`, `kuorum resume ${name}`));
     const reason = stopReasonOf(layout, component);
-    const start = (component in damages && repairOf(layout, component)) || `kuorum start ${component}`;
-    if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${component} ${reason}`, start));
-    else if (reason !== undefined && running > 0 && componentsOf(layout).includes(component)) {
-      findings.push(warning('processes', `${component} is not running: ${reason}`, start));
+    const start = (component in damages && repairOf(layout, component)) || `kuorum start ${name}`;
+    if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));
+    else if (reason !== undefined && running > 0 && ownComponents(layout).includes(component)) {
+      findings.push(warning('processes', `${name} is not running: ${reason}`, start));
     }
   }
   if (running > 0) {
