@@ -37,7 +37,9 @@ function printHistory(store: BackupFile, target: string | undefined, marksFile: 
     isEmpty = false;
   }
   if (isEmpty && target !== undefined) {
-    throw new UserError(`the recording has no ${target}. Write it as "deployment/web", or "shop/deployment/web"`);
+    throw new UserError(
+      `the recording has no ${target}. Write the kind in full, as in "deployment/web" or "shop/deployment/web"`,
+    );
   }
 }
 
@@ -45,7 +47,9 @@ async function revisionOf(folder: string, at: string | undefined): Promise<numbe
   if (at === undefined) return undefined;
   const revision = await withStore(folder, (store) => revisionAt(changesIn(store), at));
   if (revision !== undefined) return revision;
-  throw new UserError(`--at ${at} is not a time or revision in this recording. \`--history\` lists them`);
+  throw new UserError(
+    `--at ${at} is not a time or revision in this recording. Write a time with seconds, as in 14:05:09; \`--history\` lists them`,
+  );
 }
 
 function introduce(about: RecordingMetadata, revision: number | undefined, kubeconfig: string): void {

@@ -91,6 +91,15 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     const changes = await execute(history.command, history.args, { env: history.env });
     t.match(changes.stdout, /^\d\d:\d\d:\d\d +\d+ {2}ConfigMap shop\/hello created by kuorum\n$/);
 
+    const mistakes = [
+      ['--history', 'cm/hello', /has no cm\/hello\. Write the kind in full/],
+      ['--at', '14:05', /Write a time with seconds/],
+    ] as const;
+    for (const [flag, value, advice] of mistakes) {
+      const wrong = kuorumProgram(['replay', file, flag, value]);
+      t.match((await execute(wrong.command, wrong.args, { env: wrong.env })).stderr, advice);
+    }
+
     const early = kuorumProgram(['replay', file, '--at', '5']);
     const opened = spawn(early.command, early.args, { env: { ...process.env, ...early.env } });
     t.teardown(() => opened.kill('SIGTERM'));
