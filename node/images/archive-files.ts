@@ -11,6 +11,8 @@ import { TarParser } from './tar-parser.ts';
 
 /** The files of an image archive or folder. */
 export interface ArchiveFiles {
+  /** the archive's name in messages */
+  readonly fileName: string;
   /** the archive's file name without extension. It becomes the repository name of images that have only a tag */
   readonly baseName: string;
   has(path: string): Promise<boolean>;
@@ -38,10 +40,12 @@ const streamOf = ({ file, start, size }: Extent): Readable =>
   size === 0 ? Readable.from([]) : createReadStream(file, { start, end: start + size - 1, highWaterMark: readBytes });
 
 abstract class Files implements ArchiveFiles {
+  readonly fileName: string;
   readonly baseName: string;
 
   constructor(path: string) {
-    this.baseName = basename(path).replace(/(\.(tar|tgz|gz|zst|oci))+$/, '');
+    this.fileName = basename(path);
+    this.baseName = this.fileName.replace(/(\.(tar|tgz|gz|zst|oci))+$/, '');
   }
 
   protected abstract locate(path: string): Promise<Extent | undefined>;

@@ -144,6 +144,6 @@ export async function imagesIn(files: ArchiveFiles, platform: Platform): Promise
   if (images !== undefined) return imagesOfDocker(files, images);
   throw new ImageError(
     'invalid',
-    `${files.baseName} is not an image archive: it has neither an index.json nor a manifest.json`,
+    `${files.fileName} is not an image archive: it has neither an index.json nor a manifest.json`,
   );
 }

@@ -262,7 +262,7 @@ void t.test('load explains why a file is not an image archive', async (t) => {
     text: { code: 'invalid', message: /not a tar archive/ },
     empty: { code: 'invalid', message: /not an image archive/ },
     folder: { code: 'invalid', message: /not an image archive/ },
-    'files.tar': { code: 'invalid', message: /not an image archive/ },
+    'files.tar': { code: 'invalid', message: /^files\.tar is not an image archive/ },
     'link.tar': { code: 'invalid', message: /not an image archive/ },
     'wrong.tar': { code: 'invalid', message: /malformed manifest.json/ },
   };
