@@ -12,7 +12,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   },
   'Inject faults': {
     chaos: 'run a chaos test',
-    kill: 'kill the leader, a replica or a node',
+    kill: 'kill the leader or another component',
     pause: 'suspend a component',
     resume: 'let a paused component continue',
     stop: 'shut down a component gracefully',
@@ -50,7 +50,7 @@ const groups: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     prune: 'delete clusters whose project folder is gone',
   },
   'Back up and repair': {
-    backup: 'save snapshots on a schedule',
+    backup: 'save snapshots, once or on a schedule',
     snapshot: 'save, inspect and restore one snapshot',
     restore: "replace a cluster's data with a snapshot",
     verify: 'check stored data for damage',

@@ -22,3 +22,15 @@ void t.test('up and doctor warn about a Service CIDR that has no address for kub
   t.match(JSON.stringify(checkRanges(layoutOf(wanted('small').config))), /"warning".*kube-dns/);
   t.end();
 });
+
+void t.test('up says that it does not read cluster.yml, unless there is a cluster.yaml', (t) => {
+  const dir = t.testdir({ alone: { 'cluster.yml': 'replicas: 5' }, both: { 'cluster.yml': '', 'cluster.yaml': '' } });
+  const notesIn = (project: string) => {
+    t.chdir(`${dir}/${project}`);
+    const place = folderToStart({});
+    return wantedFor({}, place, place.folder).notes;
+  };
+  t.match(notesIn('alone'), [/^cluster\.yml is not read.* rename it to cluster\.yaml, or add -f cluster\.yml$/]);
+  t.strictSame(notesIn('both'), []);
+  t.end();
+});

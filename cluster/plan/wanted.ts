@@ -66,6 +66,12 @@ function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined
     : {};
 }
 
+/** Returns a note for each file of the current folder that the user may have meant to name cluster.yaml. */
+const misnamedFileNotes = (): string[] =>
+  ['cluster.yml', 'Cluster.yaml', 'cluster.YAML', 'cluster.yaml.txt']
+    .filter((name) => fileIn('.') === undefined && existsSync(name))
+    .map((name) => `${name} is not read. If it is for Kuorum, rename it to cluster.yaml, or add -f ${name}`);
+
 /**
  * Returns the configuration that `up` should apply. Flags override cluster.yaml. An existing cluster keeps its
  * settings, except for the keys that were edited in the file since the cluster's last start.
@@ -82,6 +88,8 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   const config = withChoices({ ...edited, dataDir }, { ...options, port }, 'flags', existing === undefined);
   const missing = missingDnsService(config);
   const warnings = missing === undefined ? [] : [`Warning: ${missing.what}. ${missing.next}`];
+  // a file that -f names, now or at the last start, is what the user means
+  if (options.file === undefined && file === place.file) warnings.push(...misnamedFileNotes());
   if (file === undefined) return { config, origin: { given: last.given ?? {} }, notes: warnings };
   const kept = keptFromFlags(config, now.given, options);
   const notes = [
