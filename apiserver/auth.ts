@@ -71,7 +71,7 @@ function tokensOfAccounts(options: AuthOptions): ServiceAccountTokens | undefine
   return new ServiceAccountTokens({ store, nowMs, ...(audiences && { audiences }), ...serviceAccounts });
 }
 
-/** Webhook responses are cached for a fixed duration, so their caches use the monotonic clock. */
+/** The clock for cached webhook responses. It is monotonic, so that a wall clock jump does not affect their expiry. */
 const cacheTimeMs = (): number => systemClock.monotonicMs();
 
 function certificateAuthenticators({ requestHeader, clientCa, kubeletClient, nowMs }: AuthOptions): Authenticator[] {

@@ -13,7 +13,7 @@ import { CacheFollower } from './storage/cache-follower.ts';
 import { canonicalAddress, ClusterAddresses } from './egress/cluster-addresses.ts';
 import { DialRefused, type KnownAddresses } from './egress/egress.ts';
 
-/** How long to wait for the watch caches to fill. They take longer only if the store does not respond. */
+/** How long to wait for the watch caches to sync. This timeout expires only if the store does not respond. */
 const readyTimeoutMs = 10_000;
 
 export interface CachedAddressesOptions {

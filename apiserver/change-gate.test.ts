@@ -39,7 +39,7 @@ void t.test('ChangeGate refuses writes that are based on the state before a rest
   const path = `/api/v1/secrets?watch=true&allowWatchBookmarks=true&resourceVersion=${version - 1}`;
   const announced = admin.watch(path, stopped.signal).next();
   let event;
-  const untilMs = Date.now() + 30_000; // a regular bookmark comes after a minute
+  const untilMs = Date.now() + 30_000; // too short for a periodic bookmark, which takes a minute
   do {
     if ((await create('late', written - 1)) !== 409) t.fail('a write based on the old state was not refused');
     event = await Promise.race([announced, sleep(20)]);

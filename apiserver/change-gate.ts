@@ -18,7 +18,7 @@ export const changeGatePath = '/kuorum/change-gate';
 const closedMsMax = 10_000;
 /** How long closing the gate waits for writes that are in flight. */
 const drainMsMax = 1_000;
-/** A fixed delay that lets watch clients process the restored state, because we cannot see their progress. */
+/** How long watch clients get to process the restored state. The time is fixed, as we cannot see their progress. */
 const watchersCatchUpMs = 20;
 const cachesCatchUpMs = 5_000;
 
@@ -43,7 +43,7 @@ const newRestoreConflict = (): StatusError =>
  *
  *     close            new writes get 409; writes in flight may finish
  *     (the store is written)
- *     open at 42       all watches get their events and a bookmark with at least version 42; then writes pass again,
+ *     open(42)         all watches get their events and a bookmark with at least version 42; then writes pass again,
  *                      except from clients whose informers have not seen version 42 yet
  */
 export class ChangeGate {

@@ -25,7 +25,7 @@ const replacements: readonly (readonly [RegExp, string])[] = [
 ];
 const normal = (text: string): string => replacements.reduce((out, [from, to]) => out.replaceAll(from, to), text);
 
-/** Node ports differ between servers. Conditions come from a scheduler, and this test runs none. */
+/** Keys that are not compared: node ports differ between servers, and no scheduler runs here to set conditions. */
 const ignoredKeys: ReadonlySet<string> = new Set(['nodePort', 'conditions']);
 /** Matches the service account token volume, which this test server does not add to pods. */
 const tokenVolume = /^kube-api-access-/;

@@ -14,7 +14,7 @@ import type { AuthSettings } from './authorization/auth-settings.ts';
  * Names and defaults follow kube-apiserver's flags unless noted.
  */
 export interface ApiServerOptions extends AuthSettings, ServedApi {
-  /** the URLs of the store's members. The first is the member that runs next to this server */
+  /** the URLs of the store's members. The first is the member in this server's replica */
   readonly etcdServers: readonly string[];
   /** returns the store's current URLs, for failover to another member. Set it if the store's members can change */
   readonly currentEtcdServers?: () => readonly string[];
@@ -42,7 +42,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   /** the port to advertise instead of the server's own, if several servers are behind one load balancer */
   readonly advertisePort?: number;
   readonly tls: ServingTls;
-  /** the client certificate that makes extension API servers trust the user identity in a proxied request */
+  /** the front proxy's client certificate, so that extension API servers trust the user headers of proxied requests */
   readonly proxyClient?: ClientPem;
   /** one CIDR, or one for each IP family, separated by a comma; default 10.96.0.0/16 */
   readonly serviceClusterIpRange?: string;
@@ -58,7 +58,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly limits?: {
     readonly readsMax: number;
     readonly changesMax: number;
-    /** if false, only `readsMax` and `changesMax` apply, and requests above them are refused instead of queued */
+    /** if false, only `readsMax` and `changesMax` apply, and excess requests are refused instead of queued */
     readonly fairness: boolean;
   };
   /** the timeout for requests that are not streams; default 60 s */
@@ -67,7 +67,7 @@ export interface ApiServerOptions extends AuthSettings, ServedApi {
   readonly watchSecondsMin?: number;
   /** the fraction of HTTP/2 requests after which a GOAWAY makes the client reconnect; default 0 */
   readonly goawayChance?: number;
-  /** how long to keep serving after the signal to stop; /readyz fails during that time; default 0 */
+  /** how long to keep serving once shutdown begins; /readyz fails during that time; default 0 */
   readonly shutdownDelayMs?: number;
   /** how long events live; default an hour */
   readonly eventTtlSeconds?: number;

@@ -189,7 +189,7 @@ void t.test('bad requests', async (t) => {
     t.equal((await anonymous.request('GET', '/version')).status, 200);
   });
 
-  await t.test('an unknown user is forbidden', async (t) => {
+  await t.test('a user without permissions gets 403', async (t) => {
     const unknownUser = await server.clientFor('CN=jane');
     const answer = await unknownUser.request('GET', configMaps);
     t.equal(answer.status, 403);
@@ -232,7 +232,7 @@ void t.test('an access review that is requested as a Table gets 406', async (t) 
   t.equal((await admin.request('POST', path, { body, headers: { accept: `${table},application/json` } })).status, 201);
 });
 
-void t.test('the server responds 503 and is not ready until its store responds', async (t) => {
+void t.test('until its store is reachable, the server is not ready and responds with 503', async (t) => {
   const etcd = new MemoryEtcd();
   etcd.down = true;
   const server = await startTestServer({ etcdClient: etcd.client(), waitReady: false });
@@ -254,7 +254,7 @@ void t.test('stop ends watches and frees the port', async (t) => {
   const text = (await watch).text();
   const started = performance.now();
   await server.server.stop(20_000);
-  t.ok(performance.now() - started < 10_000, 'it did not wait for the watch to end by itself');
+  t.ok(performance.now() - started < 10_000, 'stop did not wait for the watch to end by itself');
   t.equal(await text, '');
   const next = await startApiServer({
     etcdServers: [],

@@ -57,7 +57,7 @@ export type { ApiServerOptions };
 
 export interface ApiServer {
   readonly port: number;
-  /** Resolves when the start hooks have created a new cluster's first objects, or when the server stops before that. */
+  /** Resolves when the post-start hooks have created the bootstrap objects, or when the server stops before that. */
   readonly started: Promise<void>;
   /** Ends watches, and gives other requests `graceMs` to finish. */
   stop(graceMs?: number): Promise<void>;

@@ -44,7 +44,7 @@ const subresourceHandlers: Readonly<Record<SubresourceAction, VerbHandler>> = {
   requestToken,
 };
 
-/** Returns the handler of a request. Throws 404 and 405 like kube-apiserver's router. */
+/** Returns the handler of a request. If there is none, throws 404 or 405 like kube-apiserver's router. */
 export function handlerFor(entry: ResourceEntry, verb: string, subresource: string, name: string): VerbHandler {
   if (subresource === '') {
     const handler = objectVerbs[verb];

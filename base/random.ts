@@ -27,7 +27,7 @@ export function seededRandom(seed: number): Random {
   return { next, below: (bound) => Math.floor(next() * bound) };
 }
 
-/** Ids must be unique, so for `systemRandom` this uses node:crypto instead of Math.random. */
+/** Returns 64 random bits. For `systemRandom` they come from node:crypto, not Math.random, as ids must be unique. */
 const id64From = (random: Random): bigint =>
   random === systemRandom
     ? randomBytes(8).readBigUInt64BE()

@@ -37,7 +37,7 @@ function canWrite(folder) {
   }
 }
 
-/** Rebuilds a checkout. A read-only dist/ is used as it is, because copying a checkout can make sources look newer. */
+/** Rebuilds a checkout. Uses a read-only dist/ even if the sources look newer, as they can in a copied checkout. */
 async function buildCheckout() {
   const isBuilt = existsSync(wholeProgram);
   if (!canWrite(isBuilt ? dirname(wholeProgram) : root)) {

@@ -20,7 +20,7 @@ const dist = join(__dirname, '..', 'dist');
 const wholeProgram = join(dist, 'kuorum.cjs');
 /** A small bundle that only prints help texts and versions. */
 const helpProgram = join(dist, 'help.cjs');
-/** Smaller bundles for single commands, to save memory. envtest starts etcd and apiserver for each test suite. */
+/** Smaller bundles for single commands. They save memory; envtest starts etcd and apiserver for every test suite. */
 const etcdProgram = join(dist, 'etcd.cjs');
 const apiserverProgram = join(dist, 'apiserver.cjs');
 const controllersProgram = join(dist, 'controllers.cjs');
@@ -44,11 +44,11 @@ const ownPrograms = {
 /** Returns the command's name. For `component`, it adds the kind of component, as in `component-replica`. */
 const roleOf = ([, , command, name = '']) =>
   command === 'component' ? `${command}-${name.replace(/-\d+$/, '')}` : command;
-/** Returns the bundle to run. With GOFAIL_HTTP that is the whole program, since only it can serve fault points. */
+/** Returns the bundle to run. GOFAIL_HTTP (fault injection, as in etcd) works only with the whole program. */
 const programFor = (argv) => (!process.env.GOFAIL_HTTP && ownPrograms[roleOf(argv)]) || wholeProgram;
 
 const helpWords = ['--help', '-h', 'help', '--version', '-V', 'envtest'];
-/** True if the arguments might be a request for help or the version. `printHelp` decides, and returns false if not. */
+/** True if the arguments might ask for help or the version. This is a quick guess; `printHelp` makes the decision. */
 const mayWantHelp = ([, , ...args]) => args.length === 0 || args.some((arg) => helpWords.includes(arg));
 
 /**
@@ -68,9 +68,9 @@ const componentCommands = [
 const codeFor = (argv) => (componentCommands.includes(argv[2]) && argv[3] !== 'front' ? 'components' : 'commands');
 
 /**
- * V8 compiles a function at its first call. The build only loads modules, so its code cache lacks their functions. To
- * fill that gap, tools/rehearse.mjs starts a cluster with this variable set, and each role in `rehearsedRoles` then
- * caches the code that it has run.
+ * V8 compiles a function at its first call. The build only loads modules, so its code cache lacks the compiled
+ * functions. Therefore tools/rehearse.mjs starts a cluster with this variable set, and each kind of process in
+ * `rehearsedRoles` then caches the code that it has run.
  */
 const isRehearsal = process.env.KUORUM_REHEARSAL !== undefined;
 const rehearsedRoles = [
@@ -105,9 +105,9 @@ function cachedCode(bundle, source, code) {
 }
 
 /**
- * Returns the bundle's source wrapped in a function, as `require` does. The wrapper and the file share one buffer,
- * because V8 would keep a second copy of concatenated strings. The bundle is pure ASCII (esbuild escapes the rest), so
- * a byte is a character.
+ * Returns the bundle's source wrapped in a function, as `require` does. It builds the text in one buffer, because
+ * joining strings would make V8 keep a second copy. The bundle is pure ASCII (esbuild escapes the rest), so a byte is a
+ * character.
  */
 function readAsFunction(bundle) {
   const [before, after] = Module.wrap('|').split('|');

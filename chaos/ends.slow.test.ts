@@ -13,7 +13,7 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const light = ['--replicas', '1', '--period', '60s'];
 
 void t.test('kuorum chaos exits with 2 if a run is too short for a fault', async (t) => {
-  // the first fault of this seed lasts 5.6 s
+  // with this seed, the first fault needs 5.6 s, which is longer than the run
   const { code, stderr, stdout } = await kuorum(['chaos', '--duration', '5s', '--seed', '4', ...light], 400_000);
   t.equal(code, 2, stdout);
   t.match(stderr, /no fault could be carried out in 5 s, so nothing was tested: give it more time/);

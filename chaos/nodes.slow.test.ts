@@ -31,7 +31,7 @@ async function passedRun(t: Test, name: string): Promise<RunResult> {
 if (!hasOwnNetwork) void t.test('chaos of nodes and pods', options, (t) => inOwnNetwork(t, 800_000));
 else {
   t.jobs = 2; // run both tests at once, since they mostly wait
-  void t.test('containers outlive their kubelet, and pods of a dead node move to others', options, async (t) => {
+  void t.test('containers outlive their kubelet, and pods of a dead node move to other nodes', options, async (t) => {
     const { faults } = await passedRun(t, 'nodes.yaml');
     t.strictSame(
       faults.map(({ fault }) => fault),

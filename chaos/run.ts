@@ -41,7 +41,7 @@ export class Run {
   readonly progress: RunEnvironment['progress'];
   readonly signal: AbortSignal;
   readonly timeline: Entry[] = [];
-  /** the monotonic clock at the start of the load */
+  /** the monotonic time at which the load started; the run's clock counts from here */
   zeroMs = systemClock.monotonicMs();
   readonly #onEntry: RunEnvironment['onEntry'];
 

@@ -35,14 +35,14 @@ const changedAt = (watch: Watch, i: number, response: Partial<WatchResponse>): W
   responses: watch.responses.map((other, j) => (i === j ? { ...other, ...response } : other)),
 });
 
-/** Ways to corrupt a watch. The last response is never the one left out, because no checker could notice that. */
+/** Ways to corrupt a watch. `place` is never the last response, because no checker could notice its loss. */
 const watchChanges: Readonly<Record<string, (watch: Watch, place: number) => Watch>> = {
   'a response left out': (watch, place) => ({ ...watch, responses: watch.responses.filter((_, i) => i !== place) }),
   'a duplicated response': (watch, place) => ({
     ...watch,
     responses: watch.responses.flatMap((one, i) => (i === place ? [one, one] : [one])),
   }),
-  'another value': (watch, place) => {
+  'a wrong value': (watch, place) => {
     const [first, ...rest] = watch.responses[place]!.events as [Event, ...Event[]];
     return changedAt(watch, place, {
       events: [{ ...first, kv: { ...first.kv, value: 'other', version: first.kv.version + 1 } }, ...rest],
@@ -55,7 +55,7 @@ const watchChanges: Readonly<Record<string, (watch: Watch, place: number) => Wat
 };
 
 for (const [name, change] of Object.entries(watchChanges)) {
-  void t.test(`checkHistory finds one wrong watch in a random history: ${name}`, (t) => {
+  void t.test(`checkHistory finds a corrupted watch in a random history: ${name}`, (t) => {
     let corrupted = 0;
     let missed = 0;
     for (let seed = 1; seed <= 120; seed++) {

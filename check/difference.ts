@@ -18,8 +18,8 @@ export function sameKv(a: Kv | undefined, b: Kv | undefined): boolean {
 export const sameEvent = (a: Event, b: Event): boolean => a.type === b.type && sameKv(a.kv, b.kv);
 
 /**
- * Describes how two lists of events differ; undefined if they are equal. Their order matters, because members apply a
- * transaction's steps one after another.
+ * Describes how two lists of events differ; undefined if they are equal. The order of events matters, because members
+ * apply a transaction's steps one after another.
  */
 export function eventsDifference(expected: readonly Event[], found: readonly Event[]): string | undefined {
   if (expected.length === found.length && expected.every((event, i) => sameEvent(event, found[i]!))) return undefined;
@@ -63,7 +63,7 @@ function stepsDifference(expected: readonly TxnStepResult[], found: readonly Txn
   return undefined;
 }
 
-/** Describes the mistake in a result. Undefined if the result is right. */
+/** Describes how `found` differs from the expected result; undefined if they match. */
 export function resultDifference(expected: Result, found: Result | Response): string | undefined {
   if (expected.kind === 'put' && found.kind === 'put') {
     if (sameKv(expected.prevKv, found.prevKv)) return undefined;

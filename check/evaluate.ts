@@ -45,7 +45,7 @@ export type Effect =
   | { readonly result: Result; readonly events: readonly Event[] }
   | { readonly error: StateError; readonly id?: Key };
 
-/** An operation that a member starts itself: a lease has expired, and one revision deletes all its keys. */
+/** The expiry of a lease, which the store triggers without a client. It deletes the lease's keys in one revision. */
 export interface LeaseEndRequest {
   readonly kind: 'lease-end';
   readonly lease: LeaseName;

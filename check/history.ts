@@ -55,7 +55,7 @@ export interface RangeRequest {
   readonly limit?: number;
   /** Read at this revision; 0 or none: the newest. */
   readonly revision?: number;
-  /** A serializable read may be stale. It is compared with each past state that its member may have had. */
+  /** A serializable read may be stale, so the check accepts any past state that the answering member may have had. */
   readonly serializable?: boolean;
   readonly countOnly?: boolean;
   readonly keysOnly?: boolean;
@@ -194,8 +194,8 @@ export interface Operation {
   /** the member that got the request */
   readonly member?: string;
   /**
-   * a number that changes each time the member restarts. Within one session, serializable reads must not go back in
-   * time. If absent, that is not checked
+   * changes each time the member restarts. Serializable reads with the same member and `session` must not go back in
+   * time. Without `session`, that is not checked
    */
   readonly session?: number;
   /** When the client sent the request, and when it knew the outcome. `return` means nothing for an unknown outcome. */
@@ -209,7 +209,7 @@ export interface Operation {
 
 export interface Event {
   readonly type: 'put' | 'delete';
-  /** A delete has only key and modRevision; the rest is value '', createRevision 0, version 0, lease '0'. */
+  /** A delete sets only key and modRevision. It has value '', createRevision 0, version 0 and lease '0'. */
   readonly kv: Kv;
   readonly prevKv?: Kv;
 }
@@ -284,8 +284,8 @@ export interface LockTaken {
   readonly name: string;
   readonly key: Key;
   /**
-   * the revision of the response that granted the lock. A later revision is allowed if `created` is set too, because
-   * the key may be deleted by then
+   * the revision of the response that granted the lock, or a later one. A later one requires `created`, because the key
+   * may no longer exist at that revision
    */
   readonly revision: number;
   /** the key's create revision */

@@ -23,7 +23,7 @@ export type { Violation } from './report.ts';
 export interface CheckOptions {
   /**
    * The linearizability search is skipped for histories with more operations than this; 0 disables the search. The
-   * limit is ten times as high if `stats.byRevision` is `undecided`.
+   * limit is ten times as high if the revision-based check could not run.
    */
   readonly searchOperationsMax?: number;
   /** the number of steps after which the search gives up */
@@ -58,8 +58,8 @@ export interface Report {
 
 /**
  * Runs every check for which the history has the data. If `history.revisions` is absent, the revisions are derived from
- * the acknowledged writes, and the watch checks are skipped if a watch saw a later revision. If unanswered writes left
- * gaps in the revisions, `stats.byRevision` is `undecided`, and the checks that need revisions are skipped.
+ * the acknowledged writes, and the watch checks are skipped if a watch saw a revision after the last one. If unanswered
+ * writes left gaps in the revisions, `stats.byRevision` is `undecided`, and the checks that need revisions are skipped.
  */
 export function checkHistory(history: History, options: CheckOptions = {}): Report {
   const findings = new Findings();
@@ -101,7 +101,7 @@ function fill(timeline: Timeline, history: History, findings: Findings): boolean
 const highestWatchedRevision = ({ watches = [] }: History): number =>
   watches.flatMap(({ responses }) => responses).reduce((high, { revision }) => Math.max(high, revision), 0);
 
-/** Runs the linearizability search, unless another check has found a violation: those reports are more precise. */
+/** Runs the linearizability search, unless another check, whose reports are more precise, found a violation. */
 function runSearch(
   history: History,
   options: CheckOptions,
@@ -125,7 +125,7 @@ function runSearch(
   const text = [
     `no order of the operations explains the answers; the longest valid order has ${verdict.linearized.length} operations, and ends with:`,
     ...before,
-    `then the store is at revision ${state.revision}, and one of these has to follow:`,
+    `after those, the store is at revision ${state.revision}. One of these operations must come next, but none can:`,
     ...stuck,
   ].join('\n');
   findings.add(

@@ -6,8 +6,8 @@ export interface Grant {
   readonly lease: LeaseName;
   readonly operation: Operation;
   /**
-   * The earliest time at which the lease can have expired. If the history has no `unitsPerSecond`, this is the time at
-   * which the grant was called.
+   * The earliest time at which the lease can have expired. Without `unitsPerSecond`, the TTL cannot be converted to the
+   * history's time unit, so this is the start of the grant request.
    */
   readonly endEarliest: Time;
 }

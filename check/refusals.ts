@@ -5,9 +5,9 @@ import type { History, LeaseName, Operation, Request, StateError } from './histo
 import type { LeaseTimes } from './lease-times.ts';
 
 /**
- * Checks responses that depend on compactions or leases, whose state the revision-based checks do not track. It reports
- * only responses that no order of operations can explain, so it has no false positives but may miss violations. The
- * linearizability search does the complete check.
+ * Checks responses that depend on compactions or leases, such as the error "compacted". The revision-based checks track
+ * neither. This class reports only responses that no order of operations can explain, so it has no false positives but
+ * may miss violations. The linearizability search does the complete check.
  */
 export class Refusals {
   readonly #leases: LeaseTimes;
@@ -16,7 +16,7 @@ export class Refusals {
   readonly #revokes = new Map<LeaseName, Operation[]>();
   readonly #compactedBefore: number;
   readonly #compactedByOthers: boolean;
-  /** the leases that keys were already attached to when the history began */
+  /** the leases that already had keys when the history began */
   readonly #old: ReadonlySet<LeaseName>;
   /**
    * for each response with a revision, in order of arrival: its time, and the highest revision in any response so far
@@ -136,7 +136,7 @@ export class Refusals {
     return undefined;
   }
 
-  /** True if the lease surely existed from the call to the return. */
+  /** True if the lease certainly existed during the whole operation. */
   #certainlyAlive(lease: LeaseName, operation: Operation): boolean {
     const end = operation.return ?? Infinity;
     if (this.#revokes.get(lease)?.some((revoke) => revoke.call <= end && revoke !== operation)) return false;

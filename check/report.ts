@@ -2,7 +2,7 @@
 export interface Violation {
   /** the guarantee's name, such as `Linearizable`, `Reliable` or `Durable` */
   readonly checker: string;
-  /** one or a few lines for a reader */
+  /** a human-readable description, at most a few lines long */
   readonly text: string;
   /** the ids of the operations concerned */
   readonly operations: readonly number[];

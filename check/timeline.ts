@@ -25,11 +25,11 @@ function countUpTo<T>(items: readonly T[], limit: number, of: (item: T) => numbe
 const noEvents: readonly Event[] = [];
 
 /**
- * The true history: the events and the state of each revision.
+ * The store's actual history, which checkers use as the reference: the events and the state of each revision.
  *
  *     revision   1        2         3           4
  *     events          put a=1   put b=1    delete a
- *     a          -        1         1           -        stages of a: 2 → 1, 4 → none
+ *     a          -        1         1           -        stages of a: 1 from revision 2, absent from revision 4
  */
 export class Timeline {
   /** The revision of the initial state. */

@@ -44,12 +44,12 @@ const operationCases: Readonly<Record<string, Case>> = {
     says: /read from the future: revision 3 was answered before/,
     corrupt: (story) => Object.assign(operation(story, 3), { call: 16, return: 18 }),
   },
-  'unanswered write seen before its call': {
+  'unanswered write seen before it was sent': {
     checker: 'Linearizable',
     says: /revision 11 .*seen before it was called/,
     corrupt: (story) => (operation(story, 16).call = 500),
   },
-  'unanswered write applied before its call': {
+  'unanswered write applied before it was sent': {
     checker: 'Linearizable',
     says: /revision 11 .*seen before it was called/,
     corrupt: (story) => (operation(story, 16).call = 174),
@@ -71,7 +71,7 @@ const operationCases: Readonly<Record<string, Case>> = {
     more: [put('c', '7')],
     corrupt: (story) => story.operations.pop(),
   },
-  'write that was reported as failed': {
+  'write applied although it was reported as failed': {
     checker: 'Linearizable',
     says: /revision 11 .*reported as not applied/,
     corrupt: (story) => (operation(story, 16).outcome = { status: 'failed' }),
@@ -166,7 +166,7 @@ const operationCases: Readonly<Record<string, Case>> = {
     says: /should count 5 keys, counts 3/,
     corrupt: (story) => (answer<Range>(story, 20).count = 3),
   },
-  'the more flag is missing': {
+  'truncated list without the `more` flag': {
     checker: 'Linearizable',
     says: /should say more=true, says false/,
     corrupt: (story) => (answer<Range>(story, 20).more = false),
@@ -412,7 +412,7 @@ const watchCases: Readonly<Record<string, Case>> = {
     says: /progress at revision 2 after an event of revision 3/,
     corrupt: (story) => story.watches[0]!.responses.splice(3, 0, { time: 35, kind: 'progress', revision: 2 }),
   },
-  'response of a lower revision than its events': {
+  'response header with a lower revision than its events': {
     checker: 'Bookmarkable',
     says: /put a at 4 came in a response of revision 3/,
     corrupt: (story) => (eventResponses(story, 1)[2]!.revision = 3),
@@ -503,11 +503,11 @@ const watchCases: Readonly<Record<string, Case>> = {
   },
   'watch cancelled for a compaction that removed none of its events': {
     checker: 'CompactCancel',
-    says: /cancelled for a compaction to 5, though it needs revisions from 12 on/,
+    says: /cancelled for a compaction to 5, though it needs only revisions from 12 on/,
     corrupt: (story) =>
       story.watches[0]!.responses.push({ time: 1001, kind: 'canceled', revision: 11, compactRevision: 5 }),
   },
-  'cancelled for a compaction that never happened': {
+  'watch cancelled for a compaction that never happened': {
     checker: 'CompactCancel',
     says: /cancelled for a compaction to 50; there was none beyond 5/,
     corrupt: (story) =>
@@ -558,7 +558,7 @@ void t.test(
   },
 );
 
-void t.test('a stale member may refuse a serializable read of a newer revision', (t) => {
+void t.test('a lagging member may refuse a serializable read of a revision that it has not reached', (t) => {
   const story = buildStory();
   operation(story, 12).request = { kind: 'range', key: 'a', revision: 9, serializable: true };
   operation(story, 12).outcome = { status: 'error', error: 'future-revision' };

@@ -15,9 +15,9 @@ import type {
 } from './history.ts';
 
 /**
- * Converts a history's requests to etcd's messages, and etcd's responses to a history's results. In object literals
- * here, set absent fields to undefined, and put spreads last. Otherwise Node.js 20 gives each object its own V8 hidden
- * class, which slows down all code that reads them.
+ * Converts a history's requests to etcd's messages, and etcd's responses to a history's results. When you edit the
+ * object literals here, set absent fields to undefined, and put spreads last. Otherwise Node.js 20 gives each object
+ * its own V8 hidden class, which slows down all code that reads them.
  */
 
 export const bytesOf = (text: string): Uint8Array => {
@@ -28,7 +28,7 @@ export const bytesOf = (text: string): Uint8Array => {
 
 export const textOf = (bytes: Uint8Array = new Uint8Array()): string => latin1Of(bytes);
 
-/** The sort order of a range. The history omits it, because it does not affect the consistency checks. */
+/** The sort order of a range. It is not recorded in the history, because the checks do not need it. */
 export interface Sorting {
   readonly sortOrder: number;
   readonly sortTarget: number;

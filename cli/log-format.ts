@@ -4,8 +4,8 @@ import { UserError } from '../base/user-error.ts';
 import type { FlagValues } from './flags/flags.ts';
 
 /**
- * etcd calls the human-readable format `console`, and Kubernetes calls it `text`.
- * Undefined means text on a terminal and JSON elsewhere.
+ * Parses --logging-format. The human-readable format is `text` (Kubernetes' name) or `console` (etcd's name). Returns
+ * undefined if the flag is unset, which selects text on a terminal and JSON elsewhere.
  */
 export function logFormatOf(value: string | undefined): LogFormat | undefined {
   if (value === undefined || value === 'json') return value;

@@ -9,7 +9,7 @@ export async function main(argv: readonly string[]): Promise<void> {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EPIPE') process.exit(0); // `kuorum logs front | head`
     process.stderr.write(`kuorum: ${readableErrorText(error)}\n`);
-    // parts that started before the failure must not keep the process alive
+    // exit explicitly: servers or timers that started before the failure would keep the process alive
     process.exit(error instanceof UserError ? error.exitCode : 1);
   }
 }

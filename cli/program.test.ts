@@ -94,7 +94,7 @@ void t.test('the help of every command has a description and examples', (t) => {
     [...cluster, ...growth, ...habits, ...look, ...data, ...alone].sort(),
   );
   for (const command of [program, ...commands, ...commands.flatMap(shownBy)]) {
-    // the example of envtest begins by setting an environment variable
+    // the examples of `kuorum envtest` begin with an environment variable instead of `kuorum`
     const example = command.name() === 'envtest' ? /Examples:\n {2}\S/ : /Examples:\n {2}kuorum /;
     const help = helpOf(command);
     t.match(help, /^Usage: kuorum[^]*Options:/, command.name());

@@ -12,7 +12,7 @@ export interface DiscoveredResource extends ResourceRef {
 export interface Discovery {
   /** ordered by API group: the core group first, then the others in the server's order */
   readonly resources: DiscoveredResource[];
-  /** group versions that did not respond, with the reason. Their resources are unknown, not absent */
+  /** group versions that did not respond, with the reason. Their resources are not listed, but may still exist */
   readonly failures: { groupVersion: string; message: string }[];
 }
 

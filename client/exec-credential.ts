@@ -34,7 +34,7 @@ export interface CredentialSource {
 }
 
 interface ProgramCredentials extends CredentialSource {
-  /** returns the client certificate, if the user has one. The result is the same object until the credentials change */
+  /** returns the client certificate, if the user has one. Returns the identical object until the credentials change */
   pem(ca: string | undefined): ClientPem;
 }
 

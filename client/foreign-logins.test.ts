@@ -59,7 +59,7 @@ void t.test(
     const extensions = [{ name: 'other' }, { name: 'client.authentication.k8s.io/exec', extension }];
     const paths = write({ server: url, extensions }, { provideClusterInfo: true });
     const after = (delayMs: number, action: () => void): (() => void) => {
-      runs(); // fails the test if a timeout starts before the credential plugin has run
+      runs(); // throws if the plugin has not run yet, which means that the timeout started too early
       return systemClock.after(delayMs, action);
     };
     const client = createKubeClient(loadUsersCluster(paths, undefined, {}).config, { ...systemClock, after });

@@ -157,7 +157,7 @@ void t.test('synced rejects when the informer stops before its first list', asyn
   await Promise.all([informer.stop(), test.rejects(synced, /stopped/)]);
 });
 
-void t.test('informer converges with the server after random writes, drops, refusals and compactions', async (test) => {
+void t.test('informer converges after random writes, dropped watches, 503 errors and compactions', async (test) => {
   for (const seed of [1, 2, 3]) {
     const random = seededRandom(seed);
     const { server, informer } = await start(test);

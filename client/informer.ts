@@ -47,8 +47,8 @@ export interface InformerOptions<T extends KubeObject> extends InformerFilter, R
 
 export interface InformerEnvironment extends ListWatchEnvironment {
   /**
-   * Checks whether the server serves the resource. Needed after a 403, because a request for an unserved resource also
-   * gets 403, not 404, if no RBAC role allows it.
+   * Checks whether the server serves the resource. A 403 does not tell, because RBAC runs first: it can refuse a
+   * request for an unserved resource, which would otherwise get a 404.
    */
   readonly isServed?: () => Promise<boolean>;
   readonly log?: Log;
@@ -91,7 +91,7 @@ export class InformerFactory {
     return this.#informers.has(idOf(ref, {}));
   }
 
-  /** After `start()` of the factory, new informers start at once. */
+  /** Returns the shared informer, and creates it if needed. A new one starts at once if the factory has started. */
   informer<T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, options: InformerOptions<T> = {}): Informer<T> {
     const id = idOf(ref, options);
     const existing = this.#informers.get(id);
@@ -248,7 +248,7 @@ export class ResourceInformer<T extends KubeObject> implements Informer<T> {
 
   /**
    * Drops managedFields, which are about 40 % of a pod and which no consumer of informers reads.
-   * Servers preserve them when an update omits them.
+   * Writing such an object back is safe: the server keeps managedFields if an update omits them.
    */
   #trimmed(object: T): T {
     if (object.metadata?.managedFields) object.metadata.managedFields = undefined;

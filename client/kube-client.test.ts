@@ -135,8 +135,8 @@ void t.test('parseJsonLines joins lines across chunks, and refuses lines above t
     'lines split across chunks',
   );
   test.strictSame(await read(100, '{"a":"ä'.slice(0, 7), '"}\n'), [{ a: 'ä' }], 'multi-byte characters');
-  await test.rejects(read(4, '{"a":1}\n'), { name: 'LineTooLongError' }, 'a whole line over the bound');
-  await test.rejects(read(4, '{"a"', ':1'), { name: 'LineTooLongError' }, 'an unfinished line over the bound');
+  await test.rejects(read(4, '{"a":1}\n'), { name: 'LineTooLongError' }, 'a whole line over the limit');
+  await test.rejects(read(4, '{"a"', ':1'), { name: 'LineTooLongError' }, 'an unfinished line over the limit');
 });
 
 void t.test('parseKubeconfig reads embedded certificates, and names the problem in an invalid file', (test) => {
@@ -160,7 +160,7 @@ void t.test('parseKubeconfig reads embedded certificates, and names the problem 
   test.end();
 });
 
-void t.test('client notices a paused server, and ends its requests', async (test) => {
+void t.test('client notices a frozen server, and aborts the requests to that server', async (test) => {
   // This server answers requests until `frozen` is set. After that, its sockets stay open but silent.
   let frozen = false;
   const server = createServer((request, response) => {

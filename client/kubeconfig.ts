@@ -114,7 +114,7 @@ export function parseKubeconfig(text: string, path: string, contextName?: string
 }
 
 /**
- * Returns a context's connection settings. Login by exec, auth-provider or password needs `allowsPrograms`.
+ * Returns a context's connection settings. Refuses exec, auth-provider and password unless `allowsPrograms`.
  */
 export function connectionOf(
   config: Kubeconfig,

@@ -12,7 +12,7 @@ import type { KubeClient } from './types.ts';
 import type { Lease } from '../api/types/coordination-v1.ts';
 
 const timing = { leaseDurationMs: 2000, renewDeadlineMs: 1200, retryPeriodMs: 100 };
-/** times so long that the lease never expires, even on a busy machine */
+/** durations so long that the lease never expires, even on a busy machine */
 const longTimes = { leaseDurationMs: 600_000, renewDeadlineMs: 500_000, retryPeriodMs: 100 };
 
 /** Each candidate has its own API server, so that a test can cut off a single candidate. The servers share a store. */
@@ -74,7 +74,7 @@ void t.test('stop releases the lease, and another candidate acquires it at once'
 void t.test('a waiting candidate does not poll, and learns from a watch that the lease is free', async (test) => {
   const server = new FakeApiServer([leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
-  // with these times polling would take minutes
+  // with this retry period, a candidate that polls would need minutes to notice the free lease
   const options = {
     client,
     namespace: 'kube-system',
@@ -106,7 +106,7 @@ void t.test('a waiting candidate does not poll, and learns from a watch that the
   await eventually('b leads', () => leader === 'b');
 });
 
-void t.test('with a witness, a dead holder’s Lease is free at once, and a cut-off leader stops', async (test) => {
+void t.test('with a LeaseWitness, a dead holder’s Lease is free at once, and a cut-off leader stops', async (test) => {
   const server = new FakeApiServer([leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
   let gone = '';
@@ -136,7 +136,7 @@ void t.test('with a witness, a dead holder’s Lease is free at once, and a cut-
   test.strictSame([...leading], ['b']);
 });
 
-void t.test('with a witness, stop does not wait for a server that no longer answers', async (test) => {
+void t.test('with a LeaseWitness, stop does not wait for a server that no longer answers', async (test) => {
   const server = new FakeApiServer([leases]);
   const client = createKubeClient({ servers: [await server.listen()] });
   test.teardown(async () => {

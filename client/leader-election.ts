@@ -40,7 +40,7 @@ export interface LeaderElector {
   isLeader(): boolean;
   /** the last known holder; '' if there is none */
   leader(): string;
-  /** Aborts `lead`, waits for it, releases the Lease, and resolves. */
+  /** Aborts the `lead` callback, waits for it to return, and releases the Lease. */
   stop(): Promise<void>;
 }
 
@@ -51,10 +51,10 @@ const jitterFactor = 1.2;
  */
 const witnessedReleaseMs = 1000;
 /**
- * `#durationFactor` lengthens a lease to at most this (client-go's default). `leaseDurationMs` itself may exceed it.
+ * The limit up to which `#durationFactor` extends a lease (client-go's default). A longer configured lease is kept.
  */
 const durationMsMax = 15_000;
-/** each renewal within half of `renewDeadlineMs` multiplies `#durationFactor` by this */
+/** `#durationFactor` is multiplied by this after each renewal that takes less than half of `renewDeadlineMs` */
 const durationFactorDecay = 0.95;
 
 /**
@@ -93,12 +93,12 @@ class Campaign {
   /**
    * The factor by which a lease lasts longer than configured. On a very busy machine, a leader may be unable to renew
    * in time, and would start and stop its work forever. So this factor doubles when the lease is lost without another
-   * candidate taking it, and quick renewals shrink it back towards 1. The factor never grows while this candidate
-   * leads, because other candidates wait for the duration that is recorded in the Lease.
+   * candidate taking it, and quick renewals shrink it back towards 1. It must not grow while this candidate leads,
+   * because the others would take over after the shorter duration that the Lease records.
    */
   #durationFactor = 1;
   #observedLease: Lease | undefined;
-  /** when we last saw the record change, by our own monotonic clock */
+  /** when we last saw the Lease change, by our own monotonic clock */
   #observedAtMs = 0;
   #renewedAtMs = 0;
   #leading = false;
@@ -218,7 +218,7 @@ class Campaign {
     term.abort(new Error('no longer the leader'));
     this.#leading = false;
     await whenEnded;
-    // a leader that is cut off cannot release the Lease, and the other candidates take it without a release
+    // a leader that is cut off from the others cannot release the Lease; they take it over anyway
     if (!isCutOff) await this.#release();
     const factorMax = Math.max(1, durationMsMax / this.#shortestMs.duration);
     if (isLostWithoutRival) this.#durationFactor = Math.min(factorMax, this.#durationFactor * 2);
@@ -237,7 +237,7 @@ class Campaign {
     try {
       // A leader skips the GET and uses its own copy of the Lease: if that is outdated, the update gets a conflict.
       const held = this.isLeader() && this.#observedLease !== undefined;
-      // A waiting candidate may read from the server's cache: if the record is outdated, the update gets a conflict.
+      // A waiting candidate may read from the server's cache: if that copy is outdated, the update gets a conflict.
       const isWaiting = this.#observedLease !== undefined && !this.#leading;
       if (!held) this.#observe(await this.#request('GET', undefined, isWaiting ? '?resourceVersion=0' : ''));
       const lease = this.#observedLease;

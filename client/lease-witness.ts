@@ -2,7 +2,7 @@ import type { Clock } from '../base/clock.ts';
 import { linkedAbort, untilAborted } from '../base/abort.ts';
 
 /**
- * Detects a lost holder without waiting for its Lease to expire, so that Leases can be long and renewals rare:
+ * Detects that a Lease's holder is gone before the Lease expires, so that Leases can be long and renewals rare:
  *
  *     holder     is cut off ──▶ stops its work
  *     others                     ──▶ consider it gone ──▶ take the Lease before it expires
@@ -17,8 +17,8 @@ export interface LeaseWitness {
 export const witnessCheckMs = 1000;
 
 /**
- * Waits until the next renewal, at a multiple of `periodMs`, so that the renewals of several Leases share one write.
- * Returns true early if this leader is cut off. Also returns early after a process pause: the Lease may be lost.
+ * Waits until the next multiple of `periodMs`, so that the renewals of several Leases share one write. Returns early if
+ * this leader is cut off (only then with true), or if the process was paused and so may have lost the Lease.
  */
 export async function waitForWitnessedRenewal(
   witness: LeaseWitness,

@@ -12,7 +12,7 @@ const pageItemsDefault = 500;
 const backoffBounds = { baseMs: 100, maxMs: 10_000 };
 /** As in client-go, the server ends a watch after 5 to 10 minutes. */
 const watchSecondsMin = 300;
-/** kube-apiserver sends a bookmark about every minute, so a watch counts as dead after two minutes without data. */
+/** kube-apiserver sends a bookmark about every minute, so a watch that is silent for this long counts as dead. */
 const watchIdleMsMax = 130_000;
 
 /**
@@ -27,7 +27,7 @@ export interface Follower<T> {
   complete?(resourceVersion: string): void | Promise<void>;
   event(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): void | Promise<void>;
   /**
-   * A list or watch has failed. Throw to end `run`, or return the milliseconds until the next try; default: a backoff.
+   * A list or watch has failed. Throw to end `run`, or return the retry delay in ms (undefined: use backoff).
    */
   failed?(error: unknown): number | undefined | Promise<number | undefined>;
 }
@@ -78,9 +78,9 @@ export class ListWatch<T extends KubeObject> {
   }
 
   /**
-   * The resource version up to which the follower has seen changes. The client sends the lowest `seen` of its informers
-   * with each write (see `ResourceClient.tellSeen`). While no watch is open, the value is Infinity, so that this
-   * informer does not count.
+   * The resource version up to which the follower has seen changes. Each write carries the lowest `seen` of the
+   * client's informers, so that the server can refuse writes based on data from before a restore (see `tellSeen`).
+   * While no watch is open, the value is Infinity, which excludes this informer.
    */
   get seen(): number {
     return this.#isWatching ? Number(this.#resourceVersion) : Infinity;

@@ -77,7 +77,7 @@ void t.test('client sends its certificate, and trusts only its CA', async (test)
   listener.close();
 });
 
-void t.test('the next request uses a renewed certificate, while older requests continue', async (test) => {
+void t.test('after a certificate renewal, new requests use the new one and running requests continue', async (test) => {
   const ca = await authority('ours');
   const server = await ca.issue('CN=kube-apiserver', '02');
   let finish = (): void => {};

@@ -68,7 +68,7 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
     const body = new URLSearchParams({ grant_type: 'refresh_token', refresh_token: refreshToken, ...more });
     return askIssuer<{ id_token: string; refresh_token: string }>(endpoint, ca, { method: 'POST', headers, body });
   };
-  // issuers want the client secret either in a header or in the form, and do not say which, so try both
+  // some issuers want the client secret in a header, others in the body. They do not say which, so try both
   const basic = Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`).toString('base64');
   const answer = await post({}, { authorization: `Basic ${basic}` }).catch(() =>
     post({ client_id: id, ...(secret !== '' && { client_secret: secret }) }),

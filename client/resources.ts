@@ -3,7 +3,7 @@ import type { ResourceRef } from './types.ts';
 /** A ResourceRef for each built-in resource, typed with the type of its objects: `pods`, `deployments`, … */
 export * from './resources.generated.ts';
 
-/** `apps/v1`, `v1` */
+/** Returns a string such as `apps/v1` or `v1`. */
 export const apiVersionOf = (resource: ResourceRef): string =>
   resource.group === '' ? resource.version : `${resource.group}/${resource.version}`;
 

@@ -58,7 +58,7 @@ function surelyNotSent(error: unknown): boolean {
   return code !== undefined && notSentCodes.has(code);
 }
 
-/** Sends requests to one of several servers, and fails over to the next if that is unreachable. */
+/** Sends requests to one of several servers, and fails over to the next if a server is unreachable. */
 export class Transport {
   readonly #servers: ServerConnection[];
   readonly #clock: Clock;
@@ -92,7 +92,7 @@ export class Transport {
   }
 
   /**
-   * Sends the request, but gets the token before the timeout starts, because a login may wait for user input. After a
+   * Gets the token, and only then starts the request and its timeout, because a login may wait for user input. After a
    * 401, tries once more with a new token.
    */
   async #afterLogin(request: TransportRequest, credentials: CredentialSource): Promise<unknown> {

@@ -27,7 +27,7 @@ export interface KubeList<T> {
 
 /**
  * Identifies a resource: `{group: 'apps', version: 'v1', resource: 'deployments', namespaced: true, kind:
- * 'Deployment'}`. resources.ts has constants.
+ * 'Deployment'}`. resources.ts defines these for the built-in resources.
  */
 export interface ResourceRef<T = KubeObject> {
   readonly group: string;
@@ -184,8 +184,8 @@ export interface Lister<T extends KubeObject> {
 }
 
 /**
- * Lists, watches, resumes, and lists again after a 410.
- * Implemented in informer.ts; an InformerFactory shares informers.
+ * Caches the objects of a resource: it lists them, watches for changes, and lists again after a 410. Implemented in
+ * informer.ts; an InformerFactory shares informers.
  */
 export interface Informer<T extends KubeObject> {
   readonly ref: ResourceRef;

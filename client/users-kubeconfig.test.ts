@@ -78,7 +78,7 @@ echo "{\\"status\\":{\\"token\\":\\"$PREFIX$(wc -l < "$0.log" | tr -d ' ')\\"}}"
   });
 });
 
-void t.test('entries that have only a name do not make a kubeconfig unusable', async (t) => {
+void t.test('a kubeconfig loads even if some of its entries have only a name', async (t) => {
   const file = join(folder(t), 'config');
   const clusters = [{ name: 'bare' }, { name: 'c', cluster: { server: 'https://h:1' } }];
   writeFileSync(file, kubeconfig('', {}, { clusters, users: [{ name: 'u' }] }));

@@ -11,7 +11,7 @@ const workersDefault = 5;
  */
 const baseDelayMsDefault = 5;
 const maxDelayMsDefault = 60_000;
-/** Caps delays below the limit of setTimeout. Processing a key early is harmless. */
+/** The longest timer delay, as setTimeout overflows at about 25 days. Processing a key early is harmless. */
 const timerMsMax = 24 * 3600 * 1000;
 
 /** Hooks for metrics; each is called synchronously. */
@@ -144,8 +144,8 @@ export class WorkQueue {
   }
 
   /**
-   * Called when the clock is advanced. Enqueues all delayed keys, because their delays may depend on the wall clock.
-   * Processing a key early is harmless.
+   * Called when a test advances the clock. Enqueues all delayed keys, because their delays may depend on the wall
+   * clock. Processing a key early is harmless.
    */
   #addDelayed(): void {
     const delayed = [...this.#delayed];

@@ -2,8 +2,8 @@
  * Runs clusters on this machine.
  * Starting a cluster: wanted and observed state ──plan──▶ steps ──run──▶ processes and objects (see plan/).
  *
- * This is the main entry point. files.ts, process.ts and host.ts are separate entry points, because importing an entry
- * point loads all of its modules.
+ * This is the main entry point. files.ts, process.ts and host.ts are separate entry points, so that their importers
+ * need not load all the modules that this one exports.
  */
 export { serviceUrlOf } from './balancer/names/names-port.ts';
 export { dataDirFor, withClusterFolder } from './members/changes/cluster-folder.ts';

@@ -52,8 +52,8 @@ export class Cluster {
   }
 
   /**
-   * Returns the steps that make a new or existing cluster run as wanted, and changes nothing.
-   * Throws a UserError if that cannot work.
+   * Plans the steps that bring a new or existing cluster to the `wanted` state, without performing them. Throws a
+   * UserError if that state cannot be reached.
    */
   static async plan(wanted: Wanted, say: ReportProgress = quiet): Promise<Plan> {
     const existing = findState(wanted.config.dataDir);
@@ -69,8 +69,8 @@ export class Cluster {
   }
 
   /**
-   * Returns the steps that restart the running components with this version of Kuorum, and changes nothing.
-   * Throws a UserError if that is not safe.
+   * Plans the steps that restart the running components with this version of Kuorum, without performing them. Throws a
+   * UserError if the restarts would be unsafe.
    */
   async planUpgrade(allowsOutage = false): Promise<Plan> {
     const { layout } = this;
@@ -145,7 +145,7 @@ export class Cluster {
     return this.#halt(name, undefined) ? undefined : resumeComponent(this.layout, name);
   }
 
-  /** Partitions a replica's store member from the other members, until `connect` is called or the replica restarts. */
+  /** Disconnects a replica's store member from the other members, until `connect` is called or the replica restarts. */
   cutOff(name: string): void {
     requireOwnStore(this.layout.config, 'a partition');
     setCutOff(this.layout, name, true);
@@ -197,7 +197,7 @@ export class Cluster {
     const { dataDir, stateFile } = this.layout;
     const own = readdirSync(dataDir).filter((name) => isOfCluster(name) && join(dataDir, name) !== stateFile);
     const nodes = own.filter((name) => name.startsWith('node-')).map((name) => join(dataDir, name));
-    // unmount pods' volumes first. Leave a disk mounted at a replica's folder, so that the loop below can empty it
+    // unmount pods' volumes first. If a replica's folder is a mount point, keep it mounted: it is emptied below
     for (const name of own) {
       const inside = /^replica-\d+$/.test(name) ? namesIn(join(dataDir, name)) : [''];
       for (const each of inside) await unmountBelow(join(dataDir, name, each));

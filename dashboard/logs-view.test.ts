@@ -20,7 +20,7 @@ const contents = `
 
 const lineOf = (at: string, text: string): LogLine => ({ at, text, pod: 'web', container: 'app' });
 
-void t.test('LogsView shows local times and each line once', { skip: skipUnlessInstalled('chromium') }, async (t) => {
+void t.test('LogsView uses local time and repeats no line', { skip: skipUnlessInstalled('chromium') }, async (t) => {
   const resolveDir = fileURLToPath(new URL('page', import.meta.url));
   const { outputFiles } = await build({ stdin: { contents, resolveDir }, bundle: true, write: false });
   const browser = await chromium.launch({ executablePath: findPeer('chromium'), args: ['--no-sandbox'] });

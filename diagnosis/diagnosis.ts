@@ -58,7 +58,7 @@ export interface Diagnosis {
   readonly notes: readonly Finding[];
   /** the number of objects in the namespace, or in the cluster */
   readonly objects: number;
-  /** the number of problems in the namespace or cluster that do not concern the requested object */
+  /** if the user asked about one object, the number of unrelated problems in its namespace or in the cluster */
   readonly otherProblems: number;
 }
 

@@ -141,7 +141,7 @@ const setUps: Readonly<Record<string, readonly AnyObject[]>> = {
   ],
   "an Ingress with the controller's default certificate": [...served, ingress({ tls: [{ secretName: 'none' }] })],
   'an Ingress whose controller needs no class': [...served, ingress({ ingressClassName: 'nginx' })],
-  'a route whose next backend has no weight yet': [
+  'a route with a weight of 0 for a backend that does not exist yet': [
     ...served,
     objectOf('gateway.networking.k8s.io/v1/HTTPRoute', 'web', {
       spec: {
@@ -228,7 +228,7 @@ void t.test('no healthy set-up has a problem', async (t) => {
   for (const [name, objects] of Object.entries(setUps)) t.strictSame(await reportedIn(objects), [], name);
 });
 
-void t.test('each note on a healthy set-up describes an intended state or is marked as a guess', async (t) => {
+void t.test('each finding in a healthy set-up describes an intended state or is marked as a guess', async (t) => {
   const notes = (await Promise.all(Object.values(setUps).map((objects) => problemsIn([node, ...objects])))).flat();
   const intended = /scaled to 0|suspended|paused|cordoned|older template|selects no node|maximum|parallelism|had a pod/;
   t.strictSame(

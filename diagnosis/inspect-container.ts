@@ -42,7 +42,7 @@ function withoutSecrets(lines: readonly string[], sources: readonly Source[]): s
 }
 
 /**
- * Searches a failing container's log, ConfigMaps and Secrets for the mistake that explains a diagnosed `Cause`.
+ * Searches a failing container's log, ConfigMaps and Secrets for a configuration error that explains the failure.
  * It never returns the Secrets' values, and redacts them from the returned log lines.
  */
 export async function inspectContainer(

@@ -8,8 +8,8 @@ import { RecordView } from './record/record-view.ts';
 import type { HasAllObjects, Unpacked } from './record/record-view.ts';
 
 /**
- * An object that changed within this time is checked more often.
- * Some problems appear only after a timeout, mostly within two minutes of a change.
+ * An object that changed within this time is checked more often, because some problems appear only after a timeout,
+ * mostly within two minutes of a change.
  */
 const recentChangeMs = 120_000;
 const verdictMsMax = { young: 5000, old: 60_000 } as const;

@@ -7,7 +7,7 @@ import type { Reading } from './read-cluster.ts';
 
 const shownMax = 5;
 
-/** Returns the worst problems, for the output of a failed test; '' if there are none. */
+/** Returns the cluster's worst problems as text, to print when a user's test fails; '' if there are none. */
 export async function problemsText(client: KubeClient, reading: Reading, scope: Scope): Promise<string> {
   const nowMs = systemClock.nowMs();
   const { problems, notes } = await diagnose(client, reading, scope, nowMs);

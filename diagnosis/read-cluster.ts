@@ -15,8 +15,8 @@ import type { HasAllObjects } from './record/record-view.ts';
 const pageItems = 500;
 const listsAtOnceMax = 8;
 /**
- * Kinds of which only the metadata is listed, because the checks need just names and finalizers.
- * The Secrets of a failing container are read in full later, together with its log.
+ * Kinds of which only the metadata is listed, because the checks need just names and finalizers. If a container fails,
+ * the Secrets that it uses are read in full later, when its log is read.
  */
 const metadataOnlyKinds = new Set(['secrets', 'controllerrevisions.apps']);
 
@@ -56,7 +56,7 @@ async function readKind(
 
 /**
  * Lists the kinds that the dashboard watches.
- * If the user may not list a kind cluster-wide, it lists that kind only in `namespace`.
+ * A kind that the user may not list cluster-wide is listed only in `namespace`.
  */
 export async function readCluster(client: KubeClient, namespace: string): Promise<Reading> {
   const { resources, failures } = await discoverResources(client);

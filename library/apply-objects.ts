@@ -48,7 +48,7 @@ async function resourceOf(client: KubeClient, { object }: FoundObject, mayAppear
   }
 }
 
-/** Drops the server-set metadata of an object read from the API, so it can be applied after the stored one changed. */
+/** Drops server-set metadata, so that an object read from the API can be applied even if it has changed there since. */
 const withoutIdentity = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, uid: undefined, resourceVersion: undefined, managedFields: undefined },
@@ -110,7 +110,7 @@ export async function applyObjects(
       const ref = known.get(id) ?? (await resourceOf(client, found, hasDefinitions));
       known.set(id, ref);
       const stored = await applyOne(client, found, ref);
-      // warn only about objects defined in code: files, and objects read from the API, often have a leftover status
+      // warn only about objects defined in code, because those from files or the API often have a leftover status
       if (found.source === '' && metadata.uid === undefined && lacksStatus(stored, found.object))
         warn(`${title}: ${statusAdvice}`);
     }

@@ -28,7 +28,7 @@ import type { Manifest, ScaleOptions } from './types.ts';
 
 const leaderWithinMs = 30_000;
 const pollMs = 20;
-/** The clock advances by at most 1000 years at once, because RFC 3339 years have only four digits. */
+/** One `advanceClock` call may add at most 1000 years, because RFC 3339 years have only four digits. */
 const advanceMsMax = 1000 * 366 * dayMs;
 
 const warn = (warning: string): void => void (process.connected && process.send?.({ warning } satisfies Warning));
@@ -111,7 +111,7 @@ class HostedCluster implements HostCalls {
 
   async scale({ replicas, nodes, drainTimeoutMs }: ScaleOptions): Promise<void> {
     const config = withChoices(this.#multiProcess.layout.config, { replicas, nodes }, 'names', false);
-    await this.#opened?.close(); // this `Snapshots` has the old list of replicas
+    await this.#opened?.close(); // reopen it later, as it knows only the old list of replicas
     this.#opened = undefined;
     await this.#run(await Cluster.plan({ config }), { drainTimeoutMs });
   }

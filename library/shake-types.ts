@@ -11,7 +11,7 @@ export interface ShakeOptions {
    * no limit, so all fault plans run.
    */
   readonly time?: string;
-  /** Runs only these fault plans. Each item is a plan's id, or a prefix of ids such as `crash` or `crash:2`. */
+  /** Runs only these plans (a plan injects one fault). Each item is a plan's id, or a prefix such as `crash:2`. */
   readonly plans?: readonly string[];
   /** The number of plans that run in parallel. */
   readonly jobs?: number;
@@ -26,7 +26,7 @@ export interface ShakeOptions {
   readonly controllers?: string;
   /** A step ends after this long without activity. Default: `4s`. */
   readonly settle?: string;
-  /** How long a wrong state must last before it is reported. Default: `20s`, or `65s` after a failed write. */
+  /** How long a wrong state must last to be reported. Default: `20s`, or `65s` while a failed write awaits a retry. */
   readonly patience?: string;
   /** The folder for recordings. Default: a temporary one. */
   readonly recordings?: string;
@@ -60,8 +60,8 @@ export interface ShakePlan {
    */
   readonly outcome: 'passed' | 'failed' | 'not reached' | 'not run';
   /**
-   * This plan's share of the duration of its first run. Plans whose faults are in different steps can run together, and
-   * the duration of that run is divided among them.
+   * How long the plan's first run took. Plans whose faults are in different steps can share a run, and its duration is
+   * then divided among them.
    */
   readonly durationMs: number;
   /**

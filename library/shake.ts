@@ -21,7 +21,7 @@ const flagNames = [
   'junit',
 ] as const;
 
-/** Runs `kuorum shake` as a child process, so that the test's process loads little code. See shake-types.ts. */
+/** Runs `kuorum shake` as a child process, so that the calling test need not load its code. See shake-types.ts. */
 export async function shake(options: ShakeOptions): Promise<ShakeResult> {
   checkOptions('shake', options, [...flagNames, 'command', 'env', 'plans', 'signal']);
   const { command, env, plans = [], signal } = options;

@@ -14,18 +14,18 @@ export interface ClusterOptions {
    */
   readonly controllers?: boolean;
   /**
-   * `true` runs each replica and node in its own process, as `kuorum up` does. Default: `false` for a single
-   * replica with simulated nodes, which starts faster in one process; otherwise always `true`.
+   * `true` runs each replica and node in its own process, as `kuorum up` does. A single replica with simulated nodes
+   * defaults to `false`, which starts faster. Any other cluster always uses separate processes.
    */
   readonly separateProcesses?: boolean;
   /**
    * `simulated` (default): pods run without containers. `oci`: real containers, on Linux.
-   * Or the socket of a CRI runtime.
+   * Any other value is the socket of a CRI runtime.
    */
   readonly runtime?: string;
   /**
    * A new cluster starts with the objects in this file. The file can come from a snapshot's `save(file)`, `kuorum
-   * snapshot save`, `kuorum backup` or etcd. Start the new cluster with at least as many nodes as the old one had.
+   * snapshot save`, `kuorum backup` or etcd. Use at least as many nodes as the saved cluster had.
    * Default: an empty cluster.
    */
   readonly snapshot?: string;
@@ -64,7 +64,7 @@ export interface ClusterClock {
 export interface Snapshot {
   /**
    * Writes the objects to a file, from which `startCluster({ snapshot: file })` can start a cluster.
-   * It has the format of etcd's snapshots.
+   * The file is in etcd's snapshot format.
    */
   save(file: string): Promise<void>;
   /** Deletes the snapshot, which frees memory. Snapshots are also deleted when their cluster stops. */
@@ -84,7 +84,7 @@ export interface RunningCluster extends ObjectHelpers {
    * the API has accepted all of them, and rejects with an `ApiFailure` at the first one that it refuses.
    */
   apply(...manifests: readonly Manifest[]): Promise<void>;
-  /** The cluster's clock. Only a cluster that runs in a single process has a clock that you can advance. */
+  /** The cluster's clock. You can advance it only if the cluster runs in a single process. */
   readonly clock: ClusterClock;
   /**
    * Saves all objects of the cluster in memory, so that `restore()` can return to them. First waits until the nodes are

@@ -20,7 +20,7 @@ export interface KubeApiserver extends LoggedProcess {
 export interface KubeApiserverOptions {
   /** `kuorum`, or the path of a program that accepts the flags of kube-apiserver */
   readonly program: string;
-  /** the folder for its files */
+  /** the folder for the server's certificates and kubeconfig */
   readonly folder: string;
   readonly etcdServers: readonly string[];
   /** the folder with `client.crt`, the API server's client certificate for a store with TLS */

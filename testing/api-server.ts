@@ -17,7 +17,7 @@ const adminSubject = 'O=system:masters,CN=admin';
 
 export const testLog = process.env['KUORUM_TEST_LOG'] ? createLog('test', 'debug') : silentLog;
 
-/** `subject` is the subject of the client certificate, such as `O=system:nodes,CN=system:node:n1`. */
+/** In these methods, `subject` is the subject of the client certificate, such as `O=system:nodes,CN=system:node:n1`. */
 export interface TestServer {
   readonly server: ApiServer;
   readonly url: string;
@@ -29,7 +29,7 @@ export interface TestServer {
   readonly kubeClient: (subject?: string) => Promise<KubeClient>;
   /** returns the path of a kubeconfig, by default an administrator's */
   readonly kubeconfig: (subject?: string) => Promise<string>;
-  /** also closes the clients and deletes the kubeconfigs */
+  /** stops the server, closes the clients and deletes the kubeconfigs */
   readonly stop: () => Promise<void>;
 }
 

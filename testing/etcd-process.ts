@@ -59,7 +59,7 @@ async function start(
   program: string,
   flags: readonly string[],
 ): Promise<EtcdMemberProcess> {
-  // `npm run test:grpc-js` sets ETCD_GRPC_SERVER; unset the variable if --grpc-server is given, or the two conflict
+  // `npm run test:grpc-js` sets ETCD_GRPC_SERVER; unset it if --grpc-server is given, because the two would conflict
   const env = flags.some((flag) => flag.startsWith('--grpc-server=')) ? { ETCD_GRPC_SERVER: undefined } : {};
   const member = new LoggedProcess(program, program === 'kuorum' ? ['etcd', ...flags] : flags, { env });
   await member.untilReady(`${name} of ${program}`, () => ready.test(member.log()));

@@ -62,7 +62,7 @@ export async function execute(
 /** True if the program is already built. The test runner builds it once for all test files. */
 let built = process.env['KUORUM_NO_BUILD'] !== undefined;
 
-/** Builds once for a whole test file, so that later edits do not change the tested program. */
+/** Builds the program once per test file. Returns an environment that stops source edits from triggering a rebuild. */
 export function buildOnce(): Record<string, string> {
   if (!built) execFileSync(process.execPath, [join(root, 'tools', 'build.mjs')], { stdio: 'pipe' });
   built = true;

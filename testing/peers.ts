@@ -1,7 +1,7 @@
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 
-/** The folder in which `npm run peers` installs programs that Debian lacks. */
+/** The folder in which `npm run peers` installs the upstream programs ("peers") that Debian does not package. */
 const peersFolder = process.env['KUORUM_PEERS'] ?? '/opt/kuorum-peers/bin';
 
 function isProgram(path: string): boolean {
@@ -15,8 +15,8 @@ function isProgram(path: string): boolean {
 
 /**
  * Returns the path of an upstream program that tests compare with, from PATH or from the folder of `npm run peers`
- * (tools/install-peers.sh). `etcd` and `etcdctl` are the system's own, and names like `etcd-3.7` select a release line.
- * Undefined if it is missing; tests that need it are then skipped (see `skipUnlessInstalled`).
+ * (tools/install-peers.sh). The names `etcd` and `etcdctl` find the system's version; a name like `etcd-3.7` finds that
+ * minor version. Undefined if the program is missing (see `skipUnlessInstalled`).
  */
 export function findPeer(name: string): string | undefined {
   const folders = [...(process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== ''), peersFolder];

@@ -35,7 +35,7 @@ const libraryTypes = {
 const notices = join(dist, 'THIRD-PARTY-NOTICES.txt');
 const stamp = join(dist, 'kuorum.stamp.json');
 /**
- * Holds the fingerprint of only the few sources of dist/help.cjs, because checking all sources for changes would take
+ * A separate stamp file that covers just the few sources of dist/help.cjs. Checking all sources for changes would take
  * longer than printing a help text.
  */
 const helpStamp = join(dist, 'help.stamp.json');
@@ -151,7 +151,7 @@ const onlyHelp = {
   },
 };
 
-/** Bundles only the `wanted` commands. Each is given as the path by which cli/commands imports it. */
+/** Bundles only the `wanted` commands. Each is an import path as written in cli/commands. */
 const onlyCommand = (...wanted) => ({
   name: 'only-command',
   setup(build) {
@@ -180,7 +180,7 @@ const withoutLibrary = (filter) => ({
 const asAscii = (text) =>
   text.replace(/[^\t\n\r -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
 
-/** Makes a bundle for bin/run-bundle.cjs. Returns its files, and the names of its sources. */
+/** Builds a bundle that bin/run-bundle.cjs can load. Returns the output files, and the paths of the source files. */
 async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
   const { metafile, outputFiles } = await esbuild.build({
     ...options,
@@ -196,7 +196,7 @@ async function bundleProgram(esbuild, source, outfile, wanted, plugins) {
   return { files, inputs: Object.keys(metafile.inputs) };
 }
 
-/** Throws one error that lists all missing packages, for example after a `git pull`. esbuild prints one per import. */
+/** Lists all missing packages (say, after a `git pull`) in one error. esbuild would print an error per import. */
 function checkPackages() {
   const { dependencies, devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const missing = Object.keys({ ...dependencies, ...devDependencies }).filter(
@@ -255,7 +255,7 @@ async function bundleAll(wanted) {
   return [...files, ...help.files, { path: helpStamp, contents: helpSources }];
 }
 
-/** The test runner and the simulator keep their own bundles in dist/. */
+/** True for the bundles that the test runner and the simulator keep in dist/. A build must not delete them. */
 const belongsToOtherTool = (name) => /^(tests-|sim\.)/.test(name);
 
 /** Returns false if the build was up to date. If several processes call it at once, one builds and the others wait. */

@@ -27,8 +27,8 @@ const sourceUrls = {
 };
 
 /**
- * Uses the single-file build of @peculiar/x509: its default build, forty modules, loads as slowly as all other code.
- * The library needs reflect-metadata to be imported first.
+ * Uses the single-file build of @peculiar/x509: the 40 modules of its default build take as long to load as all other
+ * code together. The library needs reflect-metadata to be imported first.
  */
 const certificates = {
   name: 'certificates',

@@ -1,4 +1,4 @@
-// Hides Linux-only paths by patching node:fs. Unmounting /proc instead would break ps and Node.js itself.
+// Hides Linux-only paths by patching node:fs. (Really unmounting /proc would break ps and Node.js itself.)
 // like-macos.mjs preloads this file in each Node.js process.
 const fs = require('node:fs');
 const { syncBuiltinESMExports } = require('node:module');

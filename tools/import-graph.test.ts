@@ -3,7 +3,7 @@ import { cyclesOf, fileCycles, folderCycles, importsOf, type Import } from './im
 
 const of = (file: string, ...lines: string[]): Import[] => importsOf(file, lines.map((line) => `${line}\n`).join(''));
 
-void t.test('cyclesOf finds groups of nodes that reach each other', (t) => {
+void t.test('cyclesOf finds the strongly connected components of a graph', (t) => {
   const graph = new Map(
     Object.entries({ a: ['b', 'd'], b: ['c'], c: ['a'], d: ['e'], e: ['d'], f: ['a'] }).map(([from, to]) => [
       from,
@@ -28,7 +28,7 @@ void t.test('fileCycles counts type imports, but not import()', (t) => {
   t.end();
 });
 
-void t.test('folderCycles compares sibling folders, including type imports', (t) => {
+void t.test('folderCycles finds import cycles between sibling folders, and counts type imports', (t) => {
   const there = of('api/x/deep/1.ts', "import type { Y } from '../../y/2.ts';");
   const back = of('api/y/2.ts', "import { x } from '../x/other/3.ts';");
   t.strictSame([...folderCycles([...there, ...back])], [['api', [['x', 'y']]]]);

@@ -37,7 +37,7 @@ export function importsOf(file: string, text = readFileSync(file, 'utf8')): Impo
 export type Graph = ReadonlyMap<string, ReadonlySet<string>>;
 
 /**
- * Returns the groups of nodes that reach each other (Tarjan's strongly connected components), each sorted. For example,
+ * Returns the strongly connected components (Tarjan) that have more than one node, each sorted. For example,
  * `a ⇄ b → c` gives `[[a, b]]`.
  */
 export function cyclesOf(graph: Graph): string[][] {

@@ -3,7 +3,7 @@
 # `all` installs every program that a test or benchmark uses. That takes more than half an hour, so the default leaves
 # out the conformance suite and programs that only a few tests need.
 #
-# Debian packages need apt-get. Go programs need go, and are put into $KUORUM_PEERS (default /opt/kuorum-peers/bin).
+# Debian packages need apt-get. Go programs need Go, and are put into $KUORUM_PEERS (default /opt/kuorum-peers/bin).
 # Existing programs are not reinstalled. Kuorum itself needs none: a test is skipped if its program is missing.
 set -euo pipefail
 
@@ -118,7 +118,7 @@ install_operators() {
   copy_module sigs.k8s.io/cluster-api@v1.14.2 cluster-api-tests
   go -C "$bin/../cluster-api-tests" mod edit -replace=sigs.k8s.io/cluster-api/api=sigs.k8s.io/cluster-api/api@v1.14.2
   go_build_test cluster-api-tests cluster-api.test ./core/reconcilers/machineset
-  # the suite finds its files by the paths of its sources, which -trimpath makes relative
+  # the suite finds its data via its source paths. -trimpath makes those relative, so add a symlink that resolves them
   mkdir -p "$bin/../cluster-api-tests/core/reconcilers/machineset/sigs.k8s.io"
   ln -sfn ../../../.. "$bin/../cluster-api-tests/core/reconcilers/machineset/sigs.k8s.io/cluster-api"
   copy_module github.com/external-secrets/external-secrets@v0.16.2 external-secrets-tests
@@ -236,7 +236,7 @@ install_helm() {
   done
 }
 
-# Kubernetes' go.mod points its staging modules at local folders. Ours points them at their published v0.x versions.
+# Kubernetes' go.mod points its staging modules at local folders. Our go.mod uses their published v0.x versions.
 kubernetes_module() {
   local release=$1 folder=$2 theirs
   [ -f "$folder/.ready" ] && return
@@ -299,7 +299,7 @@ install_conformance() {
   go_build "$work/coredns" coredns github.com/coredns/coredns
 }
 
-# Hydrophone certifies distributions. Its image runs the conformance suite with ginkgo and conformance-runner.
+# Hydrophone runs the conformance suite to certify Kubernetes distributions. It needs ginkgo and conformance-runner.
 install_hydrophone() {
   local folder=$work/kubernetes-$kubernetes_release runner=k8s.io/kubernetes/test/conformance/image/go-runner
   [ -x "$bin/hydrophone" ] || GOBIN=$bin CGO_ENABLED=0 nice -n 19 go install -p "${KUORUM_PEERS_JOBS:-1}" -trimpath -ldflags '-s -w' sigs.k8s.io/hydrophone@v0.8.0

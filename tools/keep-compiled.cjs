@@ -28,7 +28,7 @@ function keepComponents(program, compiled, args, endsWith = 0) {
 }
 
 /**
- * Saves the cache for CLI commands before any code has run, and the cache for components after they have loaded.
+ * Saves two code caches: one for CLI commands, before any code runs, and one for components, after they load.
  */
 function keepBoth(program, command) {
   const compiled = compile(program);

@@ -18,7 +18,7 @@ export function pluralConstantOf(kind: string, plural: string): string {
   return constant.slice(0, same) + plural.slice(same);
 }
 
-/** `node.k8s.io`, `RuntimeClass` → `api/kinds/node/runtime-class` */
+/** Returns a kind's source path: `node.k8s.io`, `RuntimeClass` → `api/kinds/node/runtime-class` */
 export function recordPathOf({ group, kind }: Pick<ResourceInfo, 'group' | 'kind'>): string {
   const folder = group === '' ? 'core' : (group.split('.')[0] ?? '');
   return `api/kinds/${folder}/${wordsOf(kind).join('-').toLowerCase()}`;

@@ -155,7 +155,7 @@ export const clusterEntries: readonly string[] = [
   'balancer/sockets/cluster-socket.ts',
 ];
 
-/** Folders that import no `node:*`: pure logic. */
+/** Folders of pure logic, which must not import `node:*` modules. */
 export const pure: readonly string[] = ['raft/core', 'store/mvcc', 'store/auth', 'api', 'check'];
 
 /**

@@ -14,7 +14,7 @@ const programs = `awk base64 basename bash cat chmod cp curl cut date dirname du
   hostname id kill ln ls lsof mkdir mkfifo mktemp mv openssl printf ps rm sed sh sleep sort sync tail touch tr true
   uname wc xargs yes etcdctl kubectl node npm npx`.split(/\s+/);
 
-/** Returns the environment variables for tests. They point into a temporary folder, which is deleted at exit. */
+/** Returns the environment variables for tests. PATH and TMPDIR lie in a temporary folder that is deleted at exit. */
 export function likeMacos() {
   const folder = mkdtempSync('/tmp/kuorum-macos-');
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));

@@ -21,7 +21,7 @@ function* inCall(text: string, start: number, matchesParts: boolean): Generator<
     const at = start + index;
     const isName = matchesParts && word.test(found) && nameKey.test(text.slice(at - 12, at));
     if (found === '[]' || found === '{}' || isName) {
-      // the arguments of another call are not patterns
+      // skip values inside a nested call, such as `f([])`, because they are not patterns
       if (argument === 1 && !open.includes('(')) yield at;
     } else if ('([{'.includes(found)) open.push(found);
     else if (')]}'.includes(found) && open.pop() === undefined) return;

@@ -1,4 +1,4 @@
-/** Generates a built-in kind's record and test in api/kinds: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
+/** Generates a kind's rules ("record") and test in api/kinds: npx tsx tools/new-kind.ts node.k8s.io/v1 RuntimeClass */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -9,7 +9,7 @@ import { writeGenerated } from './kind-index.ts';
 import { constantOf, recordPathOf, typesPathOf } from './kind-names.ts';
 
 interface Field {
-  /** `handler`, `spec.attacher` */
+  /** for example `handler` or `spec.attacher` */
   readonly path: string;
   readonly field: SchemaField;
 }
@@ -100,7 +100,7 @@ function recordText(info: ResourceInfo): string {
   ].join('\n');
 }
 
-/** The smallest object that the server accepts: `{ metadata, handler: 'example' }` */
+/** Returns source code for the smallest object that the server accepts, such as `{ metadata, handler: 'example' }`. */
 function exampleText(required: readonly string[]): string {
   const example: Record<string, unknown> = {};
   for (const path of required) {

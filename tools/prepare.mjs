@@ -1,4 +1,4 @@
-// Builds the package. npm runs this after `npm ci`, before `npm pack`, and in its temporary clone during
+// Builds the package. npm runs this after `npm ci`, before `npm pack`, and in a temporary clone during
 // `npm install git+…`. It is hooked to `postprepare` and `prepack`, because a `prepare` or `install` script would make
 // npm show a warning to the package's users.
 import { execFileSync } from 'node:child_process';

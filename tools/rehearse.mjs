@@ -9,7 +9,7 @@ const timeout = 120_000;
 
 /**
  * Starts and stops a small cluster on loopback, so that its processes save V8's code cache (bin/run-bundle.cjs).
- * A failure is ignored, because it only makes later clusters start more slowly. A rebuild removes the cache.
+ * Failures are ignored: without the cache, later clusters just start more slowly. A rebuild removes the cache.
  */
 export function rehearse() {
   const rehearsed = `.${process.versions.v8}.component-replica.cache`;

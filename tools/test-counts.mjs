@@ -17,7 +17,7 @@ export function countsOf(output, exitCode) {
 }
 
 /**
- * Removes the output of passed tests, and tap's excerpts of compiled code, so that the cause of a failure is printed
+ * Removes tap's excerpts of compiled code and the output of passed tests, so that the cause of a failure is printed
  * close to the test file's name.
  */
 export const withoutPassed = (output) =>

@@ -19,7 +19,7 @@ export const quickEndToEnd = [
 
 /**
  * Tests that are not end-to-end belong to `quick`, except these files and folders: randomized tests, tests with
- * misbehaving peers, and variants of a quick test.
+ * misbehaving clients or servers, and variants of a quick test.
  */
 export const longUnits = [
   'apiserver/admission/webhook/connections',

@@ -1,10 +1,10 @@
-// Runs test files. Short files share a process:
+// Runs test files. Files that finish quickly share a process:
 //
 //     node tools/test.mjs [--suite NAME] [--jobs N] [--repeat N] [--like-macos] [path ...]
 //
 // test-suites.mjs defines the suites. Without `--suite`, a folder argument runs that folder's `quick` and `long`
 // suites. Many tests spend most of their time waiting for a cluster, an election or a timeout, so the runner starts
-// more files while the CPUs are partly idle.
+// more files in parallel while the CPUs are partly idle.
 import { spawn } from 'node:child_process';
 import { readdirSync, statSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
@@ -27,7 +27,7 @@ const isSlow = (file) => suiteOf(file) === 'slow';
 const suiteTimeoutsMs = { peers: 3_600_000, slow: 1_800_000 };
 const timeoutMsOf = (files) => suiteTimeoutsMs[suiteOf(files[0])] ?? (files.length > 1 ? 1_200_000 : 720_000);
 const startsClusters = (file) => isEndToEnd(file) || isSlow(file);
-// the number of jobs for which testing/ports.ts has separate port ranges
+// the maximum number of parallel test processes (jobs); testing/ports.ts has separate ports for this many
 const jobsMax = 8;
 // another job starts if the CPUs were idle for at least `idleShareMin` of the last `idleForMs`
 const idleShareMin = 0.15;
@@ -161,7 +161,7 @@ const { values: options, positionals: paths } = scriptFlags(import.meta.url, {
   },
 });
 const filesOf = (path) => (statSync(path).isFile() ? [path] : [...testFiles(path, options.suite)]);
-// slow tests, clusters and kubelets take longest: they run first, and the short files fill the gaps
+// slow tests, clusters and kubelets take longest: they start first, and the quick files run beside them
 const rankOf = (file) => (isSlow(file) ? -1 : isEndToEnd(file) ? 0 : file.startsWith('node/kubelet/') ? 1 : 2);
 const wanted = [...new Set((paths.length > 0 ? paths : [root]).flatMap(filesOf))]
   .map((file) => relative(root, file))
@@ -186,7 +186,7 @@ function report(result) {
 }
 
 if (files.some(startsClusters)) {
-  // build once here, so that `kuorum` need not check for changed sources. That check doubles a short command's time
+  // build once here, so that `kuorum` need not check for changed sources. That check doubles a quick command's time
   await build();
   environment.KUORUM_NO_BUILD = '1';
 }

@@ -38,7 +38,7 @@ const rules: readonly Rule[] = [
   },
   {
     pattern: /\bAbortSignal\.timeout\(/,
-    what: 'after a stall, this timeout may fire before a received response is read; use timeoutSignal',
+    what: 'if the event loop stalls, this timeout may fire although the response has arrived; use timeoutSignal',
     except: (file) => outsideProduct(file) || file.startsWith('library/testkit/'),
   },
   {
@@ -64,7 +64,7 @@ const rules: readonly Rule[] = [
     except: () => false,
   },
   {
-    // the pattern skips indented comment lines, which are diagrams
+    // the pattern skips comment lines whose text is indented, because those are diagrams
     pattern: /^(?=.{121}) *(\/\/|\/?\*+) \S/u,
     what: 'a comment is wider than 120 columns',
     except: () => false,

@@ -101,7 +101,7 @@ const corrected = [
   'node/simulator/container-times.ts',
 ];
 
-/** These files make all processes run periodic work together. A clock jump delays it by about one period at most. */
+/** These files align periodic work across processes. A clock jump delays that work by about one period at most. */
 const phases = ['client/lease-witness.ts', 'node/kubelet/node/node-agent.ts'];
 
 /** These files may add a duration to the wall clock, because they compute a date for other code or another process. */

@@ -131,7 +131,7 @@ class Walk {
 const byElement = (schema: ListSchema, list: readonly unknown[]): Map<PathElement, unknown[]> =>
   grouped(list, (item) => itemElement(schema, item));
 
-/** Throws ListItemError. */
+/** Throws ListItemError if a list item cannot be identified, for example because it lacks its keys. */
 export function compareObjects(left: object, right: object, schema: TypedSchema): Comparison {
   const walk = new Walk();
   walk.compare(left, right, schema);

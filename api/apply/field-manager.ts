@@ -59,7 +59,7 @@ export interface FieldScope {
   readonly convertsNameOnly?: boolean;
   /** an empty object of this kind in Go's form (see codec/go-values.ts) */
   readonly zero: Json;
-  /** converts a merged object to Go's form with defaults. The result is a deep copy. Throws for wrong types */
+  /** returns a deep copy of a merged object, in Go's form and with defaults set. Throws if a field has a wrong type */
   complete(object: Json): Json;
 }
 
@@ -247,7 +247,7 @@ function checkConfig(config: Json, schema: TypedSchema, apiVersion: string): voi
   }
 }
 
-/** Like Kubernetes, refuses an object that does not match the schema of a version that one of its managers uses. */
+/** Like Kubernetes, checks the object against the schema of every other API version in its managedFields. */
 function checkOtherVersions({ versions, apiVersion }: FieldScope, { fields }: Managed, object: Json): void {
   for (const version of new Set([...fields.values()].map((each) => each.apiVersion))) {
     const schema = version === apiVersion ? undefined : versions.schemaOf(version);

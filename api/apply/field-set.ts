@@ -1,6 +1,6 @@
 /**
  * Sets of paths into an object, in the format of FieldsV1: a tree of JSON objects, keyed by path elements.
- * Set operations need no decoding, and share unchanged parts.
+ * Set operations work directly on this tree, and reuse its unchanged subtrees. For example, the set
  *
  *     { "f:spec": { "f:replicas": {}, "f:template": { ".": {}, "f:metadata": {} } } }
  *

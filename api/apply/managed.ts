@@ -26,7 +26,7 @@ export type ManagerId = string;
 
 export interface VersionedSet {
   readonly set: FieldSet;
-  /** a set known to be in Kubernetes' order. While it is the same object as `set`, `writeManaged` skips sorting */
+  /** a set whose keys are already sorted as in Kubernetes. `writeManaged` skips sorting if `sorted === set` */
   readonly sorted?: FieldSet;
   readonly apiVersion: string;
   readonly applied: boolean;

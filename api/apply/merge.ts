@@ -9,7 +9,7 @@ import { itemElement } from './list-items.ts';
 import type { PathElement } from './path-element.ts';
 import { kindOfValue, valueSchema, type ListSchema, type MapSchema, type TypedSchema } from './typed-schema.ts';
 
-/** Merges two values, where undefined stands for a missing one. If both have a leaf, the right one wins. */
+/** Merges two values, where undefined stands for a missing one. For scalars and atomic values, `right` wins. */
 function mergeValues(left: unknown, right: unknown, schema: TypedSchema): unknown {
   const kind = kindOfValue(schema, right === undefined ? left : right);
   const leaf = right === undefined ? left : right;

@@ -25,7 +25,7 @@ export function scaleEntries(parent: Entries, pathOf: ReplicasPath): Entries {
   return writeManaged(result);
 }
 
-/** Returns the workload's `managedFields` after those of its Scale have changed. `apiVersion` is the request's. */
+/** Returns the workload's `managedFields` after a write to its Scale. `apiVersion` is the request's API version. */
 export function parentEntries(parent: Entries, scale: Entries, apiVersion: string, pathOf: ReplicasPath): Entries {
   const managed = readManaged(parent);
   const ofScale = readManaged(scale).fields;
@@ -46,7 +46,7 @@ export function parentEntries(parent: Entries, scale: Entries, apiVersion: strin
   for (const [id, { set, applied }] of ofScale) {
     if (!hasPath(set, replicasOfScale)) continue;
     result.fields.set(id, { set: setOf(ownPath), apiVersion, applied });
-    // like the real server, keep the time that the entry had in the workload, if any
+    // like kube-apiserver, keep this manager's timestamp from the workload's managedFields, if it has one
     result.times.set(id, managed.times.get(id));
   }
   return writeManaged(result);

@@ -17,7 +17,7 @@ function schemaBelow(schema: TypedSchema | undefined, element: string): TypedSch
   return element.startsWith('k:') ? schema.list?.element() : undefined;
 }
 
-/** Returns the set plus the ancestors of its members, but only ancestors that are named fields in the schema. */
+/** Returns the set plus each ancestor of its members that is a field declared in the schema (not a map key). */
 export function withNamedFields(set: FieldSet, schema: TypedSchema | undefined): FieldSet {
   const result: GrowingFieldSet = {};
   for (const element of Object.keys(set)) {

@@ -8,7 +8,7 @@ export interface TypedProblem {
   readonly message: string;
 }
 
-/** The object does not match its schema. The message matches structured-merge-diff. */
+/** Thrown if an object does not match its schema. The message is worded as in Go's structured-merge-diff. */
 export class TypedError extends Error {
   override name = 'TypedError';
   constructor(problems: readonly TypedProblem[]) {
@@ -22,7 +22,7 @@ export const typedProblem = (path: readonly PathElement[], message: string): Typ
   message,
 });
 
-/** `%T` of a decoded JSON value */
+/** Returns the Go type of a decoded JSON value, as `%T` prints it. */
 export function goTypeOf(value: unknown): string {
   if (value === null || value === undefined) return '<nil>';
   if (Array.isArray(value)) return '[]interface {}';
@@ -33,7 +33,7 @@ export function goTypeOf(value: unknown): string {
 
 const sortedKeys = (value: Record<string, unknown>): string[] => Object.keys(value).sort();
 
-/** `%v`: `map[a:1 b:[x y]]` */
+/** Formats a value like Go's `%v`: `map[a:1 b:[x y]]` */
 export function goPlain(value: unknown): string {
   if (value === null || value === undefined) return '<nil>';
   if (typeof value === 'string') return value;
@@ -46,7 +46,7 @@ export function goPlain(value: unknown): string {
   return JSON.stringify(value);
 }
 
-/** `%#v`: `map[string]interface {}{"a":1}` */
+/** Formats a value like Go's `%#v`: `map[string]interface {}{"a":1}` */
 export function goDetailed(value: unknown): string {
   if (value === null || value === undefined) return 'interface {}(nil)';
   if (typeof value === 'string') return goQuote(value);

@@ -17,7 +17,7 @@ export interface ListSchema {
   readonly associative: boolean;
   /** the names of the fields that identify an item (`listMapKeys`) */
   readonly keys: readonly string[];
-  /** a function, because types can contain themselves */
+  /** returns the schema of the items. It is a function, because types can be recursive */
   element(): TypedSchema;
 }
 

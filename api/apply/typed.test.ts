@@ -18,7 +18,7 @@ const withContainers = (...names: string[]): object => ({ spec: { containers: na
 const namesOf = (object: object): string[] =>
   (object as { spec: { containers: { name: string }[] } }).spec.containers.map(({ name }) => name);
 
-void t.test('mergeObjects orders the items that both lists contain as the right list does', (t) => {
+void t.test('mergeObjects takes the order of shared list items from the right-hand list', (t) => {
   const cases: [title: string, left: string[], right: string[], merged: string[]][] = [
     ['left-only items stay near their neighbors', ['a', 'b', 'c', 'd'], ['d', 'b', 'x'], ['a', 'c', 'd', 'b', 'x']],
     ['nothing shared', ['a', 'b'], ['x', 'y'], ['a', 'b', 'x', 'y']],
@@ -96,7 +96,7 @@ void t.test('compareObjects returns removed and changed fields', (t) => {
   t.end();
 });
 
-void t.test('duplicate items are compared as a group', (t) => {
+void t.test('duplicates of a list item count as one field', (t) => {
   const twice = { metadata: { finalizers: ['x', 'x'] } };
   const once = { metadata: { finalizers: ['x'] } };
   const path = setOf(['f:metadata', 'f:finalizers', 'v:"x"']);
@@ -194,7 +194,7 @@ void t.test('SetBuilder holds exactly the added paths, whether parents or childr
   t.end();
 });
 
-void t.test('a field can override its struct type from atomic to granular, as claimRef does', (t) => {
+void t.test('a field such as claimRef can be granular, although its struct type is atomic', (t) => {
   const volume = tableSchema('io.k8s.api.core.v1.PersistentVolume');
   const merged = mergeObjects({ spec: { claimRef: { uid: '1' } } }, { spec: { claimRef: { name: 'a' } } }, volume);
   t.strictSame(merged, { spec: { claimRef: { uid: '1', name: 'a' } } });

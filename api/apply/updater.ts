@@ -26,9 +26,9 @@ type Json = Record<string, unknown>;
 
 /** Access to the API versions of a kind. An object's version is its `apiVersion`. */
 export interface Versions {
-  /** undefined if the version no longer exists */
+  /** returns undefined if the API version no longer exists */
   schemaOf(apiVersion: string): TypedSchema | undefined;
-  /** converts an object to another version, or returns it if it already has that version */
+  /** converts an object to `apiVersion`; returns it unchanged if it already has that version */
   convert(object: Json, apiVersion: string): Json;
   /** returns the fields of this version that the request cannot change */
   resetFields(apiVersion: string): FieldSet | undefined;
@@ -71,7 +71,7 @@ interface Step {
   readonly own: ManagerId;
 }
 
-/** Ends other managers' ownership of the changed fields. Without `force`, throws ApplyConflict if they own any. */
+/** Ends other managers' ownership of the changed fields. Unless `force` is set, throws ApplyConflict instead. */
 function takeOver({ versions, before, after, apiVersion, own }: Step, managers: Managers, force: boolean): Comparison {
   const comparisons = new Map([[apiVersion, compareIn(versions, before, after, apiVersion)]]);
   const conflicts: Managers = new Map();
@@ -184,7 +184,7 @@ function withOwned({ versions, managers }: Pruning, merged: Json, cut: Json, cut
   return pruned;
 }
 
-/** Restores the fields that pruning removed together with their list item, although the manager never applied them. */
+/** Restores fields that were pruned only as part of a removed list item, and that the manager never applied. */
 function withDangling(versions: Versions, merged: Json, pruned: Json, last: VersionedSet): Json {
   const schema = schemaFor(versions, last.apiVersion);
   const left = withNamedFields(fieldsOfObject(versions.convert(pruned, last.apiVersion), schema), schema);

@@ -1,4 +1,4 @@
-/** Converts HorizontalPodAutoscalers between v1 and v2. Fields that v1 lacks are stored in its annotations. */
+/** Converts HorizontalPodAutoscalers between v1 and v2. A v1 object keeps the v2-only fields in annotations. */
 import { decodeStruct } from '../codec/strict.ts';
 import { structOf } from '../schema/schema.ts';
 import type * as V1 from '../types/autoscaling-v1.ts';

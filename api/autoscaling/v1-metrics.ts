@@ -65,7 +65,7 @@ const identifier = (name: string, selector: V2.MetricIdentifier['selector']): V2
 
 function objectTarget({ averageValue, targetValue }: V1.ObjectMetricSource): V2.MetricTarget {
   if (averageValue === undefined) return { type: 'Value', value: targetValue ?? zero };
-  // `targetValue` is required in v1, so 0 means that it is not set
+  // v1 cannot omit `targetValue`, so it uses 0 for "not set"
   return withoutUndefined({ type: 'AverageValue', value: isZero(targetValue) ? undefined : targetValue, averageValue });
 }
 

@@ -124,7 +124,7 @@ export const environmentOf = ({ params, authorizer, patches, variables }: Enviro
   return env;
 };
 
-/** A compiled expression. If it did not compile, every evaluation fails. */
+/** The result of compiling an expression. If compilation failed, `program` is undefined and every evaluation fails. */
 export interface Expression {
   readonly text: string;
   readonly program: Program | undefined;
@@ -132,7 +132,7 @@ export interface Expression {
   readonly error: string;
 }
 
-/** Compiles an expression that must evaluate to one of `results`. */
+/** Compiles an expression whose type must be one of `results`. */
 export const compileExpression = (expression: string, env: Environment, results: readonly CelType[]): Expression => {
   const compiled = compile(expression, env);
   if ('error' in compiled) return { text: expression, program: undefined, error: refusalText(compiled) };

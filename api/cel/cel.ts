@@ -1,5 +1,5 @@
 /**
- * CEL for Kubernetes: rules of custom resources, admission policies and match conditions.
+ * CEL for Kubernetes, as used in CRD validation rules, admission policies and match conditions.
  *
  *     const compiled = compile('self.replicas <= self.max', kubernetesEnvironment.withVariables({ self: … }));
  *     if ('error' in compiled) …            "ERROR: <input>:1:1: undeclared reference to 'x' …"

@@ -39,7 +39,7 @@ const jsonPatchFields: Readonly<Record<string, CelType>> = {
   value: dynType,
 };
 
-/** A placeholder type for an unknown field of `JSONPatch`. */
+/** The type that we report for a field name that `JSONPatch` does not have. */
 const unknownFieldType = structType('');
 
 /** Looks up `JSONPatch`, `Object`, and nested types, which are named by their field path: `Object.spec`. */

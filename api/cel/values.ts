@@ -78,7 +78,7 @@ export abstract class CelList {
   }
 }
 
-/** Lists may share a backing array. A list that spans the whole array appends in place, without copying the array. */
+/** Lists may share a backing array. If a list spans the whole array, `concat` appends to it without copying. */
 export class ArrayList extends CelList {
   readonly #backing: CelValue[];
   readonly size: number;

@@ -1,5 +1,5 @@
 /**
- * Decodes request bodies of all media types. Invalid bodies are a BadRequest with the real server's message.
+ * Decodes request bodies of all media types. An invalid body causes a BadRequest with kube-apiserver's message.
  */
 import { yamlText } from '../../base/text/yaml-text.ts';
 import { withMarkedIntegers } from '../meta/large-integer.ts';
@@ -23,7 +23,7 @@ export type FieldValidation = 'Ignore' | 'Warn' | 'Strict';
 export type JsonObject = Record<string, unknown>;
 
 export interface DecodedBody {
-  /** the object with apiVersion and kind, in Go's form (see go-values.ts) and without unknown fields */
+  /** the object with apiVersion and kind, normalized as in Go (see go-values.ts) and without unknown fields */
   object: JsonObject;
   /** messages for Warning headers: `unknown field "spec.foo"` */
   warnings: string[];
@@ -225,8 +225,8 @@ function decodeProtobuf(bytes: Uint8Array, expected: GroupVersionKind): JsonObje
 }
 
 /**
- * Converts the result of a patch to Go's form. Throws StatusError 422 if it is not a valid `gvk`
- * or, with Strict, if it has unknown fields.
+ * Normalizes a patched object as decoding in Go would (see go-values.ts). Throws StatusError 422 if it is not a valid
+ * `gvk` or, with Strict, if it has unknown fields.
  */
 export function decodePatched(
   value: unknown,
@@ -248,7 +248,7 @@ export function decodePatched(
   }
 }
 
-/** Converts an object that our own code has built to Go's form. Throws DecodeError or similar for wrong types. */
+/** Normalizes an object from our own code as decoding in Go would. Throws DecodeError or similar for wrong types. */
 export function normalizeObject(value: unknown, gvk: GroupVersionKind): JsonObject {
   const schema = schemaOf(gvk);
   if (schema === undefined) throw new DecodeError(notRegistered(gvk));

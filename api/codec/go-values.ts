@@ -66,7 +66,7 @@ export function fieldValue(field: SchemaField, value: unknown): unknown {
   return isEmpty(is) ? omitted : is;
 }
 
-/** The fields that Go writes even without a value. */
+/** Caches, for each struct, the fields that Go writes even if they are unset. */
 const alwaysWritten = new WeakMap<StructSchema, SchemaField[]>();
 
 function writtenFields(schema: StructSchema): SchemaField[] {

@@ -1,6 +1,6 @@
 /**
- * Decodes protobuf messages of Kubernetes' types into JSON objects in Go's form (see go-values.ts). Like Go, it skips
- * unknown fields.
+ * Decodes protobuf messages of Kubernetes' types into the JSON objects that Go would produce (see go-values.ts). Like
+ * Go, it skips unknown fields.
  */
 import protobuf from 'protobufjs/minimal.js';
 import type { Reader } from 'protobufjs';
@@ -25,7 +25,7 @@ export type DecodeEmbedded = (bytes: Uint8Array) => unknown;
 // keep a leading byte order mark, because it is part of the value, for example of a file in a ConfigMap
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Throws ProtobufError. */
+/** Throws ProtobufError if the bytes are invalid. */
 export function decodeMessage(schema: StructSchema, bytes: Uint8Array, embedded: DecodeEmbedded): Json {
   try {
     return readStruct(protobuf.Reader.create(bytes), schema, bytes.length, embedded, 0);
@@ -190,7 +190,7 @@ function readSpecial(node: SpecialNode, bytes: Uint8Array, embedded: DecodeEmbed
   }
 }
 
-/** Reads a union of a JSON schema and a list or a bool. Wire fields 1 and 2 are (schema, list) or (bool, schema). */
+/** Reads a "schema or list" or a "bool or schema" union. Its two alternatives are protobuf fields 1 and 2, in order. */
 function readSchemaOr(
   node: TypeNode & { kind: 'schemaOr' },
   bytes: Uint8Array,

@@ -57,7 +57,7 @@ function writeField(writer: Writer, number: number, field: SchemaField, object: 
     if (!absent) writeMap(writer, number, node.element, value as Json);
     return;
   }
-  // only nil pointers, slices and bytes are omitted
+  // a field is omitted only if it is a nil pointer, a nil slice or nil bytes
   if (absent && (field.fact.pointer || node.kind === 'bytes' || node.kind === 'list' || node.kind === 'any')) return;
   writeValue(writer, number, node, value);
 }
@@ -134,7 +134,7 @@ function writeMessage(writer: Writer, node: MessageNode, value: unknown): void {
 
 const jsonSchema: TypeNode = { kind: 'struct', name: jsonSchemaType, go: 'v1.JSONSchemaProps' };
 
-/** Writes a JSON schema or `other`. Fields 1 and 2 are (bool, schema) if `other` is 'bool', else (schema, list). */
+/** Writes a union such as JSONSchemaPropsOrBool. Its protobuf fields 1 and 2 are (bool, schema) or (schema, list). */
 function writeSchemaOr(writer: Writer, { other }: TypeNode & { kind: 'schemaOr' }, value: unknown): void {
   const isSchema = value !== null && typeof value === 'object' && !Array.isArray(value);
   if (other === 'bool') tag(writer, 1, varint).bool(value === true || isSchema);

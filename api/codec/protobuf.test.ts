@@ -84,7 +84,7 @@ const caught = (run: () => unknown): unknown => {
 
 void t.test('broken bytes are refused, never misread', (t) => {
   const whole = encodeObject({ metadata: { name: 'x', labels: { a: 'b' } }, data: { a: 'b' } }, configMap);
-  // the first 21 bytes (prefix and type) are by themselves a valid message for an empty object
+  // skip length 21: those bytes (the prefix and the type) are a valid message for an empty object
   for (let length = 0; length < whole.length - 4; length++) {
     if (length === 21) continue;
     t.throws(() => decodeObject(whole.subarray(0, length)), ProtobufError, `cut off after ${length} bytes`);

@@ -32,7 +32,7 @@ interface Context {
   readonly strictErrors: Set<string>;
 }
 
-/** The location of a value: its parent and the last step of its path. The whole path is built only for errors. */
+/** The location of a value: its parent and the last segment of its path. The whole path is built only for errors. */
 interface Place {
   readonly parent: Place | undefined;
   /** the name of a field, the key of a map, or the index of an item */
@@ -102,7 +102,7 @@ function decodeNode(value: unknown, node: TypeNode, place: Place, context: Conte
     case 'schemaOr':
       return decodeSchemaOr(value, node, place, context);
     case 'fieldsV1':
-      // skip `plain`, which converts numbers: a valid FieldsV1 has none, and readFieldSet validates it
+      // no need for `plain`, which converts numbers: a valid FieldsV1 has no numbers, and readFieldSet checks that
       if (node.go === 'v1.FieldsV1') return value;
       return plain(value);
     case 'any':

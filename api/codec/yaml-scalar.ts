@@ -1,4 +1,4 @@
-/** The meaning of YAML's unquoted values in Kubernetes, whose go-yaml follows neither YAML 1.1 nor 1.2 exactly. */
+/** Parses unquoted YAML values like Kubernetes' go-yaml library, which follows neither YAML 1.1 nor 1.2 exactly. */
 import { integerValue } from '../meta/large-integer.ts';
 
 type Scalar = string | number | boolean | null;

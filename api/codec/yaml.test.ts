@@ -49,7 +49,7 @@ void t.test('parseYaml reads merges, aliases and loose indentation as kubectl do
     ['the first map of a merge wins', 'b: {<<: [{x: 1}, {x: 2, z: 2}]}', { x: 1, z: 2 }],
     ['keys are resolved like other scalars', 'b: {on: 1, 010: 2, "<<": 3}', { true: 1, 8: 2, '<<': 3 }],
     ['an anchor defined again', 'a: [&x 1, &l [*x], &x 2]\nb: [*l, *x]', [[1], 2]],
-    ['an anchor used often', `a: &x 1\nb: [${'*x, '.repeat(300)}]`, Array.from({ length: 300 }, () => 1)],
+    ['an anchor with 300 aliases', `a: &x 1\nb: [${'*x, '.repeat(300)}]`, Array.from({ length: 300 }, () => 1)],
     ['under-indented lines in brackets', 'b:\n  c: [\n  1,\n2\n]\n  d: 3', { c: [1, 2], d: 3 }],
     ['under-indented lines in quotes', 'b:\n  c: "one\ntwo"\n  d: 3', { c: 'one two', d: 3 }],
   ];

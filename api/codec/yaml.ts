@@ -1,5 +1,5 @@
 /**
- * Reads all YAML in Kubernetes' formats: requests, manifests, kubeconfigs and configuration files. It returns
+ * The YAML reader for request bodies, manifests, kubeconfigs and configuration files. It returns
  * the same JSON values as sigs.k8s.io/yaml. The package `yaml` parses the syntax, and yaml-scalar.ts resolves unquoted
  * values.
  */
@@ -167,7 +167,7 @@ function converted({ errors: [error], contents }: Document.Parsed, lineOf: (offs
 }
 
 /**
- * Tries the faster JSON reader, because most clients send JSON as YAML.
+ * Tries the faster JSON reader first, because most "YAML" request bodies are in fact JSON.
  * Returns undefined if the text is not JSON, or has duplicate keys, which must be reported with YAML's messages.
  */
 function asJson(text: string): ParsedYaml | undefined {

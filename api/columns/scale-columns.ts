@@ -2,7 +2,7 @@ import type { Scale } from '../types/autoscaling-v1.ts';
 import { age, nameOf } from './cell-text.ts';
 import type { Columns } from './columns.ts';
 
-/** The table columns for `/scale`. They are defined here because Scale, a subresource, has no record in api/kinds. */
+/** The table columns for `/scale`. They are here because Scale, a subresource, has no definition in api/kinds. */
 export const scaleColumns: Columns<Scale> = {
   cells: (object, nowMs) => [
     nameOf(object),

@@ -13,7 +13,7 @@ export function oldField(old: OldValue | undefined, schema: SchemaProps, key: st
   return fieldSchemaOf(schema, key) === undefined ? undefined : { value: old.value[key] };
 }
 
-/** Returns a function that finds a list item's old version. It finds one only for `x-kubernetes-list-type: map`. */
+/** Returns a function that finds a list item's old version. Only items in a list of type `map` can be matched. */
 export function oldItems(old: OldValue | undefined, schema: SchemaProps): (item: unknown) => OldValue | undefined {
   if (old === undefined || !Array.isArray(old.value) || schema[listType] !== 'map') return () => undefined;
   const keys = schema[listMapKeys] ?? [];

@@ -1,4 +1,4 @@
-/** Decodes, defaults and validates objects of one version of a custom kind. Pure. */
+/** Decodes, defaults and validates objects of one version of a custom kind. It does no I/O. */
 import type { DecodedBody, FieldValidation, JsonObject } from '../codec/body.ts';
 import { duplicateFields, readBody } from '../codec/body.ts';
 import { plain } from '../codec/json-scanner.ts';
@@ -122,7 +122,7 @@ export class CustomKind {
     applySchemaDefaults(object, this.schema);
   }
 
-  /** Applies defaults and pruning to an object from the store. Changes `object`. */
+  /** Prunes and defaults, in place, an object that was read from the store. */
   restore(object: JsonObject): void {
     this.prune(object);
     this.applyDefaults(object);

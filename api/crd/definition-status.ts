@@ -1,4 +1,4 @@
-/** Computes a CRD's status: its accepted names, and whether it is served. Pure. */
+/** Computes a CRD's status: its accepted names, and whether it is served. It has no side effects. */
 import { deepEqual, semanticEqual } from '../meta/deep-equal.ts';
 import { goQuote } from '../meta/go-text.ts';
 import type {

@@ -1,4 +1,4 @@
-/** Converts the metadata of custom objects, and of objects embedded in them, to Go's form (see codec/go-values.ts). */
+/** Normalizes the metadata of custom objects and their embedded objects as Go's decoding would (codec/go-values.ts). */
 import { DecodeError, decodeStruct } from '../codec/strict.ts';
 import { isObject } from '../../base/json-object.ts';
 import { errorText, invalid, required, type FieldError } from '../meta/field-error.ts';
@@ -28,8 +28,8 @@ export function decodeMetadata(value: unknown, path = 'metadata'): DecodedMetada
 const join = (path: string, key: string): string => (path === '' ? key : `${path}.${key}`);
 
 /**
- * Converts the metadata of embedded objects to Go's form in place, and adds the paths of dropped fields to `unknown`.
- * Throws DecodeError for invalid metadata. It skips the top-level object's metadata, which the caller converts.
+ * Normalizes the metadata of embedded objects in place, and adds the paths of dropped fields to `unknown`.
+ * Throws DecodeError for invalid metadata. It skips the top-level object's metadata, which the caller handles.
  */
 export function coerceEmbedded(value: unknown, schema: SchemaProps | undefined, unknown: string[], path = ''): void {
   if (schema === undefined) return;

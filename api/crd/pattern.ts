@@ -1,4 +1,4 @@
-/** Go's regular expressions. RE2 matches in linear time, so no pattern can block a server. */
+/** Matches patterns in Go's regular expression syntax (RE2). Matching takes linear time, so it cannot hang a server. */
 import { RE2JS, RE2JSException } from 're2js';
 import { memoized } from '../../base/memoized.ts';
 

@@ -48,7 +48,7 @@ function pruneFields(
   }
 }
 
-/** Handles `x-kubernetes-preserve-unknown-fields`: unknown fields stay, but fields with a schema are still pruned. */
+/** Handles `x-kubernetes-preserve-unknown-fields`: unknown fields stay, but pruning resumes inside known fields. */
 function pruneKept(value: unknown, schema: SchemaProps | undefined, path: string, unknown: string[]): void {
   if (schema === undefined) return;
   if (Array.isArray(value)) {

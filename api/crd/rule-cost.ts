@@ -21,8 +21,8 @@ const budgetError = (path: string, what: string, factor: number): FieldError => 
 };
 
 /**
- * Maps each nested schema to the maximum number of its values in one object: the product of the `maxItems` and
- * `maxProperties` above it. Undefined if one of these limits is missing.
+ * Maps each nested schema to how often it can occur in one object: the product of the `maxItems` and `maxProperties` of
+ * its ancestors. Undefined if one of these limits is missing.
  */
 function cardinalities(root: SchemaProps): Map<SchemaProps, number | undefined> {
   const found = new Map<SchemaProps, number | undefined>();

@@ -70,7 +70,7 @@ export function ruleRunnerOf(schema: SchemaProps | undefined): RuleRunner | unde
 interface Place {
   readonly path: string;
   readonly old: OldValue | undefined;
-  /** true if this value is unchanged. A value without `old` counts as unchanged if its parent is */
+  /** true if the update leaves this value unchanged. If `old` is undefined, the parent's result applies */
   isUnchanged(): boolean;
 }
 

@@ -223,7 +223,7 @@ function validateVersionSchema(
   return [...errors, ...costs.total(at)];
 }
 
-/** Returns the CEL rules that are already stored. They are exempt from the per-rule cost limit. */
+/** Returns the CEL rules of the CRD before the update. They are exempt from the per-rule cost limit. */
 function rulesOf(old: Definition | undefined): ReadonlySet<string> {
   const schemas = (old?.spec.versions ?? []).map(schemaOfVersion).filter((schema) => schema !== undefined);
   const all = schemas.flatMap(schemasWithin);

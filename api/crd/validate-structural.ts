@@ -209,7 +209,7 @@ function nested(schema: SchemaProps, path: string, skipAnyOf = false): FieldErro
   return errors;
 }
 
-/** Fields and items inside `allOf`, `anyOf`, `oneOf` or `not` must also be defined outside of these keywords. */
+/** Checks that each property or `items` under `allOf`, `anyOf`, `oneOf` or `not` is also declared outside them. */
 function completeness(value: SchemaProps, schema: SchemaProps, at: string, from: string): FieldError[] {
   const parts: [SchemaProps, string][] = [
     ...(value.not === undefined ? [] : [[value.not, `${from}.not`] as [SchemaProps, string]]),

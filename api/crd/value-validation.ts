@@ -21,7 +21,7 @@ export interface ValueValidation {
   readonly old?: OldValue;
 }
 
-/** Returns all errors of `value`; none without a schema. */
+/** Returns all validation errors of `value`, or none if there is no schema. */
 export function validateValue(
   value: unknown,
   schema: SchemaProps | undefined,
@@ -38,7 +38,7 @@ interface Place {
   readonly old: OldValue | undefined;
 }
 
-/** Kubernetes' text for a missing path. */
+/** What Kubernetes prints as the field path of an error that has none. */
 const nilPath = '<nil>';
 
 function fieldOf({ path, root }: Place): string {
@@ -165,7 +165,7 @@ function checkNumber(value: number, schema: SchemaProps, place: Place, findings:
   }
 }
 
-/** The path of errors that belong to no field. */
+/** Returns the field path to report for errors that belong to no specific field. */
 const rootPathOf = ({ root }: Place): string => (root === '' ? nilPath : root);
 
 function isMultiple(value: number, factor: number): boolean {

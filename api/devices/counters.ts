@@ -1,6 +1,6 @@
 /**
  * Counters that the devices of a pool share, such as the memory of a partitioned GPU.
- * A name has the form `counter set/counter`, for example `card/memory`.
+ * Each is named `<counter set>/<counter>`, for example `card/memory`.
  */
 import { parseQuantity, type Quantity } from '../meta/quantity.ts';
 import type { CounterSet, Device } from '../types/resource-v1.ts';

@@ -1,5 +1,5 @@
 /**
  * Kuorum's own clients send this header with writes. It holds the lowest resource version among their informers, so
- * that the server can detect writes that are based on a cache from before the store was restored from a snapshot.
+ * that after a restore from a snapshot, the server can detect writes based on caches that predate the restore.
  */
 export const seenVersionHeader = 'kuorum-seen';

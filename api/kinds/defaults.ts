@@ -8,7 +8,7 @@ import { formatQuantity, milliQuantityOf, millisOf, parseQuantity } from '../met
 import { schemaOf, structOf, type GroupVersionKind, type StructSchema, type TypeNode } from '../schema/schema.ts';
 import type { Defaulter, Kind } from './kind.ts';
 
-/** The API constants that declared defaults refer to as `ref(Name)`. */
+/** The values of API constants. A default in the type table can refer to one as `ref(Name)`. */
 const constants: Record<string, string> = {
   AzureDataDiskCachingReadWrite: 'ReadWrite',
   AzureSharedBlobDisk: 'Shared',

@@ -9,7 +9,7 @@ import type { Feature, Features } from '../schema/features.ts';
 import type { HorizontalPodAutoscaler } from '../types/autoscaling-v2.ts';
 import type { Kind } from './kind.ts';
 
-/** In `dropped`, this stands for every kind that contains a pod spec. The row's path is relative to the pod spec. */
+/** A row of `dropped` with this kind applies to all kinds with a pod spec, and its path is relative to that spec. */
 const podSpec = 'PodSpec';
 
 type Kinded = Pick<Kind, 'info' | 'podSpecOf'>;

@@ -24,7 +24,7 @@ const claim = (selector: Empty, limits: Empty): Json => ({
   selector,
 });
 
-/** Each spec has a field that is a pointer in Go, and one that is a map or a plain struct. */
+/** Each `spec` sets two immutable fields. In Go, `pointer` is a pointer, and `plain` is a map or a struct value. */
 const cases: [kind: string, group: string, subresource: string, spec: (pointer: Empty, plain: Empty) => Json][] = [
   ['Pod', '', '', pod],
   ['Pod', '', '', (...both) => ({ ...pod(...both), schedulingGates: [{ name: 'g' }] })],
@@ -56,11 +56,11 @@ void t.test('immutability checks treat {} as absent for a Go map or struct, but 
     const gvk = gvkOf(kind, group);
     const object = (pointer?: Json, plain?: Json): Json => completeObject(gvk, { spec: spec(pointer, plain) });
     const errors = (now: Json, old: Json): unknown[] => validateSubresourceUpdate(gvk, subresource, now, old);
-    t.strictSame(errors(object(undefined, {}), object()), [], `${kind}: no change`);
+    t.strictSame(errors(object(undefined, {}), object()), [], `${kind}: an empty map or struct is no change`);
     const stored = decodeObject(encodeObject(object({}, {}), gvk));
-    t.strictSame(errors(object({}), stored), [], `${kind}: no change to an object that is stored as protobuf`);
-    t.equal(errors(object({}), object()).length, 1, `${kind}: added`);
-    t.equal(errors(object(), object({})).length, 1, `${kind}: removed`);
+    t.strictSame(errors(object({}), stored), [], `${kind}: a round trip through protobuf is no change`);
+    t.equal(errors(object({}), object()).length, 1, `${kind}: setting the pointer to {} is refused`);
+    t.equal(errors(object(), object({})).length, 1, `${kind}: unsetting the pointer is refused`);
   }
   t.end();
 });

@@ -11,7 +11,7 @@ import type { WriteContext } from './write-context.ts';
 /** Sets defaults in place. */
 export type Defaulter<T> = (object: T) => void;
 
-/** Rules for objects of type `T`. All of them are optional: the type table suffices to serve a kind. */
+/** Rules for objects of type `T`. All are optional, because the generated type table is enough to serve a kind. */
 export interface KindRules<T> {
   /** false if the server answers requests without storing anything, as for reviews */
   readonly stored?: boolean;
@@ -38,7 +38,7 @@ export interface KindRules<T> {
   readonly deleteWarning?: string;
   /** clients get this warning with every request */
   readonly deprecation?: string;
-  /** the store deletes objects after this time */
+  /** the store deletes an object this long after it was written */
   readonly ttlSeconds?: number;
 
   /**
@@ -83,7 +83,7 @@ export interface KindRules<T> {
 
   /** returns the pod spec, for pods and for kinds with a pod template */
   readonly podSpecOf?: (object: T) => PodSpec | undefined;
-  /** seconds to wait until a kubelet confirms the deletion; if absent or 0, the object is removed at once */
+  /** returns the grace period of a deletion, in seconds; if absent or 0, the object is removed at once */
   readonly graceSecondsOf?: (object: T, requested: number | undefined) => number;
   /** true if something other than `metadata.finalizers` blocks the removal of a deleted object */
   readonly heldBy?: (object: T) => boolean;
@@ -91,20 +91,20 @@ export interface KindRules<T> {
   readonly markDeleted?: (object: T) => void;
 
   /**
-   * the action that handles each subresource. Without an action, a request reads or updates the object (for `scale`:
-   * its replicas)
+   * the action that handles each subresource. A request to a subresource without an action reads or updates the object
+   * itself (for `scale`, its replica count)
    */
   readonly subresourceActions?: Readonly<Record<string, SubresourceAction>>;
   /** the part of the server that reserves addresses and ports for the objects */
   readonly allocator?: AllocatorName;
   /**
-   * Two paths that may refer to one JavaScript object, such as a Job's labels and its template's labels. The kind's
-   * rules compare them with `===`, so the server must link them again after a copy through JSON.
+   * Two fields that may hold the same JavaScript object, such as a Job's labels and its template's labels. The kind's
+   * rules test for this with `===`, so the server must restore the shared reference after a JSON round trip.
    */
   readonly sharedParts?: readonly [taker: readonly string[], owner: readonly string[]];
-  /** converts between this version and the stored one; absent if they are always the same */
+  /** converts between this API version and the storage version; absent if objects are stored as they are served */
   readonly conversion?: Conversion;
-  /** kube-apiserver's storage version, such as `apiextensions.k8s.io/v1beta1`. Set only if we do not serve it */
+  /** kube-apiserver's storage version, if Kuorum does not serve that version: `apiextensions.k8s.io/v1beta1` */
   readonly storageVersion?: string;
   readonly scale?: ScaleAccess<T>;
 

@@ -29,7 +29,7 @@ void t.test('kind records refer only to nested types, columns and fields that ex
   t.end();
 });
 
-void t.test('each subresource has an action, unless its kind is Scale or the kind of its parent', (t) => {
+void t.test('each subresource is in subresourceActions, unless it serves a Scale or its parent kind', (t) => {
   for (const { info, subresourceActions = {} } of kinds) {
     for (const { name, kind } of info.subresources) {
       const isPlain = kind === info.kind || kind === 'Scale';
@@ -46,7 +46,7 @@ void t.test('each subresource has an action, unless its kind is Scale or the kin
 
 void t.test('every built-in group has an entry in groupOrder', (t) => {
   const groups = [...builtInGroups].filter((group) => group !== 'apiregistration.k8s.io');
-  t.strictSame(Object.keys(groupOrder).sort(), groups.sort(), 'the groups of api/kinds/groups.ts');
+  t.strictSame(Object.keys(groupOrder).sort(), groups.sort(), 'to fix this, edit api/kinds/groups.ts');
   t.end();
 });
 

@@ -16,7 +16,7 @@ export interface UnstableForm<Stable = KubeObject, Unstable = KubeObject> {
   readonly partDefaults?: Kind['partDefaults'];
 }
 
-/** Erases a form's type parameters. This is safe, because the server calls each form only with the matching kind. */
+/** Erases the type parameters. This is safe, because the server passes each converter only objects of its own kind. */
 export const unstableForm = <Stable, Unstable>(form: UnstableForm<Stable, Unstable>): UnstableForm =>
   form as unknown as UnstableForm;
 
@@ -36,7 +36,7 @@ function replaceFields(object: KubeObject, next: KubeObject): void {
 
 /**
  * Adapts the stable kind's rules to objects of the unstable version.
- * Selectors need no conversion, because their fields are the same in both.
+ * Field selectors need no conversion, because both versions have the same selectable fields.
  */
 function convertedRules(stable: Kind, { toStable, toUnstable, partDefaults }: UnstableForm): KindRules<KubeObject> {
   const { validate, validateUpdate, validateStatusUpdate, warnings, columns } = stable;

@@ -155,7 +155,7 @@ void t.test('no kind accepts a new finalizer while the object is being deleted',
   );
 });
 
-void t.test('an update refuses the same mistakes as a create, unless the stored object already has them', (t) => {
+void t.test('an update refuses the same invalid values as a create, unless they are already stored', (t) => {
   const cases: [group: string, kind: string, valid: Json, mistake: Json][] = [
     ['', 'Node', {}, { spec: { podCIDR: '10.0.0.0' } }],
     [

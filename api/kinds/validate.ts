@@ -40,7 +40,7 @@ function withMetadataErrors(object: KubeObject, old: KubeObject, own: FieldError
   return [...errors, ...newErrors(own, errors)];
 }
 
-/** If the client omitted resourceVersion, uid or creationTimestamp, the caller must first copy them from `old`. */
+/** Validates an update. The caller must first fill a missing resourceVersion, uid or creationTimestamp from `old`. */
 export const validateUpdate = (gvk: GroupVersionKind, object: KubeObject, old: KubeObject): FieldError[] => [
   ...withMetadataErrors(object, old, recordOf(gvk).validateUpdate?.(object, old)),
   ...validateNewFinalizers(gvk, object, old),

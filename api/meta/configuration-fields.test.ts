@@ -8,7 +8,7 @@ void t.test('unknownFields reports a map in place of a list, and a list in place
   t.end();
 });
 
-void t.test('unknownFields reports names that every JavaScript object inherits', (t) => {
+void t.test('unknownFields reports fields named like a property of Object.prototype', (t) => {
   for (const name of Object.getOwnPropertyNames(Object.prototype)) {
     t.strictSame(unknownFields({ [name]: 'x' }, {}), [name]);
   }

@@ -13,8 +13,8 @@ export interface Shape {
 }
 
 /**
- * Returns the paths of the fields that `known` does not allow, such as `jwt[0].isuer`. If a map is given where a list
- * is expected, or the reverse, all its entries count as unknown.
+ * Returns the paths of the fields that `known` does not allow, such as the typo `jwt[0].isuer`. If a map is given where
+ * a list is expected, or the reverse, all its entries count as unknown.
  */
 export function unknownFields(value: unknown, known: Shape | true | undefined, path = ''): string[] {
   if (known === true) return [];

@@ -33,7 +33,7 @@ export const semanticEqual = (a: unknown, b: unknown): boolean => equalIgnoring(
 /**
  * Compares specs like Kubernetes' semantic equality: a missing field equals an empty list, but not an empty object.
  * For example, `podSelector: {}` selects all pods, but a missing `podSelector` selects none.
- * Normalize both values first: that drops empty maps, and fills in missing fields that are non-pointer structs in Go.
+ * Callers must normalize both values first, which drops empty maps and adds missing fields of Go's non-pointer structs.
  */
 export const specEqual = (a: unknown, b: unknown): boolean => equalIgnoring(isEmptyList, a, b);
 

@@ -51,11 +51,11 @@ export const fieldOr =
   (object) =>
     read(object, path) || fallback;
 
-/** Creates field labels whose names are their paths: `fieldPaths('metadata.name', 'status.phase')` */
+/** Makes fields selectable under their own paths: `fieldPaths('metadata.name', 'status.phase')` */
 export const fieldPaths = (...paths: string[]): FieldLabels =>
   Object.fromEntries(paths.map((path) => [path, fieldAt(path)]));
 
-/** The field labels that selectors support by default. */
+/** The fields that selectors support by default. */
 export const metadataLabels = fieldPaths('metadata.name', 'metadata.namespace');
 
 /** Splits a selector at its commas. A value can contain `,` and `=` if they are escaped with a backslash. */

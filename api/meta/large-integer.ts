@@ -1,5 +1,5 @@
 /**
- * Keeps int64 values above 2^53 exact in custom resources and embedded objects, whose content has no Go type.
+ * Keeps int64 values above 2^53 exact in custom resources and embedded objects, which are untyped JSON.
  *
  * JSON.stringify cannot write a bigint, so in memory such a value is a string with a mark: `"\udc009007199254740993"`.
  * The mark is half a surrogate pair, which no valid Unicode string contains. Copies, patches and comparisons need no
@@ -10,7 +10,7 @@
 const mark = '\udc00';
 const marked = /^\udc00-?[1-9]\d{15,18}$/;
 
-/** Returns a marked string for an int64 above 2^53, otherwise a number. As in Go, values beyond int64 become floats. */
+/** Returns a marked string for an int64 above 2^53, otherwise a number. As in Go, values beyond int64 are rounded. */
 export function integerValue(exact: bigint): number | string {
   const rounded = Number(exact);
   return Number.isSafeInteger(rounded) || BigInt.asIntN(64, exact) !== exact ? rounded : `${mark}${exact}`;

@@ -12,7 +12,7 @@ import {
 
 export type QuantityList = ReadonlyMap<string, Quantity>;
 
-/** Invalid quantities count as zero, because validation refuses them elsewhere. */
+/** Returns zero for an invalid quantity instead of throwing: reporting it is the job of validation. */
 function readQuantity(text: unknown): Quantity {
   try {
     return parseQuantity(String(text));

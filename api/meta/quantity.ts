@@ -9,7 +9,7 @@ export type QuantityFormat = 'DecimalSI' | 'BinarySI' | 'DecimalExponent';
 export interface Quantity {
   readonly nano: bigint;
   readonly format: QuantityFormat;
-  /** the text as written; set only if Kubernetes would print it instead of the canonical form */
+  /** the original input string; set only if Kubernetes would print that string instead of the canonical form */
   readonly text?: string;
 }
 
@@ -19,7 +19,7 @@ export class QuantityError extends Error {
 
 const wrongFormat = "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'";
 const wrongSuffix = "unable to parse quantity's suffix";
-/** longer strings are refused at once */
+/** longer strings are refused without being parsed */
 const textLengthMax = 256;
 const exponentMax = 64;
 
@@ -77,7 +77,7 @@ export function parseQuantity(text: string): Quantity {
   return { nano, format: small ? 'DecimalSI' : format };
 }
 
-/** True if Kubernetes keeps the text as written, which it does for short quantities that look canonical. */
+/** True if Kubernetes prints the input unchanged, which it does for short quantities that look canonical. */
 function keepsText(format: QuantityFormat, exponent: number, whole: string, fraction: string): boolean {
   const digits = whole === '' ? '0' : whole;
   if (format === 'BinarySI') {

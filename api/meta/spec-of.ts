@@ -1,5 +1,5 @@
 /**
  * Returns the spec, and creates it if it is missing.
- * In Go, an omitted struct exists as a zero value, so it still gets defaults.
+ * This matches Go, where an omitted spec is a zero-valued struct and so still gets its defaults.
  */
 export const specOf = <S extends object>(object: { spec?: S }): S => (object.spec ??= {} as S);

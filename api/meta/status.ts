@@ -187,7 +187,7 @@ export const newServiceUnavailable = (message: string): StatusError =>
 export const newInternalError = (message: string): StatusError =>
   new StatusError(500, 'InternalError', `Internal error occurred: ${message}`, { causes: [{ message }] });
 
-/** The response to a list if some stored objects cannot be decrypted or decoded. `values` must not be empty. */
+/** The response to a list request if stored objects cannot be decrypted or decoded. `values` must not be empty. */
 export function newStorageReadError(
   of: GroupResource,
   place: string,
@@ -208,6 +208,6 @@ export function newStorageReadError(
   );
 }
 
-/** The patch is valid, but cannot be applied to this object, for example because a `test` failed. */
+/** The patch is valid, but cannot be applied to this object, as when a JSON Patch `test` operation fails. */
 export const newUnprocessablePatch = (): StatusError =>
   new StatusError(422, 'Invalid', 'the server rejected our request due to an error in our request', {});

@@ -1,6 +1,6 @@
 /**
- * Times of the API: `2026-01-02T03:04:05Z` (Time, whole seconds) and `2026-01-02T03:04:05.000006Z` (MicroTime), always
- * UTC. This module uses calendar arithmetic instead of Date.
+ * The API's timestamps: `2026-01-02T03:04:05Z` (Time, whole seconds) and `2026-01-02T03:04:05.000006Z` (MicroTime),
+ * always UTC. This module uses calendar arithmetic instead of Date.
  */
 export interface Instant {
   /** seconds since 1970-01-01T00:00:00Z */

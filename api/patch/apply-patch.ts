@@ -1,4 +1,4 @@
-/** Applies the body of a PATCH of any type to an object. */
+/** Applies the body of a PATCH request (JSON, merge or strategic merge patch) to an object. */
 import { decodePatched } from '../codec/body.ts';
 import type { CustomKind } from '../crd/custom-kind.ts';
 import type { DecodedBody, FieldValidation, JsonObject } from '../codec/body.ts';

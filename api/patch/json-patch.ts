@@ -8,8 +8,8 @@ import { newBadRequest, newRequestEntityTooLarge, newUnprocessablePatch } from '
 /** the maximum number of operations in one patch */
 export const operationsMax = 10_000;
 /**
- * the maximum total size of a patch's `copy` operations, in characters of JSON, because repeated copies can grow the
- * document exponentially
+ * the maximum total size of the values that a patch copies, in characters of JSON. Without a limit, repeated `copy`
+ * operations could grow the document exponentially
  */
 const copiedLengthMax = 3 * 1024 * 1024;
 

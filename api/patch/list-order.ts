@@ -16,8 +16,8 @@ export function positions(list: readonly unknown[], mergeKey: string): Map<unkno
 }
 
 /**
- * Splits `merged` into the items that `order` lists, in that order, and the others, in the order of `live`.
- * It then interleaves both, keeping the relative order of `live` where possible.
+ * Sorts `merged`. Items that occur in `order` follow that list's order, and the other items follow the order of `live`.
+ * The two sequences are interleaved so that they keep the relative order of `live` where possible.
  */
 export function orderMerged(
   merged: readonly unknown[],

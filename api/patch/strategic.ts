@@ -3,7 +3,7 @@
  *
  *     containers: [{name: a, image: 1}, {name: b}]        live
  *     containers: [{name: b, $patch: delete}, {name: c}]  patch
- *     containers: [{name: c}, {name: a, image: 1}]        result: the patch's items first, unless it sets an order
+ *     containers: [{name: c}, {name: a, image: 1}]        result: patch items first, unless $setElementOrder is set
  *
  * Directives: `$patch: replace|delete` in maps and list items, `$retainKeys`, `$setElementOrder/<list>`,
  * `$deleteFromPrimitiveList/<list>`. Rules and messages are those of apimachinery's strategicpatch package.

@@ -13,7 +13,7 @@ const formOf = ({ versions }: Check, minor: number): CheckFunction | undefined =
 
 const byId = (a: Check, b: Check): number => (a.id < b.id ? -1 : 1);
 
-/** Returns the checks of a level in a version: baseline checks first, then restricted ones, each sorted by ID. */
+/** Returns the checks for a security level and Kubernetes version: baseline, then restricted, each sorted by ID. */
 function checksOf({ level, version }: LevelVersion): CheckFunction[] {
   const minor = version === 'latest' ? newestMinor : Math.min(version, newestMinor);
   const baseline = [...baselineChecks].sort(byId);

@@ -41,8 +41,8 @@ export const statusesByName = ({ status }: Pod) =>
   );
 
 /**
- * Computes `peakOf` for the desired, the allocated and the actual resources, and returns the maximum. The three differ
- * during a resize. The desired resources are ignored if the node has found the resize infeasible.
+ * Returns the maximum of `peakOf` for the desired, the allocated and the actual resources, which differ during a
+ * resize. The desired resources are ignored if the node has found the resize infeasible.
  */
 export function heldPeakOf<T>(pod: Pod, arithmetic: Arithmetic<T>, field: ResourceField): T {
   const statuses = statusesByName(pod);

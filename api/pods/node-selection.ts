@@ -14,7 +14,7 @@ const operators = lookupTable<SelectorOperator>({
 
 type Selects = (node: Node) => boolean;
 
-/** Returns undefined if an operator is unknown. Such requirements match no node. */
+/** Returns undefined if a requirement has an unknown `operator`. The term then matches no node. */
 function matcherOfRequirements(requirements: readonly NodeSelectorRequirement[] | undefined): LabelMatcher | undefined {
   const known: Requirement[] = [];
   for (const { key, operator, values } of requirements ?? []) {

@@ -1,4 +1,4 @@
-/** Resources of a whole pod, in addition to those of its containers. */
+/** Defaults for `spec.resources`, the requests and limits of a pod as a whole. */
 import { setOwn } from '../meta/clone.ts';
 import { compareQuantities, formatQuantity, parseQuantity } from '../meta/quantity.ts';
 import type { PodSpec } from '../types/core-v1.ts';

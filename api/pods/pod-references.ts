@@ -1,4 +1,4 @@
-/** Finds the API objects that a pod refers to, such as Secrets and claims. The pod's kubelet must read them. */
+/** Finds the API objects that a pod refers to, such as Secrets and claims. Its kubelet needs read access to them. */
 import type { EnvFromSource, EnvVar, Pod, Volume } from '../types/core-v1.ts';
 import { allContainers, containerLists } from './containers.ts';
 

@@ -10,7 +10,7 @@ export const claimFinalizer = 'resource.kubernetes.io/delete-protection';
 export interface ClaimOfPod {
   readonly name: string;
   /**
-   * true if the claim was created for this pod. Callers must then check its owner, because a name can be reused
+   * true if the claim was created for this pod. Check its owner, because another claim may have taken its name
    */
   readonly isOwn: boolean;
 }

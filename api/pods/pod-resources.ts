@@ -30,7 +30,7 @@ const maxOf = (a: Amounts, b: Amounts): Record<string, number> => combine(a, b, 
 
 const numbers: Arithmetic<Record<string, number>> = { zero: () => ({}), parse: amountsOf, sum: sumOf, max: maxOf };
 
-/** Returns a pod's effective requests: overhead plus the pod-level requests, or else its containers' peak sum. */
+/** Returns a pod's effective requests: the pod-level requests (if unset, its containers' peak demand) plus overhead. */
 export function podRequests(pod: Pod, arithmetic = numbers): Record<string, number> {
   const ofContainers = peakOf(pod, arithmetic, ({ resources }) => resources?.requests);
   return sumOf({ ...ofContainers, ...amountsOf(pod.spec?.resources?.requests) }, amountsOf(pod.spec?.overhead));

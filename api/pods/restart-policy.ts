@@ -2,8 +2,8 @@
 import type { Container, ContainerRestartRule, PodSpec } from '../types/core-v1.ts';
 
 /**
- * An init container that always restarts is a sidecar. Pass only init containers: main containers may have this policy
- * too.
+ * An init container that always restarts is a sidecar. Do not pass a main container: it may have the same policy
+ * without being a sidecar.
  */
 export const isSidecar = (initContainer: Container): boolean => initContainer.restartPolicy === 'Always';
 

@@ -43,7 +43,7 @@ void t.test('usage given as a range rises and falls once per period, based on cl
   t.end();
 });
 
-void t.test('the first container reports the pod’s share of its workload’s load', (t) => {
+void t.test('the first container reports the pod’s share of its owner’s kuorum.dev/load', (t) => {
   const share = loadIn('cpu=500m memory=20Mi', 0);
   t.strictSame(useOf(podWith({}), 0, 0, share), [500, 20]);
   t.strictSame(useOf(podWith({}), 1, 0, share), [1, 10]);

@@ -11,7 +11,7 @@ import { parseDurationMs, settingsIn, simulationOf } from './simulation.ts';
  *     cpu=100m..900m every=10m                      rises from 100m to 900m and falls again, once in ten minutes
  *
  *     900m        ▁▃▅▇█▇▅▃▁
- *     100m  ▁▁▁▁▁▁         ▁▁▁▁     low at 0 and 10 min, high at 5 min; wall-clock time, so all pods rise together
+ *     100m  ▁▁▁▁▁▁         ▁▁▁▁     low at 0 and 10 min, high at 5 min of wall-clock time, so all pods peak together
  */
 export interface Use {
   /** billionths of a CPU */
@@ -59,7 +59,7 @@ export function parseCurve(text: string | undefined, every: string | undefined):
 const amountAt = ({ low, high, periodMs }: UsageCurve, atMs: number): number =>
   periodMs === Infinity ? low : low + ((high - low) * (1 - Math.cos((2 * Math.PI * atMs) / periodMs))) / 2;
 
-/** Returns the amount accumulated since `fromMs`: the integral of `amountAt` over seconds. */
+/** Returns the integral of `amountAt` from `fromMs` to `toMs`, with time in seconds. For CPUs, that is CPU seconds. */
 function sumOver({ low, high, periodMs }: UsageCurve, fromMs: number, toMs: number): number {
   const seconds = (toMs - fromMs) / 1000;
   if (periodMs === Infinity) return low * seconds;

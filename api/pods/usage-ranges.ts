@@ -7,7 +7,7 @@ export type UsageRange = keyof typeof usageRanges;
 
 export interface UsageSelection {
   readonly range: UsageRange;
-  /** '' selects only the usage of the node itself; the default is the node and the pods of all namespaces */
+  /** the namespace of the pods to include; default: all namespaces. '' selects only the node's own usage */
   readonly namespace?: string;
   /** only pods whose names begin with this */
   readonly podPrefix?: string;

@@ -4,7 +4,7 @@ import { countName, one, type Evaluator } from './evaluator.ts';
 
 const group = 'resource.k8s.io';
 const claimCount = countName(group, 'resourceclaims');
-/** `gpu.deviceclass.resource.k8s.io/devices` */
+/** A quota limits the devices of a class under a name such as `gpu.deviceclass.resource.k8s.io/devices`. */
 const classSuffix = '.deviceclass.resource.k8s.io/devices';
 /** A request for all devices counts as this many devices, which is the maximum per allocation. */
 const devicesMax = 32n;

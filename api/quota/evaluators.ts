@@ -19,7 +19,7 @@ const known = new Map<string, Evaluator>(specialEvaluators.map((own) => [`${own.
 /** the maximum number of cached evaluators */
 const knownMax = 4_096;
 
-/** Returns the evaluator of a resource; undefined if it has no quotas. */
+/** Returns the evaluator of a resource; undefined if quotas do not cover the resource. */
 export function evaluatorOf(group: string, resource: string): Evaluator | undefined {
   const id = `${group}/${resource}`;
   if (ignored.has(id)) return undefined;

@@ -128,12 +128,12 @@ const scoped: [title: string, spec: ResourceQuotaSpec, pod: Pod, counts: boolean
     true,
   ],
   [
-    'another class',
+    'a priority class that the selector does not list',
     { scopeSelector: { matchExpressions: [{ scopeName: 'PriorityClass', operator: 'In', values: ['a'] }] } },
     { spec: { containers: [], priorityClassName: 'b' } },
     false,
   ],
-  ['no class', { scopes: ['PriorityClass'] }, small, false],
+  ['no priority class', { scopes: ['PriorityClass'] }, small, false],
 ];
 
 void t.test('a quota counts the objects in its scopes', (t) => {

@@ -1,5 +1,5 @@
 /**
- * Looks up the type of a group-version-kind and its fields in the type table, for codecs, patches and defaults. Inline
+ * Looks up a kind's type and fields in the generated type table. Codecs, patches and defaulting use the result. Inline
  * structs are flattened, as in Go's encoding/json.
  */
 import { unstableVersion } from './unstable-versions.ts';
@@ -17,7 +17,7 @@ const groupPrefixes: Record<string, string> = {
   'meta.k8s.io': 'io.k8s.apimachinery.pkg.apis.meta',
 };
 
-/** Kinds of meta/v1 that exist in every group version. */
+/** Kinds of meta/v1 that are valid with any apiVersion. */
 const everywhere = new Set([
   'ListOptions',
   'GetOptions',
@@ -62,7 +62,7 @@ export interface StructSchema {
   readonly name: string;
   /** the name without its package, e.g. `Pod` */
   readonly goName: string;
-  /** JSON fields with flattened inline structs, including apiVersion and kind for types with TypeMeta */
+  /** the JSON fields, including those of inline structs, such as apiVersion and kind from TypeMeta */
   readonly fields: ReadonlyMap<string, SchemaField>;
   /** protobuf fields sorted by number */
   readonly wire: readonly WireField[];

@@ -6,7 +6,7 @@ export interface UnstableVersion {
   readonly group: string;
   readonly version: string;
   readonly resources: readonly string[];
-  /** the storage version, which is the one that api/kinds defines; default v1 */
+  /** the version in which these resources are stored, and in which api/kinds defines them; default v1 */
   readonly main?: string;
   /**
    * the minor version of Kubernetes that deprecates this API version; it is removed three releases later

@@ -1,4 +1,4 @@
-/** Reads this folder's test data: responses of a real server and output of k8s.io/api's own code. For tests only. */
+/** Reads this folder's test data: responses of kube-apiserver, and output of k8s.io/api's Go code. For tests only. */
 import { readFileSync } from 'node:fs';
 
 /** Parses a JSON file of this folder. The type `T` is not checked. */

@@ -12,7 +12,7 @@ const domainBytesMax = dns1123SubdomainMaxLength;
 const pathBytesMax = dns1123SubdomainMaxLength + dns1123LabelMaxLength + 1;
 const signerNameBytesMax = domainBytesMax + pathBytesMax + 1;
 
-/** Returns the errors of the first invalid part. */
+/** Returns the errors of the first of `parts` that fails `check`. */
 function firstWrong(
   parts: readonly string[],
   path: string,

@@ -10,7 +10,7 @@ function domainPrefixedKey(path: string, key: string): FieldError[] {
   return [invalid(path, key, 'must be a domain-prefixed key (such as "acme.io/foo")')];
 }
 
-/** Checks the keys and total size of annotations that are passed to a certificate's signer, not their meaning. */
+/** Validates annotations that are passed to a certificate's signer. Checks only their keys and total size. */
 export function validateUserAnnotations(annotations: Record<string, string> | undefined, path: string): FieldError[] {
   const entries = Object.entries(annotations ?? {});
   const bytes = entries.reduce((sum, [key, value]) => sum + byteLength(key) + byteLength(value), 0);

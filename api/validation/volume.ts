@@ -183,7 +183,7 @@ function validateSource(volume: Volume, path: string): FieldError[] {
   return found === 0 ? [required(path, 'must specify a volume type')] : errors;
 }
 
-/** Returns the errors, and also the volumes without errors, which are the ones that containers may mount. */
+/** Returns the errors and the valid volumes (`usable`). Containers may mount only valid volumes. */
 export function validateVolumes(
   volumes: Volume[] | undefined,
   podName: string | undefined,

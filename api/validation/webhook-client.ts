@@ -46,7 +46,7 @@ const validateService = (
 ): FieldError[] => {
   const portProblems = isPortNumber(port);
   return [
-    // Kubernetes swaps the paths of these two errors
+    // the field paths of these two errors are swapped on purpose, to match Kubernetes
     ...(namespace ? [] : [required(`${path}.name`)]),
     ...(name ? [] : [required(`${path}.namespace`)]),
     ...(portProblems.length > 0

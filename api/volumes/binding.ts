@@ -18,7 +18,7 @@ const betaClass = 'volume.beta.kubernetes.io/storage-class';
 export const storageClassOf = ({ metadata, spec }: PersistentVolume | PersistentVolumeClaim): string =>
   metadata?.annotations?.[betaClass] ?? spec?.storageClassName ?? '';
 
-/** True if the claim is completely bound. */
+/** True if the claim names a volume, and the controller has marked the binding as completed. */
 export const isClaimBound = ({ metadata, spec }: PersistentVolumeClaim): boolean =>
   Boolean(spec?.volumeName) && metadata?.annotations?.[bindCompleted] !== undefined;
 

@@ -146,8 +146,8 @@ function portPairWarning(port: ContainerPort, other: ContainerPort): string | un
 type PlacedPort = readonly [port: ContainerPort, at: string];
 
 /**
- * Returns a port's keys for a map that finds conflicts without comparing every pair of ports. Store the port under the
- * `noted` keys, and look up conflicting ports under the `clashing` keys.
+ * Returns index keys for a port, so that conflicts are found without comparing every pair of ports. Store the port
+ * under the `noted` keys, and look up conflicting ports under the `clashing` keys.
  */
 function portSlots({ containerPort, protocol = '', hostPort = 0, hostIP = '' }: ContainerPort) {
   const all = `${containerPort}/${protocol}`;

@@ -31,9 +31,7 @@ class Pending {
   }
 }
 
-/**
- * the maximum number of authorization checks per request. One check uses about a third of an expression's cost limit
- */
+/** the maximum number of authorization checks per request. The cost limit allows only a few in each expression */
 const checksMax = 64;
 
 const infoOf = (check: Check): RequestInfo => {

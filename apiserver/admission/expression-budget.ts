@@ -1,4 +1,4 @@
-/** Runs admission expressions within a budget. */
+/** Runs CEL expressions for admission control within a cost budget. */
 import type { Expression } from '../../api/cel/admission-environment.ts';
 import { evaluate } from '../../api/cel/cel.ts';
 import type { CelValue } from '../../api/cel/values.ts';

@@ -19,7 +19,7 @@ export const compileConditions = (
   })),
 });
 
-/** True if all conditions hold. A false condition takes precedence over errors in the others. */
+/** Returns whether all conditions hold. If one is false, evaluation errors in the others are ignored. */
 export const conditionsHold = (
   { conditions }: CompiledConditions,
   variables: (name: string) => CelValue | undefined,

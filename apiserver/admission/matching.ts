@@ -52,8 +52,8 @@ const equivalentsOf = (entry: ResourceEntry): readonly ResourceEntry[] =>
   (entry.siblings?.() ?? entries).filter((other) => other !== entry && other.storage === entry.storage);
 
 /**
- * Returns the request's resource in the API version that one of the rules matches.
- * This is the request's version or, with `matchPolicy: Equivalent`, another one. Returns undefined if no rule matches.
+ * Returns the request's resource if a rule matches it. With `matchPolicy: Equivalent`, it may instead return another
+ * API version of that resource that a rule matches. Returns undefined if no rule matches.
  */
 export const matchRules = (
   rules: readonly NamedRuleWithOperations[],
@@ -80,7 +80,7 @@ const namespaceLabels = async (request: AdmissionRequest, store: ObjectStore): P
   return namespace.metadata?.labels ?? {};
 };
 
-/** Matches the namespace selector. Cluster-scoped resources except Namespaces always match. Throws a StatusError. */
+/** Matches the namespace selector. Cluster-scoped resources except Namespaces always match. May throw NotFound. */
 const namespaceMatches = async (
   selector: LabelSelector | undefined,
   request: AdmissionRequest,

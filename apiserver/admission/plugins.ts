@@ -53,7 +53,7 @@ export interface AdmissionServices {
   readonly webhookMetrics?: WebhookMetrics;
   readonly podSecurity?: PodSecurityConfiguration;
   readonly tolerationSeconds?: TolerationSeconds;
-  /** for each plugin, a function that returns its current policies or webhooks from manifest files */
+  /** for each plugin, a function that returns the policies or webhooks that its manifest files currently define */
   readonly manifests?: Readonly<Partial<Record<ManifestPlugin, () => AdmissionManifests>>>;
 }
 

@@ -1,4 +1,4 @@
-/** Checks who may set certain fields of ResourceClaims. Always on, because in Kubernetes it is part of validation. */
+/** Checks who may set certain fields of ResourceClaims. Cannot be disabled: Kubernetes does this in validation. */
 import { semanticEqual } from '../../api/meta/deep-equal.ts';
 import { forbidden, type FieldError } from '../../api/meta/field-error.ts';
 import { newInvalid } from '../../api/meta/status.ts';

@@ -303,13 +303,13 @@ void t.test('the API server aggregates an extension API server', async (t) => {
     t.equal((await refused.body.toArray()).join(''), 'no console');
 
     const broken = await dial('proxy/broken').catch(() => undefined);
-    if (broken?.kind !== 'answered') return; // the connection was cut before the head arrived
+    if (broken?.kind !== 'answered') return; // the connection was cut before the response headers arrived
     broken.body.on('error', () => {}).resume();
-    await eventually('the truncated error response is closed for the client too', () => broken.body.destroyed);
+    await eventually('the client’s response also ends after the truncated body', () => broken.body.destroyed);
   });
 
   await t.test(
-    'an API server that starts slowly, or stops during a check, leaves the APIService available',
+    'the APIService stays available if a second API server starts slowly and stops during its availability check',
     async (t) => {
       const read = async (): Promise<string> => (await admin.request('GET', `${services}/${name}`)).text;
       const before = await read();

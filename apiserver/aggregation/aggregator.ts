@@ -24,7 +24,7 @@ import { endpointOf, NoEndpoint } from './service-endpoint.ts';
 
 const group = 'apiregistration.k8s.io';
 const resource = 'apiservices';
-/** how often to poll for local changes. The discovery of extension API servers is fetched again every `recheckMs` */
+/** how often to check for changed APIs and endpoints. Remote discovery documents are refetched every `recheckMs` */
 const pollMs = 500;
 const recheckMs = 10_000;
 const requestTimeoutMs = 5_000;
@@ -82,7 +82,7 @@ export class Aggregator {
     return this.#served;
   }
 
-  /** The remote service for a request. Paths that this server serves itself are never remote. */
+  /** Returns the extension API server that handles a request; undefined for paths that this server serves itself. */
   remoteFor({ info }: RequestContext): RemoteService | undefined {
     if (this.#remotes.isEmpty) return undefined;
     const [root, group = '', version = '', inner = '', last = ''] = info.path.split('/').filter((part) => part !== '');
@@ -209,7 +209,7 @@ export class Aggregator {
         resources,
       };
     } catch (error) {
-      // If this server is stopping or cannot read its store, the other server must not be marked unavailable.
+      // Do not mark the extension API server unavailable just because we are stopping or cannot read our store.
       if (this.#ended.signal.aborted || error instanceof EtcdError) throw error;
       if (error instanceof NoEndpoint) return failed(error.reason, error.message);
       const why = messageOf(error);

@@ -48,7 +48,7 @@ export class RemoteConnections {
   tlsFor(service: RemoteService): NonNullable<UpgradeRequest['tls']> {
     const { cert, key } = clientPemNow(this.#identity);
     return {
-      // an endpoint's certificate names the Service, not the endpoint's address
+      // we connect to an endpoint's IP address, but its certificate is issued for the Service's DNS name
       servername: `${service.service}.${service.namespace}.svc`,
       ...(service.ca !== undefined && { ca: service.ca }),
       ...(service.insecure && { rejectUnauthorized: false }),

@@ -21,7 +21,7 @@ export class NoEndpoint extends Error {
 
 const hostPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
 
-/** Returns `host:port` of an endpoint. Throws a NoEndpoint, or a DialRefused if egress refuses all ready endpoints. */
+/** Returns `host:port` of an endpoint. Throws NoEndpoint, or DialRefused if `egress` forbids all ready endpoints. */
 export async function endpointOf(
   store: ObjectStore,
   egress: Egress,

@@ -1,4 +1,4 @@
-/** Reads a Policy (audit.k8s.io/v1), which says how much the log records of each request. */
+/** Reads a Policy (audit.k8s.io/v1), which says in how much detail each request is logged. */
 import { aggregateText, invalid, required, type FieldError } from '../../api/meta/field-error.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
@@ -26,7 +26,7 @@ interface Rule {
   readonly omitManagedFields?: boolean | null;
 }
 
-/** How much the audit log records of a request. */
+/** In how much detail one request is logged. */
 export interface AuditDecision {
   readonly level: AuditLevel;
   readonly omitStages: ReadonlySet<AuditStage>;

@@ -65,7 +65,7 @@ function withoutManagedFields(object: unknown): unknown {
 const statusCharactersMax = 1_000_000;
 const decisionAnnotation = 'authorization.k8s.io/decision';
 
-/** Records one request, with an event for each stage. */
+/** Audits one request: writes an audit event for each stage, such as RequestReceived and ResponseComplete. */
 export class AuditRecord implements AuditTrail {
   readonly #ctx: RequestContext;
   readonly #decision: AuditDecision;

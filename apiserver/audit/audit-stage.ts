@@ -37,7 +37,7 @@ function attempted(ctx: RequestContext): string {
   return ctx.clientCertificate === undefined ? 'anonymous' : 'certificate';
 }
 
-/** Runs after authentication, and records as much of a request as the policy says. */
+/** Runs after authentication, and audits each request at the level that the policy sets. */
 export const auditStage =
   ({ policy, sink, nowMs }: AuditOptions): Stage =>
   async (ctx, next) => {

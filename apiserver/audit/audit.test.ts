@@ -254,7 +254,7 @@ void t.test('BatchingSink sends batches, retries, and drops events above its lim
     },
   });
   for (const event of ['a', 'b', 'c', 'lost']) t.ok(sink.write(event));
-  await eventually('they are sent', async () => sent.length > 0);
+  await eventually('the events are sent', async () => sent.length > 0);
   t.strictSame(sent, [['a', 'b', 'c']]);
   sink.write('d');
   await sink.close();

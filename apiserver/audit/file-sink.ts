@@ -71,7 +71,7 @@ export class FileSink implements AuditSink {
       }
       return true;
     } catch {
-      return false; // `auditStage` refuses a request whose RequestReceived event is lost
+      return false; // if this was a RequestReceived event, `auditStage` fails the request
     }
   }
 

@@ -88,7 +88,7 @@ function requiredClaimsOf(value: unknown, path: string): Map<string, string> {
   return claims;
 }
 
-/** Unlike Kubernetes, accepts several audiences without `audienceMatchPolicy`, as earlier Kuorum releases did. */
+/** Accepts several audiences without a policy. Kubernetes refuses that, but earlier Kuorum releases allowed it. */
 function checkAudiencePolicy(policy: unknown, audienceCount: number, path: string): void {
   if (!policy || policy === 'MatchAny') return;
   const allowed = audienceCount > 1 ? 'MatchAny for multiple audiences' : 'empty or MatchAny for single audience';
@@ -162,7 +162,7 @@ function anonymousOf(value: unknown): AnonymousSettings | undefined {
   return { enabled: enabled === true, ...(paths.length > 0 && { paths }) };
 }
 
-/** Throws an Error with Kubernetes' message. */
+/** Parses the configuration. If it is invalid, throws an Error with Kubernetes' message. */
 export function readAuthenticationConfiguration(document: unknown): AuthenticationSettings {
   const { apiVersion, kind, jwt, anonymous } = fieldsOf(document);
   if (kind !== 'AuthenticationConfiguration' || !versions.includes(textOf(apiVersion))) {

@@ -22,7 +22,7 @@ export interface ReviewedToken {
   readonly audiences: readonly string[];
 }
 
-/** Wraps an authenticator whose tokens name no audience, so that they are valid only for this server's audiences. */
+/** Makes tokens that name no audience valid only for `own`, this server's audiences. `kind` authenticates them. */
 export const forAudiences = (own: readonly string[], kind: TokenAuthenticator): TokenAuthenticator => ({
   authenticateToken: (token) => kind.authenticateToken(token),
   reviewToken: async (token, wanted) => {

@@ -35,7 +35,7 @@ export class CelConditions {
     this.#expressions = expressions.map((text) => new CelExpression(text, variable));
   }
 
-  /** Evaluates all conditions. A false condition takes precedence over errors in the others. */
+  /** Evaluates all conditions. Returns 'no' if one is false, even if others throw. */
   all(json: unknown): 'yes' | 'no' | 'failed' {
     let failed = false;
     for (const expression of this.#expressions) {

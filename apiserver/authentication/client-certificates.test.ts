@@ -13,10 +13,10 @@ void t.test('a valid client certificate identifies its user, and an invalid one 
   const foreign = await TestCa.make();
   const server = await startTestServer({ ca });
   t.teardown(() => server.stop());
-  /** each certificate with its expected user name; undefined if it is refused */
+  /** each certificate with the expected user name, which is undefined if the certificate must be refused */
   const cases: Record<string, readonly [pair: KeyPair, user: string | undefined]> = {
     good: [await ca.issue('O=g,CN=jane'), 'jane'],
-    // the last common name must be the user, because that is the one that the CSR approver checks
+    // the user name must come from the last CN, because the CSR approver checks only that one
     'a node certificate whose first CN is a more privileged user': [
       await ca.issue('O=system:nodes,CN=system:kube-controller-manager,CN=system:node:n'),
       'system:node:n',

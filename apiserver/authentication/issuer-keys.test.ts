@@ -11,7 +11,7 @@ import { IssuerKeys, type IssuerLocation } from './issuer-keys.ts';
 
 const discovery = '/.well-known/openid-configuration';
 
-void t.test('IssuerKeys finds an issuer behind redirects and proxies', async (t) => {
+void t.test('IssuerKeys fetches an issuer’s keys through redirects and proxies', async (t) => {
   const ca = await TestCa.make();
   const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const keys = [await exportJWK(publicKey)];

@@ -56,7 +56,7 @@ export class IssuerKeys {
   }
 
   /**
-   * Returns the claims of a token that one of these keys has signed. Rejects with the reason if the token is invalid.
+   * Verifies a token with the issuer's keys, and returns its claims. Rejects with the reason if it is invalid.
    */
   async verify(token: string, options: JWTVerifyOptions): Promise<JWTPayload> {
     const keys = await this.#getKeys();
@@ -120,7 +120,7 @@ export class IssuerKeys {
     };
     return createRemoteJWKSet(new URL(keysUrl), {
       timeoutDuration: requestTimeoutMs,
-      cooldownDuration: Infinity, // `verify` does the reloading, because jose would use the wall clock
+      cooldownDuration: Infinity, // `verify` limits reloads itself, as jose's cooldown uses the wall clock
       cacheMaxAge: Infinity,
       [customFetch]: withAgent as unknown as typeof globalThis.fetch,
     });

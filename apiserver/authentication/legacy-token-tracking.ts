@@ -1,6 +1,6 @@
 /**
  * Records the last use of legacy service account tokens, which never expire. kube-controller-manager invalidates an
- * auto-generated token after a year without use. That year starts no earlier than the tracking itself.
+ * auto-generated token after a year without use. Time before the start of this tracking does not count.
  */
 import { dateOf, lastUsedLabel, trackingConfigMap } from '../../api/meta/legacy-tokens.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';

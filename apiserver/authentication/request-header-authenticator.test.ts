@@ -60,9 +60,9 @@ void t.test('RequestHeaderAuthenticator trusts identity headers only from an all
     'the proxy names the user; a comma does not split a group',
   );
   t.equal(authenticator.authenticate(asked(undefined)), undefined, 'without a certificate the headers are ignored');
-  t.equal(authenticator.authenticate(asked(other)), undefined, 'a name that is not allowed');
-  t.equal(authenticator.authenticate(asked(user)), undefined, 'the proxy’s name on a user certificate');
-  t.equal(authenticator.authenticate(fakeContext({ clientCertificate: proxy })), undefined, 'no user named');
+  t.equal(authenticator.authenticate(asked(other)), undefined, 'the CN is not in allowedNames');
+  t.equal(authenticator.authenticate(asked(user)), undefined, 'the CN is allowed, but the CA is wrong');
+  t.equal(authenticator.authenticate(fakeContext({ clientCertificate: proxy })), undefined, 'no user header');
 
   const x509 = new X509Authenticator(nowMs, authoritiesOf(clients.cert));
   t.equal(x509.authenticate(asked(user))?.name, 'front-proxy');

@@ -79,7 +79,7 @@ function sameToken(stored: unknown, token: string): boolean {
 }
 
 /**
- * Checks a legacy token, which has no expiry. Its Secret must still contain it, and its service account must exist.
+ * Checks a legacy token, which has no expiry. The token must still be in its Secret, and its account must exist.
  */
 export async function legacyAccount(
   claims: Record<string, unknown>,

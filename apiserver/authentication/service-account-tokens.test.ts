@@ -195,7 +195,7 @@ void t.test('a pod’s token stays valid for a minute after its deletionTimestam
   t.equal(await tokens.authenticateToken(token), undefined);
 });
 
-void t.test('`extends` prolongs only tokens of 3607 s, the lifetime that admission sets', async (t) => {
+void t.test('the option `extends` prolongs only tokens of 3607 s, which admission requests for pods', async (t) => {
   const { store, clock } = await setup(ec);
   const tokens = new ServiceAccountTokens({ store, nowMs: () => clock.now, signingKey: ec, extends: true });
   const boundObjectRef = { kind: 'Pod', apiVersion: 'v1', name: 'p' };
@@ -251,7 +251,7 @@ void t.test('a legacy token is valid only while its Secret contains it', async (
 });
 
 void t.test(
-  'tokens stay valid after the issuer and key change, even if openssl ecparam wrote the old key file',
+  'tokens stay valid after the issuer and key change, even if the old key file starts with EC PARAMETERS',
   async (t) => {
     const common = { store: (await setup(ec)).store, nowMs: () => start };
     const before = new ServiceAccountTokens({ ...common, signingKey: ec, issuers: ['old'] });

@@ -39,7 +39,7 @@ export interface ServiceAccountKeys {
   readonly maxSeconds?: number;
   /** makes pod tokens valid for a year, for programs that never reload their token */
   readonly extends?: boolean;
-  /** the URL of the published keys, if another server publishes them */
+  /** the URL of the public keys (JWKS), if another server publishes them */
   readonly jwksUri?: string;
   /** if false, the server does not check that a bound token's account and bound object still exist */
   readonly lookup?: boolean;
@@ -68,7 +68,7 @@ const extendedSeconds = 365 * 24 * 3600;
 const cachedTokensMax = 4_096;
 const keysMaxAgeSeconds = 3600;
 
-/** `openssl ecparam -genkey` writes the curve's parameters before the key. */
+/** Matches a PEM block, except the EC PARAMETERS block that `openssl ecparam -genkey` writes before the key. */
 const pemBlock = /-----BEGIN (?!EC PARAMETERS)[^-]+-----[^]*?-----END [^-]+-----/g;
 
 /** Returns the public keys in a PEM string, which can contain several public keys, private keys or certificates. */
@@ -139,7 +139,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return iss !== legacyIssuer && isStringList(aud) ? aud : this.#audiences;
   }
 
-  /** Checks a legacy token, which is stored in a Secret. It names no audience, and is valid only for this server. */
+  /** Checks a legacy token, which is stored in a Secret. It has no `aud`, so this server's audiences apply. */
   async #legacyUser(
     claims: Record<string, unknown>,
     token: string,
@@ -228,7 +228,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     return this.#options.extends === true && bound.pod !== undefined && seconds === podTokenSeconds && isForUs;
   }
 
-  /** The issuer's public endpoints, for programs that check tokens without the API server. */
+  /** Returns the OIDC discovery and JWKS routes, for programs that verify tokens themselves. */
   routes(): NonResourceRoute[] {
     const jwksPath = '/openid/v1/jwks';
     const keys = this.#keys.map(({ key, id, algorithm }) => ({
@@ -262,7 +262,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
 
   /**
    * Checks `exp`, `nbf` and `iat`.
-   * As in kube-apiserver, the signer's clock may differ by the leeway in both directions.
+   * Like kube-apiserver, it allows a clock skew of `leewayMs` in both directions.
    */
   #isInTime({ exp, nbf, iat }: Record<string, unknown>): boolean {
     const nowMs = this.#options.nowMs();

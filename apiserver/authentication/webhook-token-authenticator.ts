@@ -46,7 +46,7 @@ export class WebhookTokenAuthenticator implements TokenAuthenticator {
     return (await this.reviewToken(token, audiences))?.user;
   }
 
-  /** Rejects if the webhook is unreachable. That outcome is not cached, because the token may be valid. */
+  /** Throws if the webhook is unreachable. That failure is not cached, because the token may be valid. */
   async reviewToken(token: string, wanted: readonly string[]): Promise<ReviewedToken | undefined> {
     const key = sha256(JSON.stringify([token, wanted]));
     const known = this.#cache.get(key);

@@ -50,7 +50,7 @@ export class X509Authenticator implements Authenticator {
   readonly #foreign = new WeakSet<DetailedPeerCertificate>();
   readonly #authorities: readonly X509Certificate[] | undefined;
   readonly #own: () => string | undefined;
-  /** fingerprints of our kubelet client certificates, including replaced ones, whose connections may still be open */
+  /** fingerprints of the certificates that we present to kubelets. Old ones stay, as their connections may be open */
   readonly #ownFingerprints = new Map<string, string>();
 
   /**

@@ -6,7 +6,7 @@ import type { RequestInfo } from '../request/request-info.ts';
 import type { Stage } from '../request/stage.ts';
 import type { User } from '../../api/meta/user.ts';
 
-/** `User "x" cannot list resource "pods" in API group "" in the namespace "default"` */
+/** Returns a message like `User "x" cannot list resource "pods" in API group "" in the namespace "default"` */
 function denial(user: User, info: RequestInfo): string {
   const who = `User ${goQuote(user.name)} cannot ${info.verb}`;
   if (!info.isResourceRequest) return `${who} path ${goQuote(info.path)}`;

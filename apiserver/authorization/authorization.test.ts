@@ -96,7 +96,7 @@ const cases: [string, User, RequestInfo, boolean][] = [
     false,
   ],
   ['a node may not delete Services', node, can('delete', 'services', { ...inDefault, name: 's' }), false],
-  ['a node needs the group system:nodes', user('system:node:n1'), can('get', 'nodes', { name: 'n1' }), false],
+  ['a node user outside system:nodes is denied', user('system:node:n1'), can('get', 'nodes', { name: 'n1' }), false],
 ];
 
 void t.test('the default RBAC policy applies before and after it is stored', async (t) => {
@@ -190,7 +190,7 @@ void t.test('stored roles and bindings determine access', async (t) => {
       true,
       'RBAC: allowed by RoleBinding "b/default" of Role "r" to User "jane"',
     ],
-    ['no access to other names', user('jane'), can('update', 'configmaps', { ...inDefault, name: 'two' }), false, ''],
+    ['no access to other objects', user('jane'), can('update', 'configmaps', { ...inDefault, name: 'two' }), false, ''],
     [
       'a service account gets the rules of an aggregated role through a RoleBinding',
       account,
@@ -376,7 +376,7 @@ void t.test('users cannot grant permissions that they lack', async (t) => {
   const collected = { ...strong, metadata: { name: 'x', finalizers: ['a/b'], ownerReferences: [] } };
   await check(roles, collected, 'jane', strong);
   const labelled = { ...strong, metadata: { name: 'x', labels: { [`${rbac}/aggregate-to-view`]: 'true' } } };
-  await t.rejects(check(roles, labelled, 'jane', strong), { code: 403 }, 'an aggregation label counts as a grant');
+  await t.rejects(check(roles, labelled, 'jane', strong), { code: 403 }, 'adding an aggregation label is a grant');
   await check(bindings, bind('Role', 'dev'));
   await check(bindings, bind('ClusterRole', 'view'));
   await escalationGuard.check(user('a', 'system:masters'), roles, role('*'));

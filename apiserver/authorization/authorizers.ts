@@ -9,7 +9,7 @@ import type { RbacAuthorizer } from './rbac-authorizer.ts';
 import { UnionAuthorizer } from './union-authorizer.ts';
 import { WebhookAuthorizer, type AuthorizationWebhookSettings } from './webhook-authorizer.ts';
 
-/** The authorization modes that need no settings of their own, unlike a webhook. */
+/** The authorization modes that need no settings. Webhook is not listed, because it needs some. */
 export const authorizationModes = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const;
 export type AuthorizationMode = (typeof authorizationModes)[number];
 

@@ -99,7 +99,7 @@ async function seed(
   // start at a random offset, so that servers that start together share the work
   const start = systemRandom.below(wanted.length + 1);
   const queue = [...wanted.slice(start), ...wanted.slice(0, start)];
-  // if another server updates the object first, the post-start hook gets a conflict, and its retry has nothing to add
+  // a conflict with another server is harmless: the post-start hook retries, and finds the object already updated
   const complete = async (stored: KubeObject, object: KubeObject): Promise<void> => {
     const completed = completedDefault(stored, object);
     if (completed !== undefined) await store.update(group, resource, structuredClone(completed));

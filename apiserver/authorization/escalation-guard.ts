@@ -42,8 +42,8 @@ function withoutGcFields({ metadata, ...rest }: KubeObject): object {
 }
 
 /**
- * True if a write changes only owners and finalizers.
- * A change of labels is not exempt, because labels decide which aggregated roles get the role's rules.
+ * True if a write changes only ownerReferences and finalizers, and so needs no check. A change of labels is checked,
+ * because labels decide which aggregated roles get the role's rules.
  */
 const changesOnlyGcFields = (object: KubeObject, previous: KubeObject | undefined): boolean =>
   previous !== undefined && semanticEqual(withoutGcFields(object), withoutGcFields(previous));

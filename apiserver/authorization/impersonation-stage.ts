@@ -55,7 +55,7 @@ async function refusalOf(
   return undefined;
 }
 
-/** Returns the first impersonation mode that the authorizer allows. If none, throws the denial of the `full` mode. */
+/** Returns the first impersonation mode that the authorizer allows. Otherwise throws the 403 of the `full` mode. */
 async function firstAllowedMode(
   authorizer: Authorizer,
   real: User,

@@ -56,7 +56,7 @@ const allowed: [title: string, info: RequestInfo][] = [
   ['its pods', can('list', 'pods', { ...cluster, fieldSelector: 'spec.nodeName=n1' })],
   ['a pod of its own', can('get', 'pods', { name: 'mine' })],
   ['services', can('list', 'services', cluster)],
-  ['its Node before it exists', can('get', 'nodes', { ...cluster, name: 'n1' })],
+  ['its own Node, even if that does not exist yet', can('get', 'nodes', { ...cluster, name: 'n1' })],
 ];
 
 const nothing = "no relationship found between node 'n1' and this object";

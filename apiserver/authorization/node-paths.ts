@@ -86,7 +86,7 @@ export class CachedNodePaths implements NodePaths {
     const feeds = (this.#feeds ??= this.#makeFeeds());
     for (const feed of feeds) feed.follow();
     if (this.#graph.has(node, kind, namespace, name)) return true;
-    // The kubelet may learn of a pod from another API server before our cache has it.
+    // Catch up before denying: the kubelet may know of a pod from another API server before our cache has it.
     await Promise.all(feeds.map((feed) => feed.catchUp()));
     return this.#graph.has(node, kind, namespace, name);
   }

@@ -260,7 +260,7 @@ const badConfigurations: readonly [string, object, RegExp][] = [
     /username\.expression: Invalid value: .*compilation failed/,
   ],
   [
-    'a reserved key',
+    'an extra key in the reserved domain k8s.io',
     {
       issuer: { url: 'https://a', audiences: ['x'] },
       claimMappings: { username: { claim: 'sub', prefix: '' }, extra: [{ key: 'x.k8s.io/a', valueExpression: "'a'" }] },
@@ -392,7 +392,7 @@ void t.test('a webhook token’s audiences are the requested ones that the webho
   await t.rejects(
     bearer.authenticate(fakeContext({ headers })),
     { code: 401 },
-    'a request needs this server’s audience',
+    'an API request is refused unless the webhook confirms this server’s audience',
   );
   t.hasStrict(outside.asked.at(-1)?.body, { spec: { audiences: ['api'] } }, 'the webhook receives that audience');
 });
@@ -476,7 +476,7 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
   t.equal((await picky.authorize(jane, pods)).denied, undefined);
   t.equal(outside.asked.length, 0, 'the webhook is called only if the conditions hold');
   const broken = authorizerOf(configuration({ ...conditions('request.nope.x == 1'), failurePolicy: 'Deny' }));
-  t.equal((await broken.authorize(jane, pods)).denied, true, 'a condition that cannot be evaluated is a failure');
+  t.equal((await broken.authorize(jane, pods)).denied, true, 'an error in a condition triggers failurePolicy');
 
   t.throws(() => configuration({ timeout: '60s' }), /must be > 0s and <= 30s/);
   t.throws(() => configuration({ failurePolicy: 'Allow' }), /failurePolicy: Unsupported value: "Allow"/);

@@ -72,7 +72,7 @@ void t.test('the API server does not accept its own kubelet client certificate a
   t.hasStrict((await askLiar()).json, { kind: 'Status', code: 401 }, 'a renewed certificate is rejected too');
 });
 
-void t.test('a namespace admin cannot reach outside objects through paths below the namespace URL', async (t) => {
+void t.test('a namespace admin cannot reach cluster-scoped objects via paths below the namespace URL', async (t) => {
   const server = await withServer(t);
   const { admin } = server;
   for (const name of ['tenant', 'victim']) await made(admin, '/api/v1/namespaces', { metadata: { name } });

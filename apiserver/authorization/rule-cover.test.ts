@@ -4,7 +4,7 @@ import { missingRights } from './rule-cover.ts';
 const many = (name: string, count: number): string[] => Array.from({ length: count }, (_, i) => `${name}${i}`);
 const all = { verbs: ['*'], apiGroups: ['*'] };
 
-void t.test('missingRights compares a billion permissions quickly', async (t) => {
+void t.test('missingRights is fast for a rule that expands to a billion permissions', async (t) => {
   const rule = { verbs: many('v', 1000), apiGroups: many('g', 1000), resources: many('r', 1000) };
   const halves = [
     { ...all, resources: many('r', 500) },

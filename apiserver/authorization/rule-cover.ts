@@ -54,8 +54,8 @@ const missingMax = 16;
 const checkedMax = 10_000;
 
 /**
- * Values that match exactly the same rules in `held` are equivalent for the permission check. Returns one value from
- * each set of equivalent values.
+ * Groups the values (such as verbs) by which rules in `held` match them, and returns one value per group. Checking that
+ * value is enough, because the others in its group get the same result.
  */
 function representatives(values: readonly string[], held: readonly PolicyRule[], ruleMatches: RuleMatcher): string[] {
   const found = new Map<string, string>();

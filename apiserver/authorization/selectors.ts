@@ -23,8 +23,8 @@ const fieldOperators = new Map([
 ]);
 
 /**
- * Returns no requirements if the selector is invalid. That is safe: without a selector, the user needs permission for
- * more objects, not fewer.
+ * Returns no requirements if the selector is invalid. That is safe: the user then needs permission for all objects, not
+ * only for the selected ones.
  */
 function valid<T>(read: () => readonly T[]): readonly T[] {
   try {

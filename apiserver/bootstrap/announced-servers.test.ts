@@ -5,7 +5,7 @@ import { announcedServers, announcementOf } from './announced-servers.ts';
 const hosts = ['10.0.0.1', '192.168.1.20', '::1', 'fd00::1', 'fd00::1:6443', 'fd00:1:2:3:4:5:6:7', 'fd00::'];
 const ports = [443, 6443, 28_011];
 
-void t.test('every announced server keeps its address and gets a port, even if a kube-apiserver is among them', (t) => {
+void t.test('announcedServers lists each address, and adds the port that a kube-apiserver does not announce', (t) => {
   const random = seededRandom(1);
   const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
   for (let round = 0; round < 200; round++) {

@@ -2,7 +2,7 @@ import { latin1Of } from '../../base/text/latin1.ts';
 import { kubernetesEndpoints, type ServerAddress } from './kubernetes-service.ts';
 
 /**
- * The record by which an API server announces itself in the store. The value is an Endpoints object.
+ * The store record by which an API server announces itself. Columns: server, key, value (an Endpoints object).
  *
  *     ours              10.0.0.1:6443, or 10.0.0.1:6443/ID    JSON with the port
  *     kube-apiserver    10.0.0.2                              protobuf or JSON, without a port
@@ -27,7 +27,7 @@ function parse({ name, value }: Announcement): { host: string; port?: number } {
 
 /**
  * Returns the servers' addresses. A kube-apiserver announces no port, because it assumes that all servers use the same
- * one. We use the first announced port for it, so that all our servers agree. If there is none, we use `ownPort`.
+ * one. We give it the first port that another server announced, so that all our servers agree, or else `ownPort`.
  */
 export function announcedServers(announcements: readonly Announcement[], ownPort: number): ServerAddress[] {
   const servers = announcements.map(parse);

@@ -33,13 +33,13 @@ void t.test('five to six minutes of history are kept, even if two of three serve
     }
     clock.advance(10_000);
     await nextTurn();
-    if (!(await isReadable(client, revisions.at(-30) ?? revisions[0]!))) wrong.push(`too short at step ${step}`);
-    if (step >= 37 && (await isReadable(client, revisions.at(-37)!))) wrong.push(`too long at step ${step}`);
+    if (!(await isReadable(client, revisions.at(-30) ?? revisions[0]!))) wrong.push(`step ${step}: under 5 min`);
+    if (step >= 37 && (await isReadable(client, revisions.at(-37)!))) wrong.push(`step ${step}: over 6 min`);
   }
   t.strictSame(wrong, []);
 });
 
-void t.test('the compactor drops the whole history of a full store in its next round', async (t) => {
+void t.test('if the store is out of space, the compactor drops all history in its next round', async (t) => {
   const clock = new TestClock();
   const client = new MemoryEtcd().client();
   const first = await put(client);

@@ -18,8 +18,8 @@ const isOfKind = (error: unknown, kind: EtcdError['kind']): boolean =>
   error instanceof EtcdError && error.kind === kind;
 
 /**
- * Drops history that is older than five minutes. If several servers share the store, the one that updates the marker
- * key first compacts. If the store is full, all history is dropped, so that deleting objects frees space.
+ * Drops history that is older than five minutes. Of several servers on one store, only the first to update the marker
+ * key compacts. If the store is full, all history is dropped, so that deleting objects frees space.
  */
 export function startCompactor(client: EtcdClient, prefix: string, log: Log, clock: Clock = systemClock): () => void {
   /** the store's revision in each earlier round, oldest first */
@@ -34,7 +34,7 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
       })
       .catch(async (error: unknown) => {
         if (!isOfKind(error, 'denied')) throw error;
-        // Our etcd user may not write the marker key, which is outside `prefix`. So servers compact uncoordinated.
+        // Our etcd user is not allowed to write the marker key, which is outside `prefix`. Compact without it.
         return { succeeded: true, revision: await currentRevision(), current: [] };
       });
   const runRound = async (): Promise<void> => {
@@ -47,7 +47,7 @@ export function startCompactor(client: EtcdClient, prefix: string, log: Log, clo
     seen = [...seen.filter(({ atMs }) => nowMs - atMs < historyMs), { revision, atMs: nowMs }];
     const marked = Number(new TextDecoder().decode(mark?.value));
     // Skip the round if no revision is old enough, or another server has compacted that far. After a restore, `target`
-    // and `marked` may be above the store's revision: then `target` is unusable, and `marked` does not count.
+    // and `marked` may be above the store's revision: such a `target` is skipped, and such a `marked` is ignored.
     if (target === 0 || target > revision || (target <= marked && marked <= revision)) return;
     if ((await writeMark(mark?.modRevision ?? 0, target)).succeeded) await client.compact(target);
   };

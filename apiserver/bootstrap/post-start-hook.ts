@@ -7,7 +7,7 @@ import type { ObjectStore } from '../objects/object-store.ts';
 export interface PostStartHook {
   /** shown as `poststarthook/<name>` under /livez and /readyz */
   readonly name: string;
-  /** more health checks that report this hook's status. They have kube-apiserver's names, which clients ask for */
+  /** more check names that report this hook's status, because clients ask for kube-apiserver's checks by name */
   readonly otherChecks?: readonly string[];
   run(store: ObjectStore, signal: AbortSignal): Promise<void>;
 }

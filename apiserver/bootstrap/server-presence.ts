@@ -98,7 +98,7 @@ export class ServerPresence {
 
   /**
    * Sets the Service's target port to this server's port, because the configuration may have changed since the Service
-   * was created. Call it only if the servers share one address, because they then all have the same port.
+   * was created. Call it only if the servers share one address; otherwise their ports may differ.
    */
   async #correctPort({ spec, ...service }: Service): Promise<void> {
     const { port: targetPort } = this.#options.self;

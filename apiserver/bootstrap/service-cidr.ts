@@ -28,7 +28,7 @@ function defaultServiceCidr(cidrs: readonly string[], now: string): KubeObject {
 
 /**
  * Creates the default ServiceCIDR from `ranges` (--service-cluster-ip-range).
- * An existing one stays, even if its range differs.
+ * If it already exists, it is left unchanged, even if its range differs.
  */
 export const serviceCidrHook = ({ prefix, store }: Storage, ranges: string): PostStartHook => ({
   name: 'start-kubernetes-service-cidr-controller',

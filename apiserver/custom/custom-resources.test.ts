@@ -247,7 +247,7 @@ void t.test('custom resources', async (t) => {
     });
   });
 
-  await t.test('a deleted definition disappears with its objects', async (t) => {
+  await t.test('deleting a definition deletes its objects, and waits for their finalizers', async (t) => {
     const held = { metadata: { name: 'held', finalizers: ['example.com/hold'] } };
     await post(cronTab('held', { image: 'x' }, held));
     const name = `${definitionsPath}/crontabs.stable.example.com`;

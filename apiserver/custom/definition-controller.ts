@@ -1,6 +1,6 @@
 /**
- * Manages the lifecycle of CRDs: accepts a new CRD's names, and marks the CRD as Established. Before a deleted CRD is
- * removed, it deletes the CRD's custom objects.
+ * Manages the lifecycle of CRDs: accepts a new CRD's names, and marks the CRD as Established. When a CRD is being
+ * deleted, this controller first deletes its custom objects.
  */
 import { rfc3339, sleep, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';

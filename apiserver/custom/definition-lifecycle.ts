@@ -2,7 +2,7 @@ import { newForbidden } from '../../api/meta/status.ts';
 import type { AdmissionPlugin } from '../objects/admission-plugin.ts';
 import { groupResourceOf } from '../registry/resource-names.ts';
 
-/** Refuses new objects while their definition is being deleted. */
+/** Refuses to create custom resources while their CRD is being deleted. */
 export const definitionLifecycle: AdmissionPlugin = {
   name: 'CustomResourceDefinitionLifecycle',
   mutate({ operation, entry, name }) {

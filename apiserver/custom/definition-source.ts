@@ -13,7 +13,7 @@ import { customEntries } from './custom-entries.ts';
 import type { VersionConverter } from './stored-form.ts';
 
 export interface DefinitionSourceOptions {
-  /** the storage of the definitions */
+  /** the storage of the CustomResourceDefinitions */
   readonly storage: Storage;
   readonly converterOf: (definition: CustomResourceDefinition) => VersionConverter;
   /** called with all custom resource types after each change of the definitions */
@@ -76,7 +76,7 @@ export class DefinitionSource implements CustomSource {
 
   /**
    * Reuses the old spec object if the spec has not changed, which is the usual case.
-   * The compiled schemas are cached by that object, so they are reused too.
+   * That object is the cache key of the compiled schemas, so they are reused too.
    */
   #keepSpec({ key }: CachedObject, definition: CustomResourceDefinition): void {
     const before = this.#specs.get(key)?.deref();

@@ -33,8 +33,8 @@ export interface StoredFormOptions {
 export type LargeConverter = (json: string, into: 'shown' | 'stored') => Promise<KubeObject>;
 
 /**
- * Prunes and defaults objects by the schema of their stored version, converts them to the requested version, and prunes
- * them by that version's schema.
+ * Converts custom objects between the stored and the requested version. On a read, it prunes and defaults them with the
+ * stored version's schema, converts them, and prunes them with the requested version's schema.
  */
 export class StoredForm implements ObjectCodec {
   readonly #options: StoredFormOptions;

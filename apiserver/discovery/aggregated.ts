@@ -40,7 +40,7 @@ function groupDiscovery(served: Served, group: string): APIGroupDiscovery {
     versions: versionsOf(served, group).map((version) => ({
       version,
       resources: served
-        // a version without resources has a placeholder resource with an empty name
+        // skip the unnamed placeholder that `served` holds for a version without resources
         .filter((each) => each.group === group && each.version === version && each.resource !== '')
         .map(resourceDiscovery),
       freshness: 'Current',

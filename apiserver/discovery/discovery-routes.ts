@@ -26,8 +26,8 @@ const methods = ['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'];
 type Format = 'plain' | AggregatedVersion;
 
 /**
- * Returns the first format of the Accept header that we can write, or undefined.
- * We write only JSON here, so entries that ask for protobuf are skipped.
+ * Returns the first format in the Accept header that we can serve, or undefined. Discovery is served only as JSON, so
+ * entries that ask for protobuf are skipped.
  */
 export function negotiate(accept: string | undefined, hasAggregated: boolean): Format | undefined {
   for (const range of parseAccept(accept)) {

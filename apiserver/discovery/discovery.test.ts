@@ -146,7 +146,7 @@ void t.test('aggregated discovery has the requested version and an ETag', async 
 
 const formats: [string, string | undefined, boolean, string | undefined][] = [
   ['no Accept header', undefined, true, 'plain'],
-  ['anything', '*/*', true, 'plain'],
+  ['a wildcard', '*/*', true, 'plain'],
   ['the first supported type', `${aggregatedBeta},${aggregated}`, true, 'v2beta1'],
   [
     'an aggregated version that we do not know',

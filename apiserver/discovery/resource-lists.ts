@@ -8,7 +8,7 @@ import { storedVersionOf } from '../registry/resource-entry.ts';
 
 export type Served = readonly ResourceInfo[];
 
-/** Identifies the version in which objects are stored. A changed hash tells clients to migrate the stored objects. */
+/** Hashes the API version in which objects are stored. A changed hash tells clients to migrate the stored objects. */
 function storageVersionHash(info: ResourceInfo): string {
   const stored = kindOf(info) ?? { info };
   const { group, version } = parseGroupVersion(storedVersionOf(stored));

@@ -22,7 +22,7 @@ function cluster(): ClusterAddresses {
   return addresses;
 }
 
-void t.test('ClusterAddresses.refusalAt refuses addresses where no real pod runs', (t) => {
+void t.test('ClusterAddresses.refusalAt refuses pod addresses at which no real pod can run', (t) => {
   const addresses = cluster();
   const own = ['10.244.9.9', '192.0.2.1'];
   addresses.setPod(pod('web', 'fake', '10.244.1.7'));
@@ -38,10 +38,10 @@ void t.test('ClusterAddresses.refusalAt refuses addresses where no real pod runs
     ['an address in the pod range of a simulated node', '10.244.1.8', /of node fake, whose pods are simulated$/],
     ['an address in the IPv6 pod range of a simulated node', 'fd00:1::5', /of node fake, whose pods are simulated$/],
     ['an unassigned address in the pod range', '10.244.3.1', /^10\.244\.3\.1 is an address for pods, and no pod/],
-    ['a pod that no runtime has reported', '10.0.0.1', /^pod x\/kwok is not known to run: /],
+    ['a pod whose node reports no container runtime', '10.0.0.1', /^pod x\/kwok is not known to run: /],
     ['an address in the pod range of a real node', '10.244.2.200', undefined],
     ['a real pod', '10.88.0.3', undefined],
-    ['a pod that released its address', '10.88.0.9', undefined],
+    ['the former address of a finished pod', '10.88.0.9', undefined],
     ['an address of this machine that lies in the pod range', '10.244.9.9', undefined],
     ['this machine, whose address a simulated pod shares', '192.0.2.1', undefined],
     ['another machine', '198.51.100.1', undefined],
@@ -87,7 +87,7 @@ void t.test('container ids distinguish simulated and real pods on one node', (t)
   const refusalAt = (address: string): string | undefined => addresses.refusalAt(address, () => false);
   t.match(refusalAt('10.244.2.7'), /^pod x\/a is simulated/);
   t.equal(refusalAt('10.244.2.8'), undefined);
-  t.match(refusalAt('10.244.2.9'), /^pod x\/c is simulated/, 'the id of an init container is enough');
+  t.match(refusalAt('10.244.2.9'), /^pod x\/c is simulated/, 'an init container’s id marks a pod as simulated');
   t.end();
 });
 

@@ -19,7 +19,7 @@ export class DialRefused extends Error {
 /** Connections stay open for the next request. Idle ones do not keep this process from exiting. */
 const reusable: AgentOptions = {
   keepAlive: true,
-  /** the limit of concurrent connections to one server; further requests queue, which counts against their timeout */
+  /** the limit of concurrent connections to one server; further requests wait while their timeout keeps running */
   maxSockets: 64,
   maxFreeSockets: 8,
 };
@@ -27,7 +27,7 @@ const reusable: AgentOptions = {
 const directAgent = (protocol: string): HttpAgent =>
   protocol === 'https:' ? new HttpsAgent(reusable) : new HttpAgent(reusable);
 
-/** The cluster's own addresses. */
+/** Knows the addresses of the cluster's pods and Services, and decides which of them we may connect to. */
 export interface KnownAddresses {
   /** resolves once the addresses are known; rejects after a timeout */
   ready(): Promise<void>;

@@ -133,7 +133,7 @@ void t.test('calls use the proxy for their destination', async (t) => {
       t.match(
         await call(new Egress({ [destination]: way })),
         { by: /tls|plain|echo/ },
-        `${what}, through a proxy on ${name}`,
+        `${what}, through a proxy reached via ${name}`,
       );
       t.match(proxy.asked, [/^127\.9\.9\.9:(443|80)$/], `${what} is reached through the proxy`);
       proxy.routes.clear();

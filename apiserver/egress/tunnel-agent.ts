@@ -24,7 +24,7 @@ class PlainTunnelAgent extends HttpAgent {
   }
 }
 
-/** TLS connections through a proxy, encrypted end to end. */
+/** An agent that opens end-to-end TLS connections through a CONNECT proxy. */
 class TlsTunnelAgent extends HttpsAgent {
   readonly #proxy: ConnectProxy;
 

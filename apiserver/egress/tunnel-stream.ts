@@ -50,7 +50,7 @@ export class TunnelStream extends Duplex {
     done(error);
   }
 
-  /** Does nothing, because a tunnel has no such option. */
+  /** Exists for callers that expect a Socket. Does nothing, because `#open` already sets no-delay on the socket. */
   setNoDelay(): this {
     return this;
   }

@@ -85,7 +85,7 @@ void t.test('close aborts running calls and refuses new ones', async (t) => {
   await t.rejects(client.ask({ url }, {}, timeoutMs), /the server is stopping/);
 });
 
-void t.test('a server’s certificate must match its name, unless the kubeconfig says insecure', async (t) => {
+void t.test('a server’s certificate must match the server name, unless TLS verification is off', async (t) => {
   const ca = await TestCa.make();
   const url = await serve(
     t,

@@ -91,9 +91,9 @@ const retryDelayMs = ({ code, retryAfter = '' }: Answer): number | undefined =>
   (code === 429 || code >= 500) && /^\d+$/.test(retryAfter) ? Number(retryAfter) * 1000 : undefined;
 
 /**
- * Posts JSON to webhooks, as client-go does for kube-apiserver. Calls reject with a WebhookCallFailure. Their
- * `timeoutMs` covers everything up to the last byte of the response, and the retries that a server asks for with
- * Retry-After. For webhooks that are also retried after other errors, see `withBackoff`.
+ * Posts JSON to webhooks, as client-go does for kube-apiserver. Calls reject with a WebhookCallFailure. `timeoutMs`
+ * limits the whole call, including the response body and any retries after a Retry-After. For webhooks that are also
+ * retried after other errors, see `withBackoff`.
  */
 export class WebhookClient {
   readonly #egress: Egress;

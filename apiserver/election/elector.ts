@@ -61,8 +61,8 @@ export function startElector({ storages, objects, clock, log }: ElectorOptions):
     });
 
   /**
-   * Runs `pass` whenever an object that matches `concerns` changes. This skips Leases without a strategy, such as node
-   * Leases, which change often and have no candidates.
+   * Runs `pass` whenever an object that matches `concerns` changes. The filter is needed to ignore Leases without a
+   * strategy, such as node Leases, which change often and have no candidates.
    */
   function follow(cache: WatchCache, concerns: (object: KubeObject) => boolean): void {
     if (subscriptions.has(cache)) return;

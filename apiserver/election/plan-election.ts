@@ -9,7 +9,7 @@ import { deepEqual } from '../../api/meta/deep-equal.ts';
 /** A stored LeaseCandidate. It always has a spec, because the API refuses one without. */
 export type Candidate = LeaseCandidate & { readonly spec: LeaseCandidateSpec };
 
-/** How long a candidate may take to answer a ping. A new Lease also has this duration. */
+/** How long a candidate may take to answer a ping. Also the `leaseDurationSeconds` of a new Lease. */
 export const answerMs = 5_000;
 /** A candidate that has not renewed for this long counts as gone. */
 const candidateMs = 30 * 60_000;
@@ -65,7 +65,7 @@ function isExpired({ spec }: Lease, nowMs: number): boolean {
 function isNeeded(lease: Lease | undefined, candidates: readonly Candidate[], nowMs: number): boolean {
   const holder = lease?.spec?.holderIdentity;
   if (lease === undefined || !holder || isExpired(lease, nowMs)) return true;
-  // hold an election periodically, because its pings make the candidates renew before they count as gone
+  // also hold an election if a candidate is halfway to counting as gone, because the ping makes it renew
   if (candidates.some(({ spec }) => timeOf(spec.renewTime) + candidateMs / 2 < nowMs)) return true;
   const best = strategyOf(candidates) === oldestEmulationVersion ? bestOf(candidates) : undefined;
   return best !== undefined && best !== holder;

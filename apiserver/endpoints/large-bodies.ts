@@ -9,8 +9,8 @@ import type { Form } from './negotiation.ts';
 import type { ResourceRequest } from './resource-request.ts';
 
 /**
- * The step `read` returns the object in the body. The step `make` returns the object that the create, patch or apply
- * produces, with defaults and managedFields.
+ * A task for the worker thread. With `step: 'read'`, it only decodes the body. With `step: 'make'`, it builds the
+ * object that the create, patch or apply produces, with defaults and managedFields.
  */
 export interface BodyStep extends StepResource {
   readonly step: 'read' | 'make';
@@ -24,7 +24,7 @@ export interface BodyStep extends StepResource {
   readonly live: string | undefined;
 }
 
-/** An object that is slow to encode in the client's format. */
+/** A task for the worker thread: encode the object `json` in the client's format, `form`. */
 export interface EncodingInput {
   readonly form: Form;
   readonly json: string;

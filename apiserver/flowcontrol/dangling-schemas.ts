@@ -32,8 +32,8 @@ function corrected(schema: FlowSchema, levels: FlowObjects['levels'], nowMs: num
 }
 
 /**
- * Runs until the signal aborts. It skips the default schemas, because setting their condition would take a dozen writes
- * in each new cluster.
+ * Keeps the `Dangling` conditions up to date until the signal aborts. It skips the default schemas, because setting
+ * their condition would take a dozen writes in each new cluster.
  */
 export async function markDanglingSchemas(
   { schemas, levels }: FlowObjects,

@@ -15,7 +15,7 @@ const mandatory: ReadonlySet<string> = new Set(['exempt', 'catch-all']);
 const autoUpdate = 'apf.kubernetes.io/autoupdate-spec';
 const periodMs = 60_000;
 
-/** Returns the default spec, but keeps the exempt level's `spec.exempt`, because users may change it. */
+/** Returns the default spec. The priority level `exempt` keeps its stored `spec.exempt`, which users may change. */
 function wantedSpec(object: KubeObject, present: KubeObject): unknown {
   const isExemptLevel = object.kind === 'PriorityLevelConfiguration' && object.metadata?.name === 'exempt';
   const own = (present['spec'] as KubeObject | undefined)?.['exempt'];

@@ -29,7 +29,7 @@ interface Queue {
   virtualWork: number;
 }
 
-/** the assumed duration of a running request */
+/** the duration that a queue is charged for a request until the request ends and its real duration is known */
 const estimatedMs = 50;
 
 export interface LevelCounts {
@@ -124,7 +124,7 @@ export class PriorityLevel {
     return this.#begin(seats, undefined);
   }
 
-  /** True if the seats are free. A request for more seats than the level has can start if no other runs. */
+  /** True if the seats are free. A request that needs more seats than the level has fits if no other request runs. */
   #fits(seats: number): boolean {
     const { executingSeats } = this.counts;
     return executingSeats + seats <= this.#seats || (executingSeats === 0 && this.#seats > 0);

@@ -15,7 +15,7 @@ export function dealHand(flow: string, queues: number, handSize: number): number
     rest.push(Number(entropy % left));
     entropy /= left;
   }
-  // each number in `rest` indexes the queues that are not chosen yet, so step over the chosen ones
+  // a number n in `rest` means the nth queue among those not chosen yet, so skip the chosen ones to find that queue
   const hand: number[] = [];
   for (const card of rest) {
     let queue = card;

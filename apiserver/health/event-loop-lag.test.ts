@@ -2,9 +2,9 @@ import t from 'tap';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { eventLoopMetrics } from './event-loop-lag.ts';
 
-void t.test('the event loop gauges report a stall once', async (t) => {
+void t.test('the event loop gauges report a stall since the previous scrape', async (t) => {
   const metrics = eventLoopMetrics();
-  t.notMatch(metrics(), /NaN/, 'before the first measurement');
+  t.notMatch(metrics(), /NaN/, 'no gauge is NaN before the first measurement');
   const compute = (ms: number): void => {
     const untilMs = systemClock.monotonicMs() + ms;
     while (systemClock.monotonicMs() < untilMs);

@@ -18,8 +18,8 @@ export const delayNames = ['nodejs_eventloop_delay_seconds', 'nodejs_eventloop_o
 interface Lateness {
   readonly lateMs: number;
   /**
-   * The event loop's own work causes at most this much of the delay. Other threads and processes cause the rest.
-   * Undefined while the process is idle, because samples are then too far apart to tell.
+   * An upper bound for the part of the delay that the event loop's own work causes. Other threads and processes cause
+   * the rest. Undefined while the process is idle, because samples are then too far apart.
    */
   readonly ownMs: number | undefined;
 }
@@ -70,7 +70,7 @@ export function eventLoopMetrics(): () => string {
   const gauge = (part: string, help: string, nanoseconds: number): string =>
     metric(`${lagPrefix}${part}_seconds`, 'gauge', help, [[{}, nanoseconds / 1e9]]);
   return () => {
-    // without a new measurement, report the last one
+    // if no sample was taken since the last scrape, report the previous sample again
     if (lateness.count === 0) lateness.record(Math.max(1, Math.round(lastMs * 1e6)));
     const texts = [
       histogram(delayNames[0], 'Event loop delay: how late a periodic timer fires.', delays),

@@ -30,7 +30,7 @@ function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
 
 const hookChecks = (...names: string[]): string[] => names.map((name) => `poststarthook/${name}`);
 
-/** Names of kube-apiserver's post-start hook checks. In Kuorum, they pass as soon as the watch caches are filled. */
+/** The checks of kube-apiserver's post-start hooks that Kuorum passes as soon as its watch caches are filled. */
 export const checksOfCaches = hookChecks(
   'generic-apiserver-start-informers',
   'storage-readiness',

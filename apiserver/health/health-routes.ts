@@ -15,7 +15,6 @@ type Root = (typeof roots)[number];
 
 const text = 'text/plain; charset=utf-8';
 
-/** A check that takes longer fails. */
 const checkTimeoutMs = 5000;
 
 export interface HealthOptions {

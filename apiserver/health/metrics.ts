@@ -65,7 +65,7 @@ interface RequestSeries {
   bytes?: Histogram;
 }
 
-/** The event loop metrics. All API servers of a process share them, and they are never stopped. */
+/** The event loop metrics. All API servers of a process share them, so their sampling never stops. */
 let ofEventLoop: (() => string) | undefined;
 
 /** Counts and times requests. It also provides the route for /metrics. */

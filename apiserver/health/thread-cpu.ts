@@ -8,7 +8,7 @@ interface ThreadTimes {
   threadCpuUsage?(): { user: number; system: number };
 }
 
-/** Reads the main thread's CPU time from Linux's schedstat, which counts nanoseconds. Its thread id is the pid. */
+/** Reads the CPU time of the main thread (whose id is the pid) from Linux's schedstat, which counts nanoseconds. */
 function fromLinux(): (() => number) | undefined {
   try {
     const file = openSync(`/proc/self/task/${process.pid}/schedstat`, 'r');

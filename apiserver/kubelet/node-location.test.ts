@@ -2,7 +2,7 @@ import t from 'tap';
 import { FakeStore } from '../testing/fake-context.ts';
 import { locateNode } from './node-location.ts';
 
-void t.test('locateNode refuses hosts that would change the URL', async (t) => {
+void t.test('locateNode refuses a node address that would inject a port, path or user into the URL', async (t) => {
   const store = new FakeStore();
   const locate = async (address: string): Promise<string> => {
     store.objects.set('/nodes', [

@@ -81,7 +81,7 @@ export async function changeScale(
     object.metadata = { ...metadata, ...managed(entries) };
     return object;
   };
-  // This changes the object's spec, so the object's own rules apply, not those of a subresource.
+  // This changes the object's spec, so it is validated as an update of the object, not of a subresource.
   // Admission sees only the Scale.
   const services = { ...write.services, admission: noAdmission };
   const changed = await changeObject({ ...write, services, subresource: '' }, make, { hasManagers: true });

@@ -21,7 +21,7 @@ import { validateNew } from './validate.ts';
 
 /** The maximum number of names to try if `generateName` produces one that exists. */
 const generateTriesMax = 8;
-/** The maximum number of attempts with new addresses or ports if another API server has taken the chosen ones. */
+/** The maximum attempts to allocate a Service's addresses and ports; another API server may take them first. */
 const allocateTriesMax = 64;
 
 /** Stores a new object after defaults, admission and validation. Throws AlreadyExists if the name exists. */
@@ -67,9 +67,7 @@ export async function createObject(
   }
 }
 
-/**
- * Refuses a resourceVersion on a new object. In Kubernetes the store does this, after validation and not on a dry run.
- */
+/** Refuses a resourceVersion on a new object. Kubernetes checks this in storage: after validation, not in dry runs. */
 function checkUnstored(resourceVersion = ''): void {
   if (!/^\d+$/.test(resourceVersion) || Number(resourceVersion) === 0) return;
   throw new StatusError(500, '', 'resourceVersion should not be set on objects to be created');

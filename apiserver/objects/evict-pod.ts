@@ -33,7 +33,7 @@ export async function evictPod(write: ObjectWrite, wanted: DeleteOptions): Promi
       return;
     }
     try {
-      // delete a pending pod only if it is unchanged, because its disruption budget applies once it runs
+      // delete a pending pod only if it is unchanged: if it has started meanwhile, its disruption budget applies
       await removeNow(write, pod.status?.phase === 'Pending' ? unchanged(wanted, pod) : wanted);
       return;
     } catch (error) {

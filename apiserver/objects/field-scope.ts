@@ -19,7 +19,7 @@ const normal = (object: KubeObject, gvk: GroupVersionKind): KubeObject => normal
 
 function siblingIn(entry: ResourceEntry, apiVersion: string): ResourceEntry | undefined {
   if (apiVersion === apiVersionOf(entry.info)) return entry;
-  // search only this group. Like kube-apiserver, a write drops the managers that wrote through another API group
+  // search only this API group, so that a write drops the field managers of other groups, as in kube-apiserver
   const { group } = entry.info;
   return siblingsOf(entry).find(({ info }) => info.group === group && apiVersionOf(info) === apiVersion);
 }

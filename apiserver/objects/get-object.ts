@@ -9,8 +9,8 @@ export const keyOfPlace = ({ entry, storage, namespace, name }: ObjectPlace): st
   keyOf(entry, storage.prefix, namespace, name);
 
 /**
- * Returns the latest stored version of an object. If `resourceVersion` is set, it may return any version that is at
- * least that new. Throws NotFound.
+ * Returns the latest stored version of an object. If `resourceVersion` is set, the result need only be at least that
+ * new. Throws NotFound.
  */
 export async function getObject(place: ObjectPlace, resourceVersion?: number): Promise<CachedObject> {
   const found = await read(place, resourceVersion);

@@ -22,7 +22,7 @@ export interface StepResource {
 }
 
 /**
- * The step `complete` adds defaults and managedFields to an object that replaces `live`.
+ * The step `complete` adds defaults and managedFields to the new object of an update.
  * The step `check` validates an object and returns its final form.
  */
 export interface ObjectStep extends StepResource {
@@ -54,7 +54,7 @@ export interface CheckedObject {
 export const isLarge = ({ bodyBytes }: Pick<ObjectWrite, 'bodyBytes'>, storedBytes = 0): boolean =>
   Math.max(bodyBytes, storedBytes) >= largeBytes;
 
-/** An object that the thread has decoded from a request body already has its defaults and managedFields. */
+/** The flags for an object that the worker thread has built: it already has its defaults and managedFields. */
 export const preparedLarge: Prepared = { hasManagers: true, isComplete: true };
 
 export const stepResource = ({ info, custom }: ResourceEntry): StepResource => ({

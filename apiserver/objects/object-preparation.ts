@@ -51,7 +51,7 @@ const valueAt = (object: KubeObject, path: string): unknown =>
 const hasGeneration = ({ generationOf, generationFeature }: ResourceEntry, features: Features): boolean =>
   generationOf !== undefined && (generationFeature === undefined || features.has(generationFeature));
 
-/** Sets the metadata that only the server may set, and applies the kind's own rules. */
+/** Sets the metadata that only the server may set, and runs the kind's `prepareForCreate` hook. */
 export function prepareNew(entry: ResourceEntry, object: KubeObject, asked: WriteContext): void {
   const metadata = object.metadata ?? {};
   const { deletionTimestamp: _, deletionGracePeriodSeconds: __, selfLink: ___, ...kept } = metadata;
@@ -192,8 +192,8 @@ export function checkVersion(entry: ResourceEntry, asked: ObjectMeta | undefined
 }
 
 /**
- * Returns the object as Go would serialize it, so that the stored bytes do not depend on the client. Fields shared with
- * the `old` version are skipped, because they are already normalized.
+ * Returns the object as Go would serialize it, so that the stored bytes do not depend on the client. Top-level fields
+ * that are the very same object as in `old` are kept as they are, because they are already normalized.
  */
 export function normalized(entry: ResourceEntry, object: KubeObject, old?: KubeObject): KubeObject {
   // do not copy managedFields: they are already normalized, and caches look them up by object identity

@@ -2,16 +2,16 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 
 /**
- * The API server's own access to objects, which bypasses authentication and admission. RBAC, bootstrap objects and
- * reviews use it.
+ * The API server's own access to objects, which bypasses authentication and admission. It is used for RBAC, bootstrap
+ * objects and reviews such as TokenReview.
  */
 export interface ObjectStore {
   /**
-   * lists from the watch cache, and throws until the cache is filled. Never change the objects, because they are shared
+   * lists from the watch cache; throws if it is not filled yet. Never change the objects, because they are shared
    */
   list(group: string, resource: string, namespace?: string): Promise<readonly KubeObject[]>;
   get(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined>;
-  /** like `get`, but only from the watch cache, which may lack a very new object. Throws until the cache is filled */
+  /** like `get`, but only from the watch cache, which may lack a very new object. Throws if it is not filled yet */
   getCached(group: string, resource: string, namespace: string, name: string): KubeObject | undefined;
   /** returns the resource of a built-in or custom kind */
   infoOfKind?(group: string, version: string, kind: string): ResourceInfo | undefined;

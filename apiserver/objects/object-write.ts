@@ -107,6 +107,6 @@ export const withLease = <T>(
   write: (lease: string | undefined) => Promise<T>,
 ): Promise<T> => {
   if (entry.ttlSeconds === undefined) return write(undefined);
-  // only Events have `ttlSeconds`, so `eventTtlSeconds` overrides it
+  // Events are the only kind with `ttlSeconds`, so we can apply `eventTtlSeconds` without checking the kind
   return services.leases.write(services.eventTtlSeconds ?? entry.ttlSeconds, write);
 };

@@ -115,7 +115,7 @@ void t.test('changeObject reapplies its change when another client has written i
   t.hasStrict((await getObject(write)).object, { data: { value: '5' } });
 });
 
-void t.test('replaceObject creates an object only if its kind allows it, applyObject only if authorized', async (t) => {
+void t.test('to create an object, replaceObject needs createOnUpdate, and applyObject needs permission', async (t) => {
   const { write } = setUp(t);
   t.equal(await reasonOf(replaceObject(write, map('1'), allowed)), 'NotFound');
   const creating = { ...write, entry: { ...configmaps, createOnUpdate: true } };

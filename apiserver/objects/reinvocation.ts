@@ -3,7 +3,8 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
 
 /**
  * If policies or webhooks have changed an object, mutating admission runs once more.
- * In that second round, a policy or webhook runs only if it asks for that (`IfNeeded`) and has not seen the change.
+ * In that second round, a policy or webhook runs only if its `reinvocationPolicy` is `IfNeeded` and the object changed
+ * after its first run.
  */
 export class Reinvocation {
   #again = false;

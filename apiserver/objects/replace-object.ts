@@ -49,7 +49,7 @@ export async function replaceObject(
     });
     return { object, created: false };
   } catch (error) {
-    // the cache may have shown an object that was already deleted; in that case, create it
+    // a stale cache may have made us try to update an object that was already deleted; if so, create it instead
     if (!createsMissing || !isCached || !(await isMissing())) throw error;
     return create();
   }

@@ -7,8 +7,8 @@ const valueAt = (object: KubeObject, path: readonly string[]): unknown =>
   path.reduce<unknown>((at, field) => (at as Fields | undefined)?.[field], object);
 
 /**
- * True if both paths of the kind's `sharedParts` refer to the same JavaScript object. A JSON round trip would split it
- * into two.
+ * True if both paths of the kind's `sharedParts` refer to the same JavaScript object. A JSON round trip would turn that
+ * object into two copies.
  */
 export function sharesParts({ sharedParts }: ResourceEntry, object: KubeObject): boolean {
   if (sharedParts === undefined) return false;

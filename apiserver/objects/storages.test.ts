@@ -76,5 +76,5 @@ void t.test('a request that still uses an outdated CRD does not stop the cache o
   const { cache } = storages.of(current).store;
   await cache.waitFor(1, 60_000);
   t.ok((await storages.of(old).store.update(key, () => ({ object: 'delete' }))).deleted);
-  t.ok(cache.ready, 'the watches of the current definition stay open');
+  t.ok(cache.ready, 'the watch cache of the current CRD keeps running');
 });

@@ -46,7 +46,7 @@ export class Storages {
     this.#make = (path, codec) => {
       const prefix = `${this.prefix}${path}/`;
       const cache = new WatchCache({ client, prefix, clock, log, ...(codec && { codec }) });
-      // Each version of a custom resource caches its own form of the same keys, so it cannot share `latest`.
+      // Each version of a custom resource decodes the same keys differently, so it needs its own LatestVersions.
       const versions = codec === undefined ? latest : new LatestVersions(client);
       const store = new ResourceStore(client, cache, versions, fence, codec);
       return { prefix, store, reader: new ListReader(client, cache, fresh, codec) };

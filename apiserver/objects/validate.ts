@@ -10,7 +10,7 @@ import { gvkOf } from '../registry/resource-names.ts';
 function refuse(entry: ResourceEntry, object: KubeObject, errors: readonly FieldError[]): void {
   if (errors.length === 0) return;
   // Errors use the group and kind of the storage version, e.g. the core group for an Event of events.k8s.io.
-  // For a custom object, they name the `kind` in its body, even if that is wrong.
+  // For a custom object, errors use the `kind` that the client sent, even if it is the wrong kind.
   const { group, kind } = entry.custom ? gvkOf(entry) : (entry.conversion ?? gvkOf(entry));
   throw newInvalid({ group, kind: (entry.custom && object.kind) ?? kind }, object.metadata?.name ?? '', errors);
 }

@@ -31,7 +31,7 @@ void t.test('constraints that OpenAPI v2 cannot express are dropped', (t) => {
     ['a nullable list', { type: 'array', nullable: true, items: string }, {}],
     ['unknown fields', { type: 'object', properties: { a: string }, ...preserve }, preserve],
     ['a list that preserves unknown fields', { type: 'array', items: string, ...preserve }, preserve],
-    ['alternatives', { ...string, anyOf: [{ pattern: 'a' }] }, string],
+    ['anyOf', { ...string, anyOf: [{ pattern: 'a' }] }, string],
     [
       'a nullable field is not required',
       { type: 'object', required: ['a', 'b'], properties: { a: { ...string, nullable: true }, b: string } },
@@ -40,7 +40,7 @@ void t.test('constraints that OpenAPI v2 cannot express are dropped', (t) => {
   ];
   for (const [name, field, v2] of cases) {
     t.strictSame(fieldOf(field, 'v2'), v2, name);
-    t.strictSame(fieldOf(field, 'v3'), field, `${name}, in v3`);
+    t.strictSame(fieldOf(field, 'v3'), field, `${name}: v3 keeps the schema unchanged`);
   }
   t.end();
 });

@@ -1,4 +1,4 @@
-/** The OpenAPI schema of a custom kind, with the fields that every object has. */
+/** Builds the OpenAPI schema of a custom kind, and adds apiVersion, kind and metadata to it. */
 import {
   additionalOf,
   embedded,

@@ -9,7 +9,7 @@ import { KeptObjects } from '../thread/kept-objects.ts';
 
 export type DocumentForm = 'v3' | 'v2' | 'v2-protobuf';
 
-/** A resource without its schema, which can be long. The field `schema` holds the schema's hash instead. */
+/** A resource whose schema is replaced by the schema's hash (in `schema`), because schemas can be large. */
 export interface DescribedResource {
   readonly info: ResourceInfo;
   readonly schema?: string;

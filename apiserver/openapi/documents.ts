@@ -32,7 +32,7 @@ export const byGroupVersion = (served: Served): Map<string, ResourceInfo[]> =>
   grouped(served, ({ group, version }) => documentPath(group, version));
 
 /**
- * Returns a resource's input to the document hash. A custom schema can be long, so its cached hash stands in for it.
+ * Returns a resource's input to the document hash. A CRD's schema can be long, so its cached hash is used instead.
  */
 const factsOf = ({ custom, ...info }: ResourceInfo): unknown =>
   custom === undefined ? info : [info, custom.listKind, custom.schema && contentHash(custom.schema)];

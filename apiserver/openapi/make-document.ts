@@ -9,7 +9,7 @@ import { documentV3, type Served } from './documents.ts';
 const longCharacters = 64 * 1024;
 
 /**
- * All API servers in the process share this worker thread. It is separate from the thread that handles large objects,
+ * All API servers in the process share this worker thread. Large API objects are handled by a different thread,
  * so that creating a large OpenAPI document does not delay requests for objects.
  */
 const thread = serverThread<DocumentInput, DocumentOutput>();

@@ -147,7 +147,7 @@ void t.test('groupVersionWord formats a group and version for operation ids', (t
   t.end();
 });
 
-void t.test('the index has URLs that clients can cache forever', async (t) => {
+void t.test('the index has hashed URLs, so clients can cache each document forever', async (t) => {
   const index = JSON.parse((await ask('/openapi/v3')).body) as { paths: Record<string, { serverRelativeURL: string }> };
   t.strictSame(Object.keys(index.paths), [...byGroupVersion(resources).keys()]);
   const url = index.paths['apis/apps/v1']?.serverRelativeURL ?? '';

@@ -144,7 +144,7 @@ export class SchemaBuilder {
     }
     const required = fields
       .filter(({ fact }) => fact.required || (!fact.optional && !fact.omitempty))
-      // in the order of declaration
+      // sort by protobuf field number, to approximate the order in which the Go struct declares the fields
       .sort((a, b) => (a.fact.proto ?? 0) - (b.fact.proto ?? 0))
       .map((field) => field.name);
     if (required.length > 0) schema.required = required;
@@ -161,7 +161,7 @@ export class SchemaBuilder {
     const description = fieldDescription(owner, name);
     if (description !== '') schema.description = description;
     if (value.$ref === undefined) Object.assign(schema, value);
-    // OpenAPI v3 clients ignore the siblings of a `$ref`, so wrap it in `allOf`. v2 clients accept siblings.
+    // OpenAPI v3 clients ignore other keys next to a `$ref`, so wrap it in `allOf`. v2 clients read those keys.
     else if (this.#dialect === 'v3' && (description !== '' || given !== undefined)) schema.allOf = [value];
     else schema.$ref = value.$ref;
     if (given !== undefined) schema.default = given;

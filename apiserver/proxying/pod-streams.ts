@@ -26,7 +26,7 @@ const refusalBytesMax = 8 * 1024;
 type Target = Omit<UpgradeRequest, 'method' | 'headers'>;
 
 /**
- * A WebSocket request is a GET, but it can run commands, so it also needs the verb `create` (since Kubernetes 1.35).
+ * Requires the verb `create` even for a WebSocket's GET, because it can run commands (since Kubernetes 1.35).
  */
 async function mayCreate({ ctx, services }: ResourceRequest): Promise<void> {
   if (ctx.info.verb !== 'create') await services.authorize(ctx, 'create');
@@ -106,7 +106,7 @@ async function dialSpdy(egress: Egress, target: Target, protocol: string): Promi
 }
 
 /**
- * Handles pods/portforward. Old WebSocket clients list the ports in the query; other clients send a port with each
+ * Handles pods/portforward. Old WebSocket clients list the ports in the query; other clients name the port in each
  * stream.
  */
 export const podPortForward: VerbHandler = async (request) => {

@@ -105,7 +105,7 @@ export async function podTarget({ ctx, entry, storage, services }: ResourceReque
 }
 
 /**
- * Returns the name of the requested port. A number is looked up in the Service's ports; throws if none has it.
+ * Returns the name of the requested port. Throws if `port` is a number that the Service does not list.
  */
 async function portNameOf({ ctx, entry, storage }: ResourceRequest, name: string, port: string): Promise<string> {
   if (!/^[+-]?\d+$/.test(port)) return port;

@@ -105,7 +105,7 @@ void t.test('beta versions are not served unless enabled', async (t) => {
   t.match((await server.admin.request('GET', '/apis/resource.k8s.io')).json['versions'], { length: 1 });
 });
 
-void t.test('settings such as api/alpha=false turn off only built-in resources', (t) => {
+void t.test('settings such as api/alpha=false affect neither custom resources nor metrics.k8s.io', (t) => {
   for (const key of ['api/all', 'api/ga', 'api/beta', 'api/alpha']) {
     const enables = enablement({ runtimeConfig: new Map([[key, false]]) });
     for (const version of ['v1', 'v1beta1', 'v1alpha1'])

@@ -77,7 +77,7 @@ export function enablement(served: ServedApi): (group: string, version: string, 
 const rememberedMax = 1_000;
 
 /**
- * Returns a function that lists the resources of `all` without the disabled ones. Its result is cached for as long as
+ * Returns a function that calls `all` and filters out the disabled resources. Its result is cached for as long as
  * `all` returns the same array.
  */
 export function onlyEnabled<T extends { readonly group: string; readonly version: string; readonly resource: string }>(

@@ -9,7 +9,7 @@ export const entries: readonly ResourceEntry[] = kinds.filter(({ stored }) => st
 
 const keyOf = ({ group, version, resource }: ResourceInfo): string => `${group}/${version}/${resource}`;
 
-/** The entries grouped by resource name. In each group, the entries for storage versions come last. */
+/** Maps a resource name to its entries. In each list, the entries for storage versions come last. */
 const byName = grouped(
   entries.toSorted((a, b) => Number(isStoredVersion(a)) - Number(isStoredVersion(b))),
   ({ info }) => info.resource,

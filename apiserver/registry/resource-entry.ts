@@ -33,7 +33,7 @@ export interface Allocator {
 
 /** A served resource: a built-in kind, or a version of a custom resource. */
 export interface ResourceEntry extends Kind {
-  /** how server-side apply merges a custom resource; built-in kinds use the type table */
+  /** the schema by which server-side apply merges a custom resource; built-in kinds use the generated `typeTable` */
   readonly typed?: TypedSchema;
   /** all versions of a custom resource */
   readonly siblings?: () => readonly ResourceEntry[];
@@ -49,5 +49,5 @@ export const writtenVersionOf = ({ info, conversion }: Pick<Kind, 'info' | 'conv
 export const storedVersionOf = (kind: Pick<Kind, 'info' | 'conversion' | 'storageVersion'>): string =>
   kind.storageVersion ?? writtenVersionOf(kind);
 
-/** True for the version in which the store keeps the objects of a built-in kind. */
+/** True if `entry` is the API version in which this server stores a built-in kind (see `writtenVersionOf`). */
 export const isStoredVersion = (entry: ResourceEntry): boolean => writtenVersionOf(entry) === apiVersionOf(entry.info);

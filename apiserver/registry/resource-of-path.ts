@@ -12,8 +12,8 @@ const storedPaths: readonly (readonly [path: string, resource: GroupResource])[]
   .sort(([a], [b]) => b.length - a.length);
 
 /**
- * Returns the resource of an etcd key without its prefix: `secrets/default/x`, or `example.com/widgets/…` for a custom
- * resource. Undefined for other keys, such as the API servers' internal keys, which are never encrypted.
+ * Returns the resource for `path`, an etcd key without its prefix: `secrets/default/x`, or `example.com/widgets/…` for
+ * a custom resource. Undefined for other keys, such as the API servers' internal keys, which are never encrypted.
  */
 export function resourceOfPath(path: string): GroupResource | undefined {
   const known = storedPaths.find(([stored]) => path.startsWith(`${stored}/`));

@@ -4,7 +4,7 @@ import { EtcdError, type EtcdErrorKind } from '../storage/etcd-client.ts';
 
 const retrySeconds = 1;
 
-/** Returns a 503 for a request that has changed nothing, so that clients can retry it automatically. */
+/** Returns a 503 that tells clients to retry automatically. Use it only if the request has changed nothing. */
 export function unavailable(message: string): StatusError {
   const error = newServiceUnavailable(message);
   error.status.details = { ...error.status.details, retryAfterSeconds: retrySeconds };

@@ -31,7 +31,7 @@ export interface RequestContext {
   readonly body: Uint8Array;
   /** the client's certificate if TLS has verified it; issuerCertificate has its chain */
   readonly clientCertificate: DetailedPeerCertificate | undefined;
-  /** true if the client has an invalid certificate: expired, from another CA, or only for servers */
+  /** true if the client has an invalid certificate: expired, from another CA, or usable only for server auth */
   readonly hasBadCertificate?: boolean;
   readonly remoteAddress: string;
   /** for logs and the Audit-Id header */
@@ -42,7 +42,7 @@ export interface RequestContext {
   readonly upgrade?: UpgradeOffer;
   /** the original path and query */
   readonly uri?: string;
-  /** the user, if the server checked the credentials before it read the body */
+  /** the result of authentication; set only if the server authenticated the request before reading its body */
   identified?: Promise<User | undefined>;
   /** set by the authentication stage */
   user: User | undefined;

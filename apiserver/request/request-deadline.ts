@@ -35,7 +35,7 @@ export const requestDeadline =
       const done = next().then(resolve, reject);
       if (limitMs <= 0) return;
       const cancel = systemClock.after(limitMs, () => {
-        if (ctx.reply.code === switchingProtocols) return; // an upgraded connection to an extension server has no limit
+        if (ctx.reply.code === switchingProtocols) return; // an upgraded connection to an aggregated API has no timeout
         if (ctx.reply.sent) ctx.reply.cut();
         reject(newTimeout('request did not complete within the allotted timeout'));
       });

@@ -56,7 +56,7 @@ function hasValidListOptions(query: URLSearchParams): boolean {
   }
 }
 
-/** Returns the name if the field selector requires one `metadata.name`, else ''. Used for authorization by name. */
+/** Returns x if the field selector requires `metadata.name=x`, else ''. Used for authorization by name. */
 function selectedName(query: URLSearchParams): string {
   const selector = query.get('fieldSelector') ?? '';
   const name = selector === '' ? undefined : pinnedValue(selector, 'metadata.name');

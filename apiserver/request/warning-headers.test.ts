@@ -15,7 +15,7 @@ void t.test('warningHeaders shortens warnings only if their total length exceeds
   const long = 'x'.repeat(1000);
   t.strictSame(warningHeaders([long, 'y']), [`299 - "${long}"`, '299 - "y"']);
   const cut = warningHeaders(Array.from({ length: 40 }, (_, i) => `${i}${long}`));
-  t.equal(cut.length, 16, '16 warnings of 256 characters fill the limit');
+  t.equal(cut.length, 16, 'only 16 warnings of 256 characters fit within the limit');
   t.equal(cut[0]?.length, 256 + '299 - ""'.length);
   t.end();
 });

@@ -63,7 +63,7 @@ void t.test('the error for an undecodable value names its key', (t) => {
   t.end();
 });
 
-void t.test('the slim form omits managedFields, whatever strings they contain', (t) => {
+void t.test('`slim` is the object without managedFields, whatever strings they contain', (t) => {
   for (const manager of ['kubectl', 'a}],', 'a}],"name":"b', '"}],"name":"', '\\"}],"', 'é"}']) {
     const managedFields = [{ manager, fieldsV1: { 'f:metadata': { [`k:{"name":"${manager}"}`]: {} } } }];
     const metadata = { name: 'a', labels: { a: 'b' }, managedFields: [...managedFields, ...managedFields] };
@@ -72,7 +72,7 @@ void t.test('the slim form omits managedFields, whatever strings they contain', 
     const others = encoder.encode(JSON.stringify(object));
     for (const one of [stored(encodeForStore(object)), stored(others)]) {
       t.strictSame(JSON.parse(one.json), shown(object), manager);
-      t.strictSame(JSON.parse(one.slim.json), shown(pod({ metadata: slim })), `${manager}: left out`);
+      t.strictSame(JSON.parse(one.slim.json), shown(pod({ metadata: slim })), `${manager}: slim`);
     }
   }
   t.strictSame(JSON.parse(stored(encodeForStore(pod())).slim.json), shown(pod()), 'an object without managedFields');

@@ -56,7 +56,7 @@ void t.test('a create whose response is lost is not retried after another client
 });
 
 void t.test(
-  'after another API server raises the create fence, creates still work and still detect an existing name',
+  'after another API server cancels all in-flight creates (CreateFence), new creates work and detect existing names',
   async (t) => {
     const etcd = new MemoryEtcd();
     const other = await storeLosing(t, etcd, async () => {});

@@ -45,7 +45,8 @@ const retryDelayMs = 100;
  * Executes a commit exactly once. After a lost response, it resends the same guarded write.
  * If the guard then fails, the key's history shows whether the first attempt succeeded.
  * That is not enough for a create, because its guard ("the key does not exist") holds again after a delete. So before
- * it resends a create, it fences off attempts still in flight (see create-fence.ts), and then checks the history.
+ * it resends a create, it makes any attempt still in flight fail (see create-fence.ts), and then checks
+ * the history.
  */
 export async function commit(client: EtcdClient, change: Commit, history: KeyHistory): Promise<CommitResult> {
   const { key, expected, value, lease, rangeGuard } = change;

@@ -15,13 +15,13 @@ export class CreateFence {
     this.guard = { key, modRevision: 0 };
   }
 
-  /** Updates the guard from the fence key that a failed write returned (`found`). Returns true if `used` was stale. */
+  /** After a failed create, refreshes `guard` from the fence key `found`. True if the guard `used` was stale. */
   follow(used: Guard, found: KeyValue | undefined): boolean {
     this.guard = { ...used, modRevision: found?.modRevision ?? 0 };
     return this.guard.modRevision !== used.modRevision;
   }
 
-  /** Writes the fence key. Resolves with the revision after which no create that is now in flight can succeed. */
+  /** Writes the fence key. Resolves with that write's revision; creates now in flight cannot succeed after it. */
   async raise(): Promise<number> {
     const { key } = this.guard;
     const { revision } = await this.#client.write({

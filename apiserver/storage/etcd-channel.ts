@@ -13,12 +13,12 @@ const pingTimeoutMs = 1_000;
 /** the ping timeout is extended up to this limit while bytes arrive or this process gets little CPU time */
 const pingTimeoutMsMax = 30_000;
 /**
- * The version that we assume if a member denies the status call. It is the oldest etcd release that restricts this call
- * to the root user.
+ * The etcd version that we assume if a member answers the Status call with PermissionDenied. This is the oldest release
+ * that restricts Status to the root user.
  */
 const versionWithoutStatus = '3.5.28';
 /**
- * A placeholder for the leader's id if the member denies the status call. We then assume that there is a leader. If
+ * A placeholder for the leader's id if the member denies us the Status call. We then assume that there is a leader. If
  * there is none, calls fail and are retried on another member anyway.
  */
 const unknownLeader = -1n;
@@ -120,7 +120,7 @@ export class EtcdChannel {
     }
   }
 
-  /** Closes the connection unless a unary call is running. Its watches reopen on the member that is now in use. */
+  /** Closes the connection unless a unary call is running. Watches then reopen on the client's current member. */
   leave(): void {
     if (this.#unaryCalls === 0) this.reset();
   }

@@ -203,7 +203,7 @@ if (program !== undefined) {
       }
     }
     const tookMs = performance.now() - started;
-    t.comment(`moved on after ${Math.round(tookMs)} ms`);
+    t.comment(`failed over after ${Math.round(tookMs)} ms`);
     t.ok(tookMs < 30_000, 'the client did not wait for the paused member');
     await eventually('event after the pause', () => seen.events.length === 2);
     t.strictSame(

@@ -13,7 +13,7 @@ export interface KeyValue {
   readonly version: number;
   /** '0' without a lease */
   readonly lease: string;
-  /** the provider and name of the value's encryption key; '' for plaintext; absent if the store does not encrypt */
+  /** the encryption provider and key name of the value; '' for plaintext; absent if the store does not encrypt */
   readonly form?: string;
   /** the reason why the value could not be decrypted */
   readonly unreadable?: string;
@@ -24,7 +24,7 @@ export interface RangeRequest {
   /** the exclusive end of the range; without it, only the key itself */
   readonly rangeEnd?: string;
   readonly limit?: number;
-  /** the revision to read; default and 0: the current one */
+  /** the revision to read; if absent or 0, the current one */
   readonly revision?: number;
   readonly countOnly?: boolean;
   readonly keysOnly?: boolean;

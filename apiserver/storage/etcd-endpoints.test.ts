@@ -29,7 +29,7 @@ void t.test(
   },
 );
 
-void t.test('EtcdEndpoints switches back to its own member once that has recovered', async (t) => {
+void t.test('EtcdEndpoints switches back to its first endpoint once that member has recovered', async (t) => {
   const status = etcdWire.codec('etcdserverpb.StatusResponse');
   const open = new Set<string>();
   const connect = (url: string): EtcdTransport => {
@@ -46,7 +46,7 @@ void t.test('EtcdEndpoints switches back to its own member once that has recover
   const other = endpoints.pick();
   t.equal(other.url, 'http://other');
   await other.ping();
-  await eventually('its own member is in use again', () => endpoints.pick().url === 'http://own');
+  await eventually('the first endpoint is in use again', () => endpoints.pick().url === 'http://own');
   t.strictSame([...open].sort(), ['http://other', 'http://own'], 'the old connection stays open for its watches');
   await eventually('the other connection is closed', () => !open.has('http://other'));
   t.ok(open.has('http://own'));

@@ -11,7 +11,7 @@ const pingPeriodMs = 1_000;
 const leaderlessPingsMax = 2;
 /** the number of successful pings to our own member before we disconnect from the others */
 const settledPings = 3;
-/** If the store has one member, we reconnect after this many unanswered pings. Fewer may just mean that it is busy. */
+/** If the store has only one member, we reconnect after this many unanswered pings. A busy member may miss a few. */
 const silentPingsMax = 5;
 /** how long we avoid a member after a failure */
 const avoidMs = 1_000;

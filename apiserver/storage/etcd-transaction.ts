@@ -6,7 +6,7 @@ const modIsLess = { result: 2, target: 2 };
 /** etcd's default of --max-txn-ops */
 const operationsMax = 128;
 /**
- * The number of operations in a nested transaction. etcd's limit of 128 applies to the sum over all nesting levels, so
+ * The number of operations in a nested transaction. etcd adds up the widths of all nesting levels, and allows 128. So
  * we use 64 at the top and two levels of 32. That allows 64 × 32 × 32 = 65,536 operations, more than fit into a
  * request.
  */

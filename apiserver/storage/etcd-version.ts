@@ -3,8 +3,8 @@ const orderedSincePatch: Readonly<Record<string, number>> = { '3.4': 31, '3.5': 
 
 /**
  * True if this etcd version answers progress requests reliably. Before 3.4.25 and 3.5.8, the response to a progress
- * request may come before events it covers (etcd issue 15220). Before 3.4.31 and 3.5.13, one request that comes too
- * early makes etcd ignore the next ones (issue 17507).
+ * request may arrive before events with earlier revisions (etcd issue 15220). Before 3.4.31 and 3.5.13, one request
+ * that comes too early makes etcd ignore the next ones (issue 17507).
  */
 export function progressIsOrderedIn(version: string): boolean {
   const match = /^(\d+)\.(\d+)\.(\d+)/.exec(version);

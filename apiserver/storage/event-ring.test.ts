@@ -37,7 +37,7 @@ void t.test('EventRing respects its byte limit', async (t) => {
   t.strictSame(revisions(ring, 11), [12]);
 });
 
-void t.test('EventRing keeps each event for 75 to 90 s, and after that at most 100 events or 512 KiB', async (t) => {
+void t.test('EventRing drops events after 75 to 90 s, except the newest 100 (at most 512 KiB)', async (t) => {
   for (let seed = 1; seed <= 30; seed++) {
     const random = seededRandom(seed);
     const ring = new EventRing(10_000, 0);

@@ -4,7 +4,7 @@ import type { CachedObject } from './cached-object.ts';
 export interface CacheEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
   readonly revision: number;
-  /** for DELETED, the last state with the revision of the deletion */
+  /** for DELETED, the object's last state, but with the revision of the deletion */
   readonly current: CachedObject;
   readonly previous: CachedObject | undefined;
 }

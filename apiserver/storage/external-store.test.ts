@@ -154,7 +154,7 @@ void t.test('a server refuses all requests once its store has gone back in time'
   t.teardown(() => server.stop());
   const { admin } = server;
   link.moveTo(await startStore(t));
-  t.equal((await admin.request('GET', '/api/v1/namespaces')).status, 503, 'the stale cache serves no list');
+  t.equal((await admin.request('GET', '/api/v1/namespaces')).status, 503, 'no list comes from the stale cache');
   await eventually('the log says why', () => said.some((message) => message.includes('went back in time')));
   t.match((await admin.request('GET', '/api/v1/namespaces?resourceVersion=0')).json, {
     code: 503,

@@ -42,7 +42,7 @@ import { HistoryCheck } from './history-check.ts';
 import { isKine, isKineError, kineRefusal } from './kine.ts';
 
 export interface GrpcEtcdClientOptions {
-  /** for example `http://127.0.0.1:2379`; our own member is first */
+  /** the members' URLs, such as `http://127.0.0.1:2379`; the member in this API server's replica comes first */
   readonly servers: readonly string[];
   /** returns the current URLs of the members; set only if the membership can change */
   readonly current?: (() => readonly string[]) | undefined;
@@ -54,7 +54,7 @@ export interface GrpcEtcdClientOptions {
   readonly log?: Log;
   /** the total timeout of a call, including all retries and failovers; default 10 s */
   readonly callTimeoutMs?: number;
-  /** if true, checks that the store still has the writes that we have seen. After a loss, all calls fail */
+  /** if true, checks that the store still has the writes that we have seen. If it has lost any, all calls fail */
   readonly checksHistory?: boolean;
 }
 
@@ -110,7 +110,7 @@ export class GrpcEtcdClient implements EtcdClient {
     if (options.checksHistory === true) this.#history = new HistoryCheck((request) => this.#range(request), onLoss);
   }
 
-  /** True if the store is kine (etcd's API on SQL). It asks only once, so that a store that is down causes no delay. */
+  /** True if the store is kine (etcd's API on SQL). Does not retry, so an unavailable store causes no delay. */
   isKine(): Promise<boolean> {
     return isKine(this.#endpoints.pick(), attemptTimeoutMs);
   }

@@ -8,10 +8,10 @@ const retryDelayMs = 200;
 const failuresMax = 2;
 
 /**
- * Detects that the store has lost writes, as after a restore of older data. Caches and clients would then keep objects
- * that are gone, and miss new objects that reuse old revisions. This class checks that the store's revision is at least
- * the newest one that we saw. Other clients' writes may have raised the revision again, so it also checks that the
- * newest put that we saw still exists.
+ * Detects that the store has lost writes, as after a restore of older data. Unless they relist, caches and clients
+ * would keep objects that are gone, and miss new objects that reuse old revisions. This class checks that the store's
+ * revision is at least the newest one that we saw. Other clients' writes may have raised the revision again, so it also
+ * checks that the newest put that we saw still exists.
  */
 export class HistoryCheck {
   readonly #read: (request: RangeRequest) => Promise<RangeResponse>;

@@ -65,7 +65,7 @@ void t.test('LatestVersions', async (t) => {
     t.strictSame(reads, [`${prefix}a`, `${prefix}new`]);
   });
 
-  await t.test('a caller that arrives while a request is in flight gets a new request', async (t) => {
+  await t.test('a caller that arrives while a request is in flight causes a second request', async (t) => {
     const { of, asked } = await setUp();
     const first = of('a');
     await Promise.resolve();

@@ -1,7 +1,7 @@
 import type { CachedObject } from './cached-object.ts';
 import { EtcdError, type EtcdClient, type KeyValue } from './etcd-client.ts';
 
-/** The latest version of an object, if it exists: from the cache if that is current, otherwise from the store. */
+/** An object's latest version (undefined if it does not exist): from the cache if current, else from the store. */
 export type Latest = { readonly cached: CachedObject | undefined } | { readonly stored: KeyValue | undefined };
 
 /** A request for the latest version of a key, from one or more callers. */
@@ -73,7 +73,7 @@ export class LatestVersions {
           ? { cached: known[i] }
           : this.#read(lookups[i]!.key);
     } catch (error) {
-      // this is a read, so we can retry it after a lost response
+      // the transaction writes nothing, so if its response is lost, we can safely read each key instead
       const isLost = error instanceof EtcdError && error.kind === 'unknown-outcome';
       answerOf = (i) => (isLost ? this.#read(lookups[i]!.key) : Promise.reject(error));
     }

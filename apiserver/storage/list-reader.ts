@@ -31,7 +31,7 @@ export interface ListResult {
   readonly remainingItemCount: number | undefined;
 }
 
-/** The result of a list. */
+/** The cached objects that match a list request, up to its limit. */
 interface Found {
   readonly items: readonly CachedObject[];
   /** the number of remaining objects that did not fit on this page */
@@ -103,8 +103,8 @@ export class ListReader {
   }
 
   /**
-   * Waits until the cache is current. If progress requests are unreliable (old etcd), it compares the cache with the
-   * store instead.
+   * Waits until the cache is current. With an old etcd, whose watch progress notifications are unreliable, it checks
+   * this by listing the objects in the store.
    */
   async catchUpOrFail(): Promise<void> {
     if (await this.catchUp()) return;
@@ -145,8 +145,8 @@ export class ListReader {
   }
 
   /**
-   * Filters the cached objects in time slices. It works on a copy, so writes between the slices do not affect the
-   * result.
+   * Filters the cached objects, and regularly yields to the event loop. It works on a copy, so writes during those
+   * pauses do not affect the result.
    */
   async #selectInSlices(query: ListQuery, selects: (object: KubeObject) => boolean): Promise<ListResult> {
     const { revision } = this.#cache;

@@ -204,7 +204,7 @@ export class MemoryEtcd {
       }
     });
     const requestProgress = (): void => {
-      // Read the revision now, not in the microtask: the events of later writes arrive after this notification.
+      // Read the revision now. By the microtask, it could include later writes whose events are not delivered yet.
       const revision = this.#revision;
       queueMicrotask(() => live() && !this.down && observer.progress(revision));
     };

@@ -2,7 +2,7 @@ import { startTimeout } from '../../base/time/timeout.ts';
 import { grpcCode, GrpcError } from '../../wire/grpc/server.ts';
 import type { EtcdTransport } from './etcd-transport.ts';
 
-/** An expired timeout restarts if this many bytes arrived from etcd meanwhile. Ping replies never add up to it. */
+/** A call's timeout is extended if etcd sent this many bytes during it. Ping replies alone stay below this amount. */
 const busyBytes = 16 * 1024;
 /** The upload speed, 1 Mbit/s. We must assume one, because we cannot see how much of a request has been sent. */
 const sentBytesPerMs = 125;

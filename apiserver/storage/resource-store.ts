@@ -79,7 +79,7 @@ export class ResourceStore {
   }
 
   /**
-   * Deletes an object that cannot be decrypted or decoded, regardless of what depends on it.
+   * Deletes an object that cannot be decrypted or decoded, ignoring its finalizers and dependents.
    * Returns false if there is none. Throws `ifReadable` if the object is readable.
    */
   async deleteUnreadable(key: string, checksOnly: boolean, ifReadable: () => Error): Promise<boolean> {

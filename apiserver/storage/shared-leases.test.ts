@@ -32,7 +32,7 @@ function leases(): { shared: SharedLeases; granted: number[]; pass: (ms: number)
 const same = async (lease: string): Promise<string> => lease;
 
 void t.test('SharedLeases', async (t) => {
-  await t.test('many objects share one lease, which lasts long enough for the last of them', async (t) => {
+  await t.test('many objects share one lease, which outlasts the TTL of the newest object', async (t) => {
     const { shared, granted, pass } = leases();
     t.strictSame(await Promise.all([shared.write(3600, same), shared.write(3600, same)]), ['1', '1']);
     pass(leaseReuseSeconds * 1000 - 1);

@@ -16,8 +16,8 @@ interface Shared {
 }
 
 /**
- * Provides leases for objects that expire, such as events. Many objects share one, because a lease for each would
- * double the number of writes.
+ * Provides etcd leases for objects that expire, such as events. Many objects share a lease, because one per object
+ * would double the number of writes.
  */
 export class SharedLeases {
   readonly #client: Pick<EtcdClient, 'leaseGrant'>;

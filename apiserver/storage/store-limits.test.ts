@@ -101,7 +101,7 @@ async function storesLargeObjects(t: Test, url: string): Promise<void> {
     );
     t.strictSame(event.object.metadata, patched.json.metadata);
     const again = await admin.request('PATCH', path, { body, contentType: merge });
-    t.equal(again.json.metadata?.resourceVersion, patched.json.metadata?.resourceVersion, 'no change, no write');
+    t.equal(again.json.metadata?.resourceVersion, patched.json.metadata?.resourceVersion, 'a no-op writes nothing');
     t.equal(await send(admin, 'PUT', path, object), 200);
     t.equal((await admin.request('DELETE', path)).status, 200);
   }

@@ -67,7 +67,7 @@ const startOf = (revision: number): string => `{"metadata":{"resourceVersion":"$
 export function readStored(value: Uint8Array, revision: number): StoredJson | undefined {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   const restAt = bytes.subarray(0, startBytesMax).indexOf(metadataStart, 0, 'latin1') + metadataStart.length;
-  // an empty metadata would leave a comma after the resourceVersion
+  // give up if metadata is empty, because inserting the resourceVersion would leave a trailing comma
   if (restAt < metadataStart.length || bytes[restAt] !== quote) return undefined;
   const type = typeOfStart(bytes.toString('latin1', 0, restAt));
   const end = markedJsonBytes(bytes);

@@ -16,7 +16,7 @@ async function startCache(t: Test, options: Omit<WatchCacheOptions, 'prefix'>): 
   return cache;
 }
 
-void t.test('a subscriber to one key gets only the events of that key, and cache resets', async (t) => {
+void t.test('a subscriber to one key gets only the events of that key, plus every reset of the cache', async (t) => {
   const client = new MemoryEtcd().client();
   const cache = await startCache(t, { client });
   const heard: string[] = [];

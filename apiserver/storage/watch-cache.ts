@@ -29,7 +29,7 @@ const longBatchBytes = 1024 * 1024;
 
 export interface CacheSubscriber {
   event(event: CacheEvent): void;
-  /** called when watchers must learn at once that they have all events up to the cache's revision */
+  /** asks the subscriber to tell its client now (by a bookmark) that it has all events up to the cache's revision */
   progress?(): void;
   /** the cache was refilled and may have missed events, so the watch must end */
   reset(): void;
@@ -79,7 +79,7 @@ export class WatchCache {
   #stopped = false;
   #watch: StoreWatch | undefined;
   readonly #subscribers = new Set<CacheSubscriber>();
-  /** the subscribers of single objects, by key, so that events of other objects need not visit them */
+  /** the subscribers that watch a single object, by key, so that an event reaches only those of its object */
   readonly #subscribersOf = new Map<string, Set<CacheSubscriber>>();
   readonly #waiters = new Set<Waiter>();
   readonly #readyWaiters = new Set<() => void>();
@@ -158,7 +158,7 @@ export class WatchCache {
     return this.#entries.count(prefix);
   }
 
-  /** Returns events after `revision`; undefined if that is too old. */
+  /** Returns the events after `revision`; undefined if some of them are no longer kept. */
   since(revision: number): CacheEvent[] | undefined {
     return this.#ring.since(revision);
   }
@@ -233,7 +233,7 @@ export class WatchCache {
     });
   }
 
-  /** Repeats progress requests while callers wait, because a response may be lost with a connection. */
+  /** Repeats progress requests while callers wait, because a response is lost if its connection breaks. */
   #askProgress(): void {
     if (this.#cancelProgress !== undefined || this.#stopped) return;
     this.#watch?.requestProgress();

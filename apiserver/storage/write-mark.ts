@@ -25,7 +25,7 @@ function readBits(value: Uint8Array, at: number): number | undefined {
 }
 
 /**
- * Returns undefined before Node.js 20.15, which has no crc32. No mark is valid there, so every value is decoded.
+ * Returns undefined before Node.js 20.15, which has no crc32. Readers then trust no mark, and parse every value.
  */
 const checksumOf = (json: Uint8Array): number | undefined => (zlib as Partial<typeof zlib>).crc32?.(json);
 

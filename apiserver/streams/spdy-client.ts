@@ -1,6 +1,6 @@
 /**
  * A client for the part of SPDY/3.1 that kubelets and runtimes use: it opens streams, sends and receives data, and
- * closes streams. Like their SPDY library (moby/spdystream), this client has no flow control.
+ * closes streams. Like moby/spdystream, which they use, this client has no flow control.
  *
  *     SYN_STREAM 1 {streamtype: stdin} →      DATA 1 "ls\n" →      DATA 1 FIN →
  *     ← SYN_REPLY 1                           ← DATA 3 "bin etc\n"             ← DATA 3 FIN

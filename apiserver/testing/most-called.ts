@@ -9,8 +9,8 @@ export interface CallCount {
 }
 
 /**
- * Returns the function that this thread calls most often during `work`. Processing an object calls some function once
- * per field. So the call count shows, more reliably than elapsed time, whether this thread or a worker did it.
+ * Returns the function that this thread calls most often during `work`. Processing an object takes a call per field, so
+ * a low count shows that a worker thread processed it. That is more reliable than measuring time.
  */
 export async function mostCalled(work: () => Promise<unknown>): Promise<CallCount> {
   const session = new Session();

@@ -136,8 +136,8 @@ void t.test('the compute thread writes large objects as correct protobuf and YAM
 
 const fields = 5000;
 /**
- * How often the main thread may call any one function. A few calls per field are allowed, because the allocators run
- * there and visit each port of a Service. Decoding, defaulting and validating would take far more calls.
+ * How many times the main thread may call any one function. A few calls per field are allowed, because a Service's
+ * allocators run on that thread and visit each port. Decoding, defaulting and validating would take far more calls.
  */
 const callsMax = 10 * fields;
 const text = 'x'.repeat(50);

@@ -1,4 +1,4 @@
-/** The steps of a write that have no side effects. They take and return JSON, so that a worker thread can run them. */
+/** The side-effect-free steps of an API write. They take and return JSON, so that a worker thread can run them. */
 import { encodeListItem } from '../../api/codec/protobuf.ts';
 import { parseObject } from '../../api/codec/body.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -27,7 +27,7 @@ type Warn = (text: string) => void;
 export function encoded({ form, json, list }: EncodingInput): EncodingOutput {
   const object = parseObject(json) as KubeObject;
   const written = list === undefined ? encodeAny(object, form) : encodeListItem(object, list);
-  // bytes in a buffer of their own can be transferred to the main thread without a copy
+  // give the body its own ArrayBuffer, so that it can be transferred to the main thread without another copy
   return { body: typeof written === 'string' ? new TextEncoder().encode(written) : new Uint8Array(written) };
 }
 

@@ -7,9 +7,9 @@ import { Worker } from 'node:worker_threads';
 const idleMs = 60_000;
 
 export interface ComputeThreadOptions {
-  /** the bundled program's path below `dist/` */
+  /** the path of the worker's bundled script, below `dist/` */
   readonly bundle: string;
-  /** the program's source file; undefined if the server runs from the bundle */
+  /** the source file of the worker's script; undefined if the server runs from the bundle */
   readonly source: URL | undefined;
   readonly idleMs?: number;
 }
@@ -22,7 +22,7 @@ interface Call<Output> {
 export interface Answer<Output> {
   readonly id: number;
   readonly output?: Output;
-  /** the exception, if the program threw one */
+  /** the exception, if the worker's script threw one */
   readonly error?: unknown;
 }
 
@@ -50,7 +50,7 @@ export class ComputeThread<Input, Output> {
     return this.#worker !== undefined;
   }
 
-  /** Runs a call on the thread. Rejects with the program's exception, or with ThreadEnded. */
+  /** Runs a call on the thread. Rejects with the exception that the worker's script throws, or with ThreadEnded. */
   run(input: Input): Promise<Output> {
     clearTimeout(this.#idle);
     const worker = (this.#worker ??= this.#start());

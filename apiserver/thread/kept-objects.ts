@@ -1,4 +1,4 @@
-/** the maximum total JSON length of cached objects. `trim` keeps the `wanted` ones even above this limit */
+/** the maximum total JSON length of cached objects. It can be exceeded, as `trim` never evicts `wanted` objects */
 const charactersMax = 64 * 1024 * 1024;
 
 interface Kept<T> {

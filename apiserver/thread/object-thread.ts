@@ -6,14 +6,14 @@ import { StatusError } from '../../api/meta/status.ts';
 import type { Status } from '../../api/types/meta-v1.ts';
 import { serverThread } from './server-thread.ts';
 
-/** The output of one step. It carries the object as a JSON string. */
+/** The result of one processing step that the thread ran on an object. */
 export interface StepOutput {
   /** warnings for the client */
   readonly warnings: readonly string[];
   /** JSON; undefined if the object was refused */
   readonly object?: string;
   readonly refusal?: Status;
-  /** true if both paths in the kind's `sharedParts` pointed to one JavaScript object, which JSON cannot express */
+  /** true if both paths in the kind's `sharedParts` referred to the same JavaScript object; JSON loses that link */
   readonly sharesParts?: boolean;
   /** true if the step `check` found that the new object equals the stored one */
   readonly isUnchanged?: boolean;

@@ -1,4 +1,4 @@
-/** Sends malformed HTTP over TLS. Each case must get a response or be closed, while other clients are still served. */
+/** Sends malformed HTTP over TLS. The server must respond or close the connection, and still serve other clients. */
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type TLSSocket } from 'node:tls';
 import t from 'tap';
@@ -54,7 +54,7 @@ const http1: Readonly<Record<string, readonly [text: string, outcome: RegExp]>> 
     `${post}Content-Length: 4\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nGET /readyz HTTP/1.1\r\n\r\n`,
     /^HTTP\/1\.1 400 /,
   ],
-  'two lengths': [`${post}Content-Length: 4\r\nContent-Length: 5\r\n\r\nabcde`, /^HTTP\/1\.1 400 /],
+  'two Content-Lengths': [`${post}Content-Length: 4\r\nContent-Length: 5\r\n\r\nabcde`, /^HTTP\/1\.1 400 /],
   'a length below zero': [`${post}Content-Length: -1\r\n\r\n`, /^HTTP\/1\.1 400 /],
   'a path with invalid percent-encoding': [
     'GET /api/v1/%zz HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n',
@@ -80,14 +80,14 @@ const frame = (type: number, flags: number, stream: number, payload: Buffer = Bu
 };
 const settings = frame(4, 0, 0);
 const repeated = (bytes: Buffer, count: number): Buffer => Buffer.concat(Array.from({ length: count }, () => bytes));
-/** `:method: GET`, `:scheme: https`, `:path: /`, from the static table */
+/** `:method: GET`, `:scheme: https`, `:path: /`, from HPACK's static table */
 const request = Buffer.from([0x82, 0x87, 0x84]);
 const http2: Readonly<Record<string, readonly Buffer[]>> = {
   'no preface': [Buffer.from('x'.repeat(100))],
   'a frame that is too large': [preface, settings, Buffer.from([0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 1])],
   'a DATA frame on stream 0': [preface, settings, frame(0, 0, 0, Buffer.from('x'))],
   'headers with invalid HPACK': [preface, settings, frame(1, 4, 1, Buffer.from([0xff, 0xff, 0xff, 0xff, 0xff]))],
-  'a window that overflows': [preface, settings, repeated(frame(8, 0, 0, Buffer.from([0x7f, 0xff, 0xff, 0xff])), 3)],
+  'a flow-control overflow': [preface, settings, repeated(frame(8, 0, 0, Buffer.from([0x7f, 0xff, 0xff, 0xff])), 3)],
   'headers that continue for ever': [
     preface,
     settings,

@@ -12,7 +12,7 @@ import { HttpServer } from './http-server.ts';
 
 const shortTimeoutMs = 300;
 
-/** Starts a server that adds the length of each request body to `bodies`. */
+/** Starts a server that appends the length of each request body to `bodies`. */
 async function startServer(ca: TestCa, bodies: number[], bodyTimeoutMs?: number): Promise<HttpServer> {
   const server = new HttpServer({
     host: '127.0.0.1',

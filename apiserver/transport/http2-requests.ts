@@ -31,8 +31,8 @@ interface ApiHead extends RequestHead {
 }
 
 /**
- * If one of these headers is repeated, its first value wins, as in Node's HTTP/1.1. Other repeated headers are joined;
- * `cookie` has its own separator.
+ * If one of these headers is repeated, its first value wins, as in Node's HTTP/1.1 server. The values of other repeated
+ * headers are joined with commas, or with semicolons for `cookie`.
  */
 const singleFields: ReadonlySet<string> = new Set(
   `authorization content-length content-type from host if-modified-since if-unmodified-since max-forwards referer
@@ -262,7 +262,7 @@ export class Http2Requests implements StreamTable<RequestStream, ApiHead> {
     this.#bodyIsOver(stream);
     stream.state = 'over';
     if (this.size === 0) this.#idleSinceMs = systemClock.monotonicMs();
-    // runs after the write that contains the end of the response
+    // defer this until the socket write that contains the end of the response has been made
     process.nextTick(() => {
       stream.over();
       if (this.#isLeaving && this.size === 0) this.#socket.end();

@@ -30,7 +30,7 @@ export class RequestStream extends SendingStream implements ServedStream, Outlet
   /** false while the client's credentials are being checked. Meanwhile, only a small body is accepted */
   isAdmitted = true;
   headSent = false;
-  /** true if the response ends once the queued data is sent */
+  /** true if the response is complete, and ends as soon as the queued data has been sent */
   isEnding = false;
   readonly #outlet: StreamOutlet;
   #progressMs = 0;

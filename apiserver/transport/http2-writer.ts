@@ -14,7 +14,7 @@ const continueHead = answerBlock(100, []);
 const dateOf = memoized(1, (second: number) => new Date(second * 1000).toUTCString());
 const dateNow = (): string => dateOf(Math.floor(systemClock.nowMs() / 1000));
 
-/** False for responses to HEAD and for some statuses (RFC 9110, section 6.4.1). */
+/** Responses to HEAD and responses with status 204 or 304 have no body (RFC 9110, section 6.4.1). */
 const hasBody = (method: string, code: number): boolean => method !== 'HEAD' && code !== 204 && code !== 304;
 
 /** Writes the responses to requests. */

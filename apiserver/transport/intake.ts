@@ -60,8 +60,8 @@ export class Intake {
   }
 
   /**
-   * True if the server may read the body.
-   * For a large body, it first authenticates the client, because the Authorization header may be invalid.
+   * True if the server may read the body. Before a large body is read, the client is authenticated, so that an invalid
+   * Authorization header is not enough to make the server buffer it.
    */
   mayHaveBody(arrival: IncomingRequest): true | Promise<boolean> {
     const { knows } = this.#options;

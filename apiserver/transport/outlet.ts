@@ -16,7 +16,7 @@ export interface Outlet {
   end(last?: Uint8Array): void;
   /** the number of written bytes that the client has not read yet */
   readonly pendingBytes: number;
-  /** when the client last read data or, if later, when data became pending; undefined if nothing is pending */
+  /** the time since which data has been pending and the client has read nothing; undefined if nothing is pending */
   readonly waitsSinceMs: number | undefined;
   /** Resolves when the client has read most of the data, or has disconnected. */
   drained(): Promise<void>;

@@ -18,7 +18,7 @@ export interface ServingTls {
   readonly minVersion?: 'TLSv1.2' | 'TLSv1.3';
   /** cipher names in OpenSSL's notation, separated by `:` */
   readonly ciphers?: string;
-  /** returns new certificates; undefined if nothing has changed. It is called periodically */
+  /** called periodically. Returns the new certificates, or undefined if they have not changed */
   readonly renewed?: () => Renewed | undefined;
 }
 

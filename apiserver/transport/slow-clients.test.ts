@@ -78,7 +78,7 @@ void t.test('slow clients', async (t) => {
   };
   for (const [name, [connect, first, more]] of Object.entries(cases)) {
     await t.test(
-      `the server closes the connection: ${name}`,
+      `the server disconnects a client that sends ${name}`,
       async () => void (await received(connect(), first, more)),
     );
   }

@@ -17,7 +17,7 @@ import { HttpServer } from './http-server.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 const limitMs = 600;
-/** the timeout for clients that do read, because a busy machine can stall for longer than `limitMs` */
+/** a longer timeout for the test whose client does read, because a busy machine can stall for longer than `limitMs` */
 const generousMs = 3_000;
 /** too large to fit in the send and receive buffers of a connection */
 const large = 'x'.repeat(32 * 1024 * 1024);

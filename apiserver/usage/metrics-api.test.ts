@@ -110,7 +110,7 @@ void t.test('kubectl top shows the CPU and memory usage of simulated pods and no
       ['web-1', 0.001, 10 * mebibyte],
       ['web-2', 0.001, 10 * mebibyte],
     ],
-    'an hour ago, web had no load',
+    'the history begins an hour ago, before the load annotation applied to the web pods',
   );
   const ask = (path: string, method = 'GET') => server.admin.request(method, `/apis/metrics.k8s.io/${path}`);
   t.hasStrict((await ask('v1/namespaces/default/pods/busy')).json, {

@@ -62,7 +62,7 @@ interface Found {
   readonly containers?: readonly ContainerUsage[];
 }
 
-/** Serves metrics.k8s.io, which `kubectl top` and autoscalers read, unless the cluster has another server for it. */
+/** Serves metrics.k8s.io, which `kubectl top` and autoscalers read, unless an APIService routes it elsewhere. */
 export class MetricsApi {
   readonly #options: MetricsApiOptions;
   readonly #enabled: readonly ResourceInfo[];

@@ -35,12 +35,12 @@ interface Known {
 
 /**
  * The resource usage of nodes and their containers.
- * Kubelets are queried only on demand, so there is no cost in an idle cluster:
+ * Kubelets are queried only on demand, so an idle cluster has no cost. The readings taken by four calls of `of`:
  *
- *     asked after 0 s    two readings, 1.1 s apart
- *     asked after 5 s    no reading, because the last one is new enough
- *     asked after 20 s   one reading, compared with the last one
- *     asked after 2 min  two readings again
+ *     call at 0 s    two readings, 1.1 s apart
+ *     call at 5 s    no reading, because the last one is new enough
+ *     call at 20 s   one reading, compared with the last one
+ *     call at 2 min  two readings again
  */
 export class NodeReadings {
   readonly #options: NodeReadingsOptions;

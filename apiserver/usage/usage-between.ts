@@ -23,7 +23,7 @@ export const windowMsMin = 500;
  * Returns the average usage between two readings of a container.
  * If the container started between the readings, the window begins at its start:
  *
- *     readings   before |-------------------| now      `before` is missing, or belongs to the previous container
+ *     readings   before |-------------------| now      `before` is missing, or is from before a restart
  *     window                    |-----------|          from the container's start
  */
 function usageOf(before: Use | undefined, now: Use): Usage | undefined {

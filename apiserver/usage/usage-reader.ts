@@ -95,7 +95,7 @@ export class UsageReader {
     return sums;
   }
 
-  /** Returns a function for a simulated pod's usage. It yields to the event loop, as there may be 10,000 pods. */
+  /** Returns a function that computes a simulated pod's usage. It lets other work run, as there may be 10,000 pods. */
   #simulation(): (pod: Pod) => Promise<ContainerUsage[]> {
     const { store, clock } = this.#options;
     const nowMs = clock.nowMs();

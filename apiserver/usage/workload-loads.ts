@@ -53,7 +53,7 @@ export class WorkloadLoads {
   readonly #loads = new Map<string, Promise<Load | undefined>>();
   /** the load that each ready pod gets, keyed by the workload's uid */
   readonly #shares = new Map<string, Promise<Partial<Use>>>();
-  /** when each ready pod became ready, keyed by the workload's uid */
+  /** the times at which the workload's pods became ready, keyed by the workload's uid */
   readonly #ready = new Map<string, Promise<readonly number[]>>();
 
   constructor(store: Store, nowMs: number) {

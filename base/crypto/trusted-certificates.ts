@@ -14,7 +14,7 @@ export const allowPartialTrustChain = true;
 export const trustingContext = (options: SecureContextOptions): SecureContext =>
   createSecureContext(options.ca === undefined ? options : { ...options, allowPartialTrustChain });
 
-/** Private fields of a TLS server. We replace its context, because Node's servers ignore `allowPartialTrustChain`. */
+/** Private fields of a TLS server. We replace `_sharedCreds`, as Node's servers ignore `allowPartialTrustChain`. */
 interface ServerContext {
   _sharedCreds: SecureContext;
   readonly sessionIdContext: string;

@@ -54,8 +54,8 @@ function maybeRename(from: string, to: string): boolean {
 }
 
 /**
- * Makes a durable copy that only its owner can read. It follows symlinks, because with `--wal-dir` the WAL folder is a
- * symlink. After an error, it removes the partial copy.
+ * Copies a folder and syncs the copy to disk. Only the owner can read the copy. Follows symlinks, because with
+ * `--wal-dir` the WAL folder is a symlink. Removes the partial copy after an error.
  */
 export function copyFolder(from: string, to: string): void {
   const how = { recursive: true, dereference: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE };

@@ -7,7 +7,7 @@ const partBytes = 64 * 1024;
 
 /**
  * Reads a file that a user has named, and decodes it with `yamlText`. Throws if it exceeds `bytesMax`.
- * It counts the bytes while it reads, because a pipe or device has no size.
+ * It counts the bytes while it reads, because `stat` gives no size for a pipe or device.
  */
 export function readText(path: string, bytesMax: number): string {
   const file = openSync(path, 'r');

@@ -19,7 +19,7 @@ export interface WholeOptions {
   readonly isDurable?: boolean;
 }
 
-/** The name is random, because processes in different namespaces can have the same pid. */
+/** The name has a random number instead of the pid, because processes in different PID namespaces can share a pid. */
 const temporaryOf = (path: string): string => `${path}.${randomInt(2 ** 47)}.tmp`;
 
 /** Adds the path to an error, because Node's write errors do not include it. */

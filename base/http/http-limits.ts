@@ -4,5 +4,5 @@
  */
 export const headerBytesMax = 1024 * 1024;
 
-/** How long a slow client may take to read the remaining data of an upgraded connection that the server has ended. */
+/** After the server ends an upgraded connection, a slow client has this long to read the remaining data. */
 export const lastBytesMs = 600_000;

@@ -5,9 +5,8 @@ import type { Duplex } from 'node:stream';
  * connection.
  *
  * By default the parser reads directly from TLS. If a request arrives while a large response is being sent, the
- * server pauses the parser. TLS still feeds its buffered records to the paused parser, so the valid request fails with
- * HPE_PAUSED.
- * The stream avoids that by buffering the records.
+ * server pauses the parser. TLS still feeds its buffered records to the paused parser, so a valid request fails with
+ * HPE_PAUSED. The stream avoids that by buffering the records.
  */
 export function parseFromStream(socket: Duplex): void {
   socket.on('data', () => {});

@@ -1,4 +1,4 @@
-/** Requests upgraded connections from another server, and passes their bytes in both directions. */
+/** Sends HTTP upgrade requests to another server, and relays the upgraded connection in both directions. */
 import { request as httpRequest } from 'node:http';
 import type { Agent, IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -86,9 +86,9 @@ export function upgradeHead({ rawHeaders }: IncomingMessage): string {
 }
 
 /**
- * Closes `to` because `from` has closed. If the server has ended normally, this waits for the client to close first. If
- * we closed first, the client's next ping would reset the connection, and the kernel would drop the bytes that the
- * client has not read yet.
+ * Closes `to` because `from` has closed. If the server's stream has ended normally, we wait for the client to close.
+ * If we closed first, the client's next ping would cause a TCP reset, and the kernel would drop the bytes
+ * that the client has not read yet.
  */
 function closeAfter(from: Duplex, to: Duplex, isClient: boolean): void {
   const close = (): void => void to.destroy();

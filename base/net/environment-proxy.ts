@@ -4,7 +4,7 @@ const defaultPorts: Readonly<Record<string, string>> = { 'http:': '80', 'https:'
 const withoutBrackets = (host: string): string => host.replace(/^\[(.*)\]$/, '$1');
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
-/** `range` is an address or a CIDR block. */
+/** True if `host` is an IP address within `range`, which is an address or a CIDR block. */
 export function isInRange(host: string, range: string): boolean {
   const [address = '', bits] = range.split('/');
   if (isIP(host) === 0 || isIP(address) === 0) return false;
@@ -31,8 +31,8 @@ export const proxyUrlOf = (text: string): string =>
 
 /**
  * Returns the URL of the proxy for `target`, or undefined for a direct connection. It reads `HTTPS_PROXY`, `HTTP_PROXY`
- * and `NO_PROXY` or their lower-case forms, as Go does. Loopback addresses never use a proxy. Throws if `HTTPS_PROXY`
- * or `HTTP_PROXY` is needed and is not a valid proxy URL.
+ * and `NO_PROXY` or their lower-case forms, as Go does. Loopback addresses never use a proxy. Throws if the variable
+ * that applies to `target` is not a valid proxy URL.
  */
 export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
   const nameOf = (upper: string): string => (environment[upper] ? upper : upper.toLowerCase());

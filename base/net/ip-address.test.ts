@@ -3,7 +3,7 @@ import t from 'tap';
 import { seededRandom } from '../random.ts';
 import { formatIp, parseIp } from './ip-address.ts';
 
-void t.test('parseIp accepts the same addresses as Node.js, and formatIp writes them back', (t) => {
+void t.test('parseIp accepts the same addresses as Node.js, and formatIp round-trips them', (t) => {
   const random = seededRandom(1);
   const groups = ['0', '1', 'a0', 'FFFF', '1', '0', '', '1.2.3.4', '1.2.3', '12345', 'g'];
   const wrong: string[] = [];

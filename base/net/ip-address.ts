@@ -37,7 +37,7 @@ function parseV6(text: string): number[] | undefined {
 /** Returns undefined for invalid text. */
 export const parseIp = (text: string): IpAddress | undefined => (text.includes(':') ? parseV6(text) : parseV4(text));
 
-/** RFC 5952: the longest run of zero groups is `::` */
+/** Formats an address. For IPv6, `::` replaces the longest run of zero groups (RFC 5952). */
 export function formatIp(ip: IpAddress): string {
   if (ip.length === 4) return ip.join('.');
   const groups = Array.from({ length: 8 }, (_, i) => ((ip[2 * i] as number) << 8) | (ip[2 * i + 1] as number));

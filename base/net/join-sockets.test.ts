@@ -55,7 +55,7 @@ void t.test('joinSockets delivers all bytes of a socket that fails after its end
   }
 });
 
-void t.test('joinSockets forwards a reset', async (t) => {
+void t.test('joinSockets forwards a TCP reset', async (t) => {
   const { client, server } = await joined(t);
   server.resetAndDestroy();
   await t.rejects(readSlowly(client), { code: 'ECONNRESET' });

@@ -22,7 +22,7 @@ export function joinSockets(a: Socket, b: Socket): void {
   }
 }
 
-/** Ends a connection so that the other side sees an error, if the kind of socket supports that. */
+/** Ends a connection so that the other side sees an error, if this type of socket can be reset. */
 export function abort(socket: Socket): void {
   // unix sockets and TLS sockets have no reset
   if (socket.remoteAddress === undefined || 'encrypted' in socket) socket.destroy();

@@ -1,6 +1,6 @@
 /**
  * Unix sockets at paths of any length. The kernel's limit is 107 bytes (macOS 103), and the path of a cluster's folder
- * can be longer. In that case, on Linux, we reach the socket through a descriptor of its folder.
+ * can be longer. In that case, on Linux, we reach the socket through a file descriptor of its folder.
  *
  *     /a/very/long/folder/front.sock  →  /proc/self/fd/21/front.sock
  */

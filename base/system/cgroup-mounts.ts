@@ -23,7 +23,7 @@ export function cgroupMountsIn(text: string): CgroupMounts {
 }
 
 /**
- * The name of the cgroup for Kuorum's node processes. It is a child of the delegated cgroup.
+ * The name of the cgroup for Kuorum's node processes. Its parent is the cgroup that systemd delegates to Kuorum.
  * In cgroups v2, limits work only if the parent cgroup has no processes of its own.
  * So the node processes move into this child, and the containers' cgroups become its siblings.
  */
@@ -82,7 +82,7 @@ export async function findCgroupParent({ controllers, unified }: CgroupMounts, o
     return writable.every(Boolean) ? { base: '', controllers: new Set(controllers.keys()) } : nowhere;
   }
   if (unified === undefined) return nowhere;
-  // we never move other processes out of a cgroup, so the parent must be one created for Kuorum, or the root cgroup
+  // the parent must be the root, or Kuorum's own cgroup: any other would need its processes moved out first
   const base = basename(ownPath) === agentsCgroup ? dirname(ownPath).replace(/^\/$/, '') : '';
   const folder = join(unified, base);
   if (!(await canWrite(join(folder, 'cgroup.subtree_control'))) || (await isOccupied(folder))) return nowhere;
@@ -104,6 +104,6 @@ export async function enterDelegatedCgroup(root = '/sys/fs/cgroup', ownFile = '/
     await mkdir(join(own, agentsCgroup), { recursive: true });
     await writeFile(join(own, agentsCgroup, 'cgroup.procs'), String(process.pid));
   } catch {
-    // this fails with cgroups v1, or if the cgroup is not delegated. The nodes report it if containers get no limits
+    // this fails with cgroups v1, or if the cgroup is not delegated. Nodes warn if they cannot limit containers
   }
 }

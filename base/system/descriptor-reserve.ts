@@ -9,7 +9,7 @@ import { devNull } from 'node:os';
 import { systemClock } from '../clock.ts';
 
 /**
- * How many descriptors must stay free, for each kind of client.
+ * How many descriptors must be free to accept a client of each kind.
  * The reserve is smaller for the store's clients, so that an administrator can still reach the store.
  */
 const reserves = { api: 256, store: 128 } as const;

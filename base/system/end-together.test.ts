@@ -21,7 +21,7 @@ async function childrenAfter(end: string): Promise<number[]> {
 }
 
 void t.test(
-  'killDescendantsOnExit() kills the descendants of a process that got SIGKILL, unless it called release()',
+  'killDescendantsOnExit() kills the descendants of a process that got SIGKILL, but none after release()',
   async (t) => {
     const released = await childrenAfter('guard.release()');
     t.teardown(() => released.forEach((pid) => process.kill(pid, 'SIGKILL')));

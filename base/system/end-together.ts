@@ -6,9 +6,9 @@ import { endSignals } from './end-signals.ts';
 const cleanUpMs = 15_000;
 
 /**
- * A script that waits until its stdin closes, which happens no matter how this process ends.
- * It then sends SIGTERM to each process with the environment variable `$1`, and SIGKILL 3 s later.
- * If it reads a line, it exits without killing anything.
+ * The script waits until its stdin closes, which happens no matter how Kuorum's process ends. It then sends SIGTERM to
+ * each process that has the environment variable named by `$1`, and SIGKILL 3 s later. If the script reads a line from
+ * stdin first, it exits without killing anything.
  */
 const guardScript = `
 read -r _ && exit

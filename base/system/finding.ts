@@ -20,7 +20,7 @@ export const warning = (check: string, text: string, mend: string): Finding => (
 });
 export const fault = (check: string, text: string, mend: string): Finding => ({ check, state: 'fault', text, mend });
 
-/** Turns one of our error messages, which have the form `what happened. What to do`, into a fault with its fix. */
+/** Turns an error message of the form `what happened. What to do` into a fault. The second part becomes `mend`. */
 export function faultOf(check: string, message: string): Finding {
   const [, text = message, mend] = /^([^]*?)\. ([A-Z][^]*)$/.exec(message) ?? [];
   return mend === undefined ? { check, state: 'fault', text } : fault(check, text, mend);

@@ -32,7 +32,7 @@ export function childrenOf(pid: number): number[] {
   try {
     return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
   } catch {
-    // the process has ended, or the kernel was built without this list
+    // the process has ended, or the kernel has no `children` file, so scan all processes
     return readdirSync('/proc').flatMap((name) =>
       /^\d+$/.test(name) && procStat(Number(name))?.[1] === String(pid) ? [Number(name)] : [],
     );

@@ -7,7 +7,7 @@ const periodMs = 60_000;
 const idleCpuMsMax = 6_000;
 /** Garbage is collected only if the memory has grown by more than this since the start or the last collection. */
 const grownBytesMin = 32 * 1024 * 1024;
-/** A heap above this size is not collected, because the pause would delay heartbeats. */
+/** We do not force a collection of a heap above this size, because the GC pause would delay heartbeats. */
 const heapBytesMax = 192 * 1024 * 1024;
 /**
  * How many garbage collections run after the memory has grown, one per idle minute. Several are needed, because caches

@@ -47,7 +47,7 @@ class Scan {
   readonly stack: (typeof inKey | typeof inObject | typeof inArray)[] = [];
   /** the top-level value is complete */
   done = false;
-  /** true if the scan has read past the value. That happens after a number, whose end only the next character shows */
+  /** true if the scan has read past the value. A number needs that: only the next character shows its end */
   pastEnd = false;
 
   open(what: typeof inKey | typeof inArray): void {
@@ -205,7 +205,7 @@ export class JsonSplitter {
     this.#keep(bytes.subarray(from));
   }
 
-  /** Ends the input. Returns a trailing number, whose end `push` could not see. Throws if a value is incomplete. */
+  /** Ends the input. Returns a final number that `push` held back for more digits. Throws on incomplete JSON. */
   end(): string | undefined {
     if (this.#state === beginValue && this.#scan.stack.length === 0) return undefined;
     if (this.#scan.stack.length > 0 || !inNumber.has(this.#state)) throw new JsonSyntaxError('unexpected EOF');

@@ -1,4 +1,4 @@
-/** The number of letters to change, add, remove or swap with their neighbour to turn `a` into `b`. */
+/** The number of edits that turn `a` into `b`. An edit changes, adds or removes a letter, or swaps two neighbours. */
 function editDistance(a: string, b: string): number {
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, column) => column)];
   for (let i = 1; i <= a.length; i++) {

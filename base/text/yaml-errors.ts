@@ -7,8 +7,8 @@ interface Collector {
 }
 
 /**
- * Composes documents, and records only the first error of each. A file that is not YAML has an error for each
- * character, and creating all of them takes minutes. Callers must stop at the first document with an error.
+ * Builds YAML documents from tokens, and records only the first error of each. A non-YAML file can have one error per
+ * character, and creating so many errors takes minutes. Callers must stop at the first document with an error.
  */
 export function* withFirstErrors(
   composer: Composer,

@@ -2,7 +2,7 @@ import t from 'tap';
 import { Beat } from './beat.ts';
 import { sleep, systemClock, wallOrigin } from '../clock.ts';
 
-void t.test('tasks with different periods share the process’s wake-ups', async (t) => {
+void t.test('tasks with different periods run in the same event loop turn', async (t) => {
   const beat = new Beat(() => systemClock.monotonicMs());
   const runs: { of: string; atMs: number; turn: object }[] = [];
   const startMs = systemClock.monotonicMs();

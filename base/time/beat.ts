@@ -1,6 +1,6 @@
 /** The length of one beat. The period of every task is a whole number of beats. */
 const beatMs = 100;
-/** Alignments, in beats. A task aligns to the largest one that divides its period, so that tasks run together. */
+/** In beats. So that tasks run together, each starts at a multiple of the largest step that divides its period. */
 const steps = [100, 50, 10, 5, 1];
 /** Node.js counts a timer from the start of the current event loop iteration, so a timer may fire this much early. */
 const earlyMs = 15;
@@ -38,7 +38,7 @@ export class Beat {
     return Math.min(...this.#due.keys()) * beatMs;
   }
 
-  /** Returns a function that cancels the task. With `holds`, the task keeps the process alive. */
+  /** Schedules a task, and returns a function that cancels it. With `holds`, the task keeps the process alive. */
   every(periodMs: number, action: () => void, holds = true): () => void {
     const work = { beats: periodMs / beatMs, action, at: 0, holds };
     if (holds) this.#holding++;

@@ -26,7 +26,7 @@ function manualClock(): Clock & { ms: number; timers: { atMs: number; action: ()
   };
 }
 
-void t.test('DeadlineTimer wakes at the next deadline, and never without one', (t) => {
+void t.test('DeadlineTimer wakes at the next deadline, and sets no timer while there is none', (t) => {
   const clock = manualClock();
   const deadlines = new Set<number>();
   const looks: number[] = [];

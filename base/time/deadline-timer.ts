@@ -2,7 +2,7 @@ import type { Clock } from '../clock.ts';
 
 /** the minimum time between two calls of `expire`, even if the deadlines are closer together */
 const pauseMs = 100;
-/** The longest timer delay. Node.js allows at most 24 days, and waking early for an extra check is harmless. */
+/** Caps the timer's delay, because Node.js allows at most 24 days. Waking before a deadline is harmless. */
 const restMsMax = 24 * 60 * 60 * 1000;
 
 /**

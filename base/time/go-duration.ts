@@ -23,7 +23,7 @@ export function goDurationMs(text: string): number | undefined {
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (unitMs[unit ?? ''] ?? 0), 0);
 }
 
-/** Writes milliseconds as Go does: `15.012s`, `1m0s`, `900ms`, `0s`. */
+/** Formats a duration in milliseconds as Go does: `15.012s`, `1m0s`, `900ms`, `0s`. */
 export function goDurationText(ms: number): string {
   const whole = Math.round(ms);
   if (whole < 1000) return whole === 0 ? '0s' : `${whole}ms`;

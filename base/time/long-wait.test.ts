@@ -1,7 +1,7 @@
 import t from 'tap';
 import { LongWaits } from './long-wait.ts';
 
-void t.test('long waits are reported once, in one line; short waits and those that wrap others are not', async (t) => {
+void t.test('long waits are reported once, in one line; a short wait or an enclosing wait is left out', async (t) => {
   const timers = new Set<() => void>();
   const waits = new LongWaits({ after: (_, action) => (timers.add(action), () => void timers.delete(action)) });
   const lines: string[] = [];

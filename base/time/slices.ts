@@ -51,13 +51,13 @@ export class OnePerTurn {
 const heavyWork = new OnePerTurn();
 
 /**
- * Resolves for only one caller per turn of the event loop. Await it before each piece of work on a large object, such
- * as parsing 1 MB of JSON. Several such pieces in one turn would delay heartbeats and responses.
+ * Lets only one waiting caller continue per turn of the event loop. Await it before each piece of work on a large
+ * object, such as parsing 1 MB of JSON. Several such pieces in one turn would delay heartbeats and responses.
  */
 export const waitForExclusiveTurn = (): Promise<void> => heavyWork.next();
 
 /**
- * Starts about 10 ms of work in each turn of the event loop, and the rest in the next turns. Controllers send
+ * Starts tasks for about 10 ms per turn of the event loop, and defers the rest to later turns. Controllers send
  * hundreds of writes at once, which would otherwise delay all other responses.
  */
 export class SharedTurns {

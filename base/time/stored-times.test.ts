@@ -9,7 +9,7 @@ function stillClock() {
   return { at, clock: { ...systemClock, nowMs: () => at.wallMs, monotonicMs: () => at.monotonicMs } };
 }
 
-void t.test('once a stored time has been seen, its age follows the monotonic clock', async (t) => {
+void t.test('once StoredTimes has seen a timestamp, wall clock jumps do not change its age', async (t) => {
   for (let seed = 1; seed <= 50; seed++) {
     const random = seededRandom(seed);
     const { at, clock } = stillClock();
@@ -20,7 +20,7 @@ void t.test('once a stored time has been seen, its age follows the monotonic clo
       const passedMs = random.below(60_000);
       at.monotonicMs += passedMs;
       at.wallMs += passedMs + (random.below(5) - 2) * 3_600_000;
-      // a negative age comes from a writer whose clock is ahead
+      // a negative age stands for a timestamp from a machine whose clock is ahead
       const ageMs = random.below(20_000) - 5000;
       known.push({ storedMs: at.wallMs - ageMs, beganMs: at.monotonicMs - Math.max(0, ageMs) });
       const correct = times.of('owner');

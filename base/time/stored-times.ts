@@ -33,8 +33,8 @@ export class StoredTimes {
   }
 
   /**
-   * Returns the function that corrects times during one reconcile of `owner`. Its first call resets what we remember
-   * for the owner: the next reconcile knows only the timestamps that were passed to this function.
+   * Returns the function that corrects times during one reconcile of `owner`. Once that function is used, only the
+   * timestamps passed to it are remembered for the owner's next reconcile; all others are forgotten.
    */
   of(owner: string): CorrectTime {
     const before = this.#owners.get(owner);

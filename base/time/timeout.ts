@@ -9,8 +9,8 @@ const stallMs = 100;
 
 /**
  * Runs `action` after `timeoutMs`, not counting the time in which this process was stalled. Returns a function that
- * cancels it. A stall delays our own side of a connect, handshake or request, so it does not show that the peer is
- * slow. The timeout is split into five intervals, and a stalled interval is repeated. There are at most five repeats,
+ * cancels it. A stall delays our own side of a connect, handshake or request, so that time must not be blamed on the
+ * peer. The timeout is split into five intervals, and a stalled interval is repeated. There are at most five repeats,
  * so the timeout still fires in a process that always lags.
  */
 export function startTimeout(timeoutMs: number, action: () => void, clock: Timers = systemClock): () => void {

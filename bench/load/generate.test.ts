@@ -55,7 +55,7 @@ void t.test('latency is measured at a lower rate if the server cannot sustain th
   t.end();
 });
 
-void t.test('a measurement reports the generator as the bottleneck if it is never idle', async (t) => {
+void t.test('a measurement reports a load generator that is never idle as the bottleneck', async (t) => {
   const limitOf = async (work: () => Promise<unknown>): Promise<boolean> => {
     const open = () => ({ call: numbered(work), close() {} });
     const subject = { usage: () => Promise.resolve({}) };
@@ -100,7 +100,7 @@ void t.test(
   },
 );
 
-void t.test('a cold-start workload makes all of its callsMax calls, however short the duration', async (t) => {
+void t.test('a cold-start workload ignores the time limit, and makes all callsMax calls', async (t) => {
   const [outcome] = await measure({ ...calling, isCold: true, callsMax: 20 }, [server(2)], {
     durationMs: 1,
     rounds: 1,

@@ -3,7 +3,7 @@
  *
  *     in flight    ├──1──┤├────3────┤├─5─┤     each answer starts the next call, which measures the highest rate
  *                  ├───2───┤├─4─┤├──6──┤
- *     fixed rate   ├─1─┤  ├──────2──────┤      call n is due at n / rate, whatever the server does, and its time
+ *     fixed rate   ├─1─┤  ├──────2──────┤      call n is due at n / rate, whatever the server does. Its latency
  *                  ▲      ▲      ▲├──3───┤     counts from then: a stall delays every call that was due during it
  */
 import { once } from 'node:events';
@@ -24,7 +24,7 @@ export interface Limits {
   readonly callsMax?: number | undefined;
   readonly signal?: AbortSignal | undefined;
   /**
-   * called with each call's scheduled start and its end, by the monotonic clock. If it is set, a failed
+   * gets each call's due time and end time, on the monotonic clock. If it is set, a failed
    * call does not end the run
    */
   readonly onEnd?: (dueMs: number, endMs: number, error: Error | undefined) => void;
@@ -40,7 +40,7 @@ export interface Generated {
   readonly busyShare: number;
 }
 
-/** At a fixed rate, calls above this limit wait in the generator. The wait is included in their latency. */
+/** At a fixed rate, at most this many calls are in flight; later ones wait. The wait counts as latency. */
 const inFlightMax = 4096;
 const silenceSecondsMax = 60;
 const tickMsMin = 0.25;

@@ -14,7 +14,7 @@ export interface Workload<Subject> {
   readonly inFlight: number;
   /** the calls per second at which latency is measured; absent if only throughput matters */
   readonly rate?: number;
-  /** the maximum number of calls in one phase, for calls that add objects or revisions */
+  /** the maximum number of calls in one phase. Set for workloads whose calls add objects or revisions */
   readonly callsMax?: number;
   /**
    * true to measure the first `callsMax` calls after the subject starts, without a warm-up or a time limit
@@ -32,7 +32,7 @@ export interface Usage {
   readonly leaderThreads?: ReadonlyMap<number, number> | undefined;
 }
 
-/** A store or an API. */
+/** The subject of a measurement: a store or an API server. */
 export interface Measurable {
   usage(): Promise<Usage>;
   /** Rejects if the subject has too little free space for the next phase. */

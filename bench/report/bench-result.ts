@@ -13,7 +13,7 @@ export interface Side {
   readonly hasTls?: boolean;
 }
 
-/** The results of one workload on one `Side`, or the error that prevented them. */
+/** The results of one workload on one store or cluster, or the error that made it fail. */
 export interface Measurement extends Side, Partial<Repeated> {
   readonly workload: string;
   readonly inFlight: number;

@@ -17,7 +17,7 @@ export interface Repeated extends Measured {
   readonly spread: Partial<Record<Figure, Range>>;
 }
 
-/** A relative difference below this is always a tie, because with few rounds the spread can be small by chance. */
+/** Results that differ by less than this fraction count as equal, because few rounds can understate the spread. */
 const differenceShareMin = 0.05;
 
 /** `rounds` must not be empty. */

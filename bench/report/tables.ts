@@ -40,7 +40,7 @@ function figuresTable(title: string, measurements: readonly Measurement[]): Tabl
 
 const columnName = (side: Side): string => sideName(side).replace(/ replicas?$/, '');
 
-/** Names the best side (program and replica count) of a row, or all sides that tie for best. */
+/** Names the winner of a row, or all sides that tie for it. A side is a program with a number of replicas. */
 function verdictOf(row: readonly Measurement[], figure: Figure): string {
   if (row.length < 2 || row.some((one) => one[figure] === undefined)) return '-';
   const [best] = row.toSorted((a, b) => (a[figure]! - b[figure]!) * (figure === 'perSecond' ? -1 : 1));
@@ -54,7 +54,7 @@ function ratioText(ours: Measurement | undefined, theirs: Measurement | undefine
   return isTie(ours, theirs, figure) ? 'tie' : (ours[figure] / theirs[figure]).toFixed(2);
 }
 
-/** Compares one figure across all sides. After each etcd column, it adds a column with the ratio Kuorum / etcd. */
+/** Compares one metric, with one column per side. Each etcd column is followed by the ratio Kuorum / etcd. */
 function comparisonTable(title: string, measurements: readonly Measurement[], figure: Figure): Table[] {
   const sides = [...grouped(measurements, sideName).values()].map(([side]) => side!);
   if (sides.length < 2) return [];

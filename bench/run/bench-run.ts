@@ -47,8 +47,8 @@ export class BenchRun {
   }
 
   /**
-   * Measures an existing store or cluster that the benchmark did not start. After the first refused or failed call, it
-   * skips the remaining workloads.
+   * Measures an existing store or cluster, which the benchmark did not start. If a request is refused or fails, the
+   * remaining workloads are skipped.
    */
   async measureForeign<Subject extends Measurable>(
     workloads: readonly Workload<Subject>[],

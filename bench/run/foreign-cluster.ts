@@ -44,7 +44,7 @@ async function missingPermissions(client: KubeClient, namespace: string, signal:
 }
 
 /**
- * Rejects if admission would block the namespace's deletion, or if a controller has added a quota that is too small.
+ * Rejects if admission would block the namespace's deletion, or if its ResourceQuota is too small for the run.
  * Neither can be checked before the namespace exists.
  */
 async function checkNamespace(client: KubeClient, namespace: string, rounds: number): Promise<void> {
@@ -68,7 +68,7 @@ async function deleteNamespace(client: KubeClient, name: string, signal: AbortSi
   const beginMs = systemClock.monotonicMs();
   const waitMs = (): number => (signal.aborted ? interruptedMsMax : deletionMsMax);
   const resource = client.resource(namespaces);
-  // deleting the collections empties the namespace even if its own deletion is refused, or no namespace controller runs
+  // delete the pods and ConfigMaps too, in case the namespace cannot be deleted or no namespace controller runs
   const empty = (): Promise<unknown> =>
     Promise.allSettled(
       [pods, configMaps].map((ref) =>
@@ -92,7 +92,7 @@ async function deleteNamespace(client: KubeClient, name: string, signal: AbortSi
   }
 }
 
-/** Checks the user's permissions without writing. Returns a function that measures the cluster. */
+/** Checks the user's permissions, and creates no objects. Returns a function that measures the cluster. */
 export async function prepareForeignCluster(
   run: BenchRun,
   config: ClientConfig,

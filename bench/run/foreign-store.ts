@@ -16,7 +16,7 @@ const writeBytes = 512;
 /** An upper bound for the writes outside the measured phases: creating about 3,000 keys, and deleting them. */
 const fixedWrites = 5000;
 const phaseWritesMin = 200;
-/** The most that a run writes, however large the quota is, because its revisions take space until a compaction. */
+/** The limit for a run's writes, even with a large quota, because they take space until the next compaction. */
 const writtenBytesMax = 512 * 2 ** 20;
 const deletionsMax = 5;
 
@@ -33,7 +33,7 @@ async function call<Response>(target: StoreTarget, method: string, message: obje
   return client!.call<Response>(method, message).finally(() => client!.close());
 }
 
-/** Rejects if the member has an alarm, or does not report its size and quota. */
+/** Returns a member's database size and quota. Rejects if the member has an alarm, or does not report them. */
 async function spaceOf(target: StoreTarget, url: string): Promise<Space> {
   // some etcd versions allow Status only for the root user, and old ones omit the quota; /metrics is the fallback
   const status = await call<StatusResponse>({ ...target, urls: [url] }, 'Maintenance/Status', {}).catch(

@@ -75,7 +75,7 @@ void t.test('the first refusal ends the load, and the namespace is deleted', asy
     run.measurements.map(({ error }) => error),
     ['403 no'],
   );
-  t.equal(requests.filter((request) => request === 'POST configmaps').length, 64, 'only the calls that were in flight');
+  t.equal(requests.filter((request) => request === 'POST configmaps').length, 64, 'no call starts after the refusal');
   t.equal(requests.includes('DELETE namespaces'), true);
 });
 
@@ -99,7 +99,7 @@ void t.test('after a 429 all connections wait for Retry-After, but a very long d
   await t.rejects(first.send('/closed'), { message: '429 later' });
 });
 
-void t.test('writes use at most half of a store’s free space, and a nearly full store is refused', (t) => {
+void t.test('the benchmark uses at most half of a store’s free space, and refuses a nearly full store', (t) => {
   const mib = 2 ** 20;
   for (const quota of [12, 64, 2048, Infinity]) {
     const writes = writesPerPhase({ usedBytes: mib, quotaBytes: quota * mib }, 28);

@@ -42,7 +42,7 @@ export function warnOfThrottling(run: BenchRun, { throttle }: ApiTarget, side: S
   );
 }
 
-/** Starts a cluster of each size, and measures the clusters in turn. */
+/** Starts a cluster for each replica count in `sizes`, and measures the clusters in turn. */
 export async function measureOwnClusters(
   run: BenchRun,
   sizes: readonly number[],

@@ -10,7 +10,7 @@ import type { BenchRun } from './bench-run.ts';
 import { measureTemporary } from './measure-temporary.ts';
 
 export interface OwnStores {
-  /** the replica counts at which each store is measured */
+  /** the cluster sizes to measure, as numbers of replicas */
   readonly sizes: readonly number[];
   readonly hasTls: boolean;
   /** the path of an etcd binary; if set, etcd is measured too */
@@ -20,7 +20,7 @@ export interface OwnStores {
 
 const kill = { fault: 'kill', perSecond: 1000, afterMs: 1500, durationMs: 5000 } as const;
 
-/** Kills the leader of each multi-member store under load. The put rate is one that the slowest store can sustain. */
+/** Kills each multi-member store's leader during a stream of puts, at a rate that the slowest store can sustain. */
 async function killLeaders(run: BenchRun, sides: readonly Side[], groups: readonly StoreProcesses[]): Promise<void> {
   const chosen = sides.filter(({ replicas }) => replicas! > 1);
   const highest = chosen.map((side) => {

@@ -5,7 +5,7 @@ import type { Side } from '../report/bench-result.ts';
 import { BenchRun } from './bench-run.ts';
 import { measureTemporary } from './measure-temporary.ts';
 
-void t.test('measureTemporary alternates targets, restarts them per cold round, and stops them all', async (t) => {
+void t.test('measureTemporary alternates targets, restarts them for each cold start, and stops them all', async (t) => {
   const sides = ['a', 'b'].map((target): Side => ({ api: 'etcd', target }));
   const run = new BenchRun({ durationMs: 1000, rounds: 3, signal: new AbortController().signal, progress() {} }, 4);
   const running = new Set<string>();

@@ -16,7 +16,7 @@ export interface TemporaryTargets<Started, Subject> {
 /**
  * Measures the workloads on all sides in turn. All sides stay up at once, so they get the same request rates under the
  * same conditions. A cold workload measures the first calls after startup, so each of its rounds gets new processes.
- * The other workloads reuse the last round's processes.
+ * The other workloads run afterwards, on the processes of the last cold round.
  */
 export async function measureTemporary<Started, Subject extends Measurable>(
   run: BenchRun,

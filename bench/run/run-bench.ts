@@ -33,7 +33,7 @@ export interface BenchOptions extends RunSettings {
 }
 
 const tmpfsMagic = 0x01021994;
-/** A shorter warm-up ends before Node.js has compiled the hot code. */
+/** The minimum warm-up time that Node.js needs to compile the hot code. */
 const warmMsMin = 1000;
 
 /** Returns the first line of `PROGRAM --version`. */
@@ -59,7 +59,7 @@ function warningsOf({ storeSizes, clusterSizes, durationMs, rounds }: BenchOptio
   ].filter((warning) => warning !== false);
 }
 
-// skip the cold workloads for existing targets, because they need servers that have just started
+// cold workloads need servers that have just started, so they are skipped for an existing store or cluster
 const warmStore = storeWorkloads.filter(({ isCold }) => !isCold);
 const warmApi = apiWorkloads.filter(({ isCold }) => !isCold);
 
@@ -78,8 +78,8 @@ async function measureAll(run: BenchRun, options: BenchOptions): Promise<void> {
 }
 
 /**
- * Runs all measurements of `kuorum bench`, and stops early if the signal aborts. It removes its processes, folders,
- * keys and objects, and lists in `leftovers` any keys and objects that it could not remove.
+ * Runs all measurements of `kuorum bench`, and stops early if the signal aborts. It removes the processes, folders,
+ * keys and objects that it created, and lists in `leftovers` any keys and objects that it could not remove.
  */
 export async function runBench(options: BenchOptions): Promise<BenchResult> {
   const { command, durationMs, storeSizes, clusterSizes, etcd, store, cluster, signal } = options;

@@ -118,7 +118,7 @@ export async function withTemporaryCluster<T>(
     const layout = layoutOf(plan.wanted.config);
     cluster = new Cluster(layout);
     const starting = cluster.run(plan, { signal });
-    // if the signal aborts, do not wait for the start. It fails by itself once `finally` stops the components
+    // if the signal aborts, do not wait for `starting`. It fails anyway once the `finally` block stops the components
     const faults = await Promise.race([starting, ...(signal ? [once(signal, 'abort').then(() => [])] : [])]);
     signal?.throwIfAborted();
     if (faults.length > 0) throw new UserError(faults.join('\n'));

@@ -81,7 +81,7 @@ export class StoreProcesses {
   }
 
   async #start(size: number): Promise<void> {
-    // these ports are outside the kernel's ephemeral range, so they stay free while a member is down
+    // these ports are outside the kernel's ephemeral range, so no connection takes one while its member is down
     const { replicas } = layoutOf(await onReservedPorts({ ...parseClusterConfig('', 'bench'), replicas: size }));
     const secure = this.#options.hasTls === true ? await writeCertificates(this.folder) : undefined;
     this.access = { tls: secure?.tls };

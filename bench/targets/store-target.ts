@@ -11,7 +11,7 @@ import type { StoreProcesses } from './store-processes.ts';
 
 const metricsTimeoutMs = 2000;
 
-/** A store as the workloads see it. */
+/** What a workload needs to send requests to a store and to measure it. */
 export interface StoreTarget extends Measurable {
   /** the members' client URLs; connections are spread over them round-robin */
   readonly urls: readonly string[];

@@ -122,7 +122,7 @@ async function podStarts({ config, namespace, image }: ApiTarget): Promise<Sessi
   };
 }
 
-/** The most objects that the workloads create if each runs `phases` phases. Cold-start workloads are not counted. */
+/** The maximum number of objects that the workloads create in `phases` phases each, without cold-start workloads. */
 export const objectsMax = (phases: number): Record<'configmaps' | 'pods', number> => ({
   configmaps: phases * phaseCreatesMax + listed + 1,
   pods: phases * phasePodsMax,
@@ -132,7 +132,7 @@ export const apiWorkloads: readonly ApiWorkload[] = [
   { name: 'first 500 creates', isCold: true, callsMax: 500, inFlight: 16, open: creates('first') },
   { name: 'creates', callsMax: phaseCreatesMax, inFlight: 64, rate: 200, open: creates('made') },
   { name: 'gets', inFlight: 64, rate: 1000, open: reads('got', 1, '/got-0') },
-  // lists are sorted by name, so the prefix `all` puts this workload's objects first
+  // lists are sorted by name, so the prefix `all` makes `limit` select this workload's objects
   { name: 'lists of 500 objects', inFlight: 16, rate: 50, open: reads('all', listed, `?limit=${listed}`) },
   { name: 'pod starts', callsMax: phasePodsMax, inFlight: 10, rate: 10, open: podStarts },
 ];

@@ -11,7 +11,7 @@ export interface Failover {
   /** puts started each second */
   readonly perSecond: number;
   readonly killedAtMs: number;
-  /** the time from the fault to the first acknowledgement of a put sent after it; undefined if writes never resumed */
+  /** the time from the fault until a put sent after the fault is first acknowledged; undefined if none ever was */
   readonly outageMs: number | undefined;
   readonly acknowledged: number;
   /** puts that got an error or no response. The store may or may not have them */

@@ -1,6 +1,6 @@
 /**
- * The requests of the store benchmarks. Each function prepares its keys, and returns a `Call` that sends one request at
- * each invocation, using the connections round-robin.
+ * The requests of the store benchmarks. A `StoreCalls` function prepares its keys, and returns a `Call`. Each
+ * invocation of the `Call` sends one request, on the next connection in round-robin order.
  */
 import type { RangeResponse, TxnResponse, WatchResponse } from '../../wire/proto/etcd-types.ts';
 import type { Call, Done } from '../load/generate.ts';
@@ -69,7 +69,7 @@ export const ranges: StoreCalls = async (clients, prefix) => {
   return inTurn(clients, 'KV/Range', [{ ...keysBelow(`${prefix}range/`), limit: rangeKeys }]);
 };
 
-/** Updates as kube-apiserver does: puts the key if its mod revision is the last one seen, and otherwise reads it. */
+/** kube-apiserver's update transaction: put the key if its mod revision is the last one seen, and otherwise read it. */
 export const transactions: StoreCalls = async (clients, prefix) => {
   const keys = keysOf(`${prefix}txn/`, keyCount);
   const revisions = await write(clients[0]!, keys);
@@ -95,7 +95,7 @@ export const transactions: StoreCalls = async (clients, prefix) => {
 };
 
 /**
- * Spreads the watchers evenly over the keys. Each call puts one key, and ends when all its watchers have the event.
+ * Spreads the watchers evenly over the keys. A call puts one key, and ends when that key's watchers have the event.
  */
 export const watches =
   (watchers: number, watchedKeys: number): StoreCalls =>
@@ -144,7 +144,7 @@ export const watches =
 
 export const leaseGrants: StoreCalls = (clients) => inTurn(clients, 'Lease/LeaseGrant', [{ TTL: leaseSeconds }]);
 
-/** Each connection renews one lease on one stream, which answers in order. */
+/** Each connection renews one lease on one stream. Responses arrive in the order of the requests. */
 export const keepAlives: StoreCalls = async (clients) => {
   const streams = await Promise.all(
     clients.map(async (client): Promise<Call> => {

@@ -13,7 +13,7 @@ import type { StoreCalls } from './store-calls.ts';
 export type StoreWorkload = Workload<StoreTarget>;
 
 const connectionsMax = 8;
-/** Limits a phase to about 70 MB of writes, because a store keeps each revision until a compaction. */
+/** Limits each phase of a workload to about 70 MB of writes, because a store keeps all revisions until a compaction. */
 const writesMax = 200_000;
 const watchers = 1000;
 const coldCalls = 3000;
@@ -65,8 +65,8 @@ export const furtherWorkloads: readonly StoreWorkload[] = [
 ];
 
 /**
- * Warms up the load generator against a server in this process, so that V8 compiles it. Otherwise the generator's slow
- * start would be attributed to the first store.
+ * Warms up the load generator against a server in this process, so that V8 optimizes its code. Otherwise the
+ * generator's slow start would make the first measured store look slow.
  */
 export async function warmGenerator(): Promise<void> {
   // with a small heap, large responses make the generator spend more CPU time on GC than the store uses in total

@@ -34,7 +34,7 @@ export interface ChaosClusterOptions {
   readonly progress: (line: string) => void;
 }
 
-/** Small, so that members often make snapshots, and lagging members often need one because the log is compacted. */
+/** Small, so that members often snapshot and compact their log, and lagging members must catch up from a snapshot. */
 export const snapshotCount = 100;
 const catchUpEntries = 50;
 /** The time until a silent node counts as unreachable. It is long enough for a kubelet to restart on a busy machine. */
@@ -173,8 +173,7 @@ export class ChaosCluster {
   }
 
   /**
-   * Returns how often the replica was restarted by `start`, `replace` or `heal`. The number identifies its current
-   * process.
+   * Returns how often `start`, `replace` or `heal` has restarted the replica, which identifies its current process.
    */
   runOf(name: string): number {
     return this.#starts.get(name) ?? 0;
@@ -238,8 +237,8 @@ export class ChaosCluster {
   }
 
   /**
-   * Cleans up after a failed fault injection: restarts the replicas marked with `expectEnd`. This clears their fault
-   * points, because a request to set one may have taken effect although it got no response.
+   * Cleans up after a failed fault injection: restarts the replicas marked with `expectEnd`. A restart clears their
+   * fault points (gofail failpoints), which may be set even if the request got no response.
    */
   async recover(names: readonly string[]): Promise<void> {
     for (const name of names.filter((each) => this.isExpectedDown(each))) {

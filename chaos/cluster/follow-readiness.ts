@@ -6,7 +6,7 @@ import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts'
 const ready = (count = 0, wanted = 1): string => `${count} of ${wanted} ready`;
 
 /**
- * Calls `tell` when it first sees a workload, and whenever the readiness of a workload or a node changes.
+ * Calls `tell` once for each new workload, and whenever the readiness of a workload or a node changes.
  * The caller must stop the returned informers.
  */
 export function followReadiness(client: KubeClient, tell: (text: string) => void): InformerFactory {

@@ -16,7 +16,7 @@ t.teardown(() => rmSync(folder, { recursive: true, force: true }));
 const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
 
 void t.test(
-  'a power cut keeps durable files and loses others',
+  'synced files survive a power cut, and unsynced ones do not',
   { skip: typeof disk === 'string' && disk },
   async (t) => {
     if (typeof disk === 'string') return;
@@ -34,6 +34,6 @@ void t.test(
       await disk.close();
     }
     t.strictSame(readdirSync(folder), ['disk'], 'close() deletes the disk image');
-    t.equal(read(paths[0]), 'key', 'close() leaves the files of the disk in the folder');
+    t.equal(read(paths[0]), 'key', 'after close(), the disk’s files are still in the folder');
   },
 );

@@ -23,7 +23,7 @@ export class NodeShell {
     this.#apiPort = layout.config.port;
   }
 
-  /** False if the node simulates its pods, or does not run. */
+  /** False if the node is not running, or simulates its pods. */
   get exists(): boolean {
     return this.#init.pid !== undefined;
   }
@@ -38,7 +38,7 @@ export class NodeShell {
     await this.#drop(cutTable, ['iifname eth0', `iifname lo tcp dport ${ports}`], ['oifname eth0']);
   }
 
-  /** Drops all packets from and to the addresses of a pod, until `join(table)`. */
+  /** Drops all packets from and to the addresses of a pod, until `join(table)` is called. */
   async cutAddresses(table: string, addresses: readonly string[]): Promise<void> {
     const all = (side: string): string[] => addresses.map((ip) => `${ip.includes(':') ? 'ip6' : 'ip'} ${side} ${ip}`);
     await this.#drop(table, all('saddr'), all('daddr'));

@@ -7,7 +7,7 @@ import { ownProgram } from '../../cluster/process.ts';
 
 const run = promisify(execFile);
 /**
- * Appended to build errors. They advise running `npm ci` in the temporary build folder, which is gone by then.
+ * Appended to build errors, whose own advice (run `npm ci` in the build folder) is useless: that folder is deleted.
  */
 const ownFolderAdvice =
   'If the commit needs other packages, check it out in another folder, run `npm ci` there, and pass that folder to --mix-with';

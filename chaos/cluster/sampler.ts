@@ -45,7 +45,7 @@ export class Sampler {
     for (const [name, spans] of this.spans) this.spans.set(name, [{ ...spans.at(-1)!, fromMs: 0, toMs: 0 }]);
   }
 
-  /** True if the replica's last answer names a leader, and arrived at or after the time `sinceMs`. */
+  /** True if the replica knew a leader when it was last asked, and that answer arrived at or after `sinceMs`. */
   serves(name: string, sinceMs = 0): boolean {
     const last = this.spans.get(name)?.at(-1);
     return last !== undefined && last.toMs >= sinceMs && (last.role === 'leader' || last.role === 'follower');

@@ -48,7 +48,7 @@ async function terminate(pid: number): Promise<void> {
   signalAll(left.flatMap(withDescendants), 'SIGKILL');
 }
 
-/** Resolves with the exit code that a shell would report. */
+/** Runs a program and resolves with its exit code. If a signal ends it, that is 128 + the signal number. */
 export function runProgram([program = '', ...args]: readonly string[], options: ProgramOptions): Promise<number> {
   const { env, cwd, input, signal, onLine } = options;
   const child = spawn(program, args, { env, cwd, stdio: [input, 'pipe', 'pipe'] });

@@ -32,7 +32,7 @@ const cases: readonly (readonly [fault: string, lasting: string | undefined, cho
 ];
 
 void t.test(
-  'chooseVictims hits the named target, and takes down a majority only for a fault with an explicit `at`',
+  'chooseVictims picks the named target, and breaks the quorum only if the fault has a fixed time (`at`)',
   async (t) => {
     for (const [fault, other, chosen] of cases) {
       const running = { pod: ['web-2', 'web-1'], nod: ['node-1', 'node-2'] }[fault.slice(0, 3)] ?? replicas;

@@ -5,7 +5,7 @@ import { faultKindOf } from './fault-table.ts';
 export interface Facts {
   readonly replicas: readonly string[];
   readonly leader: string | undefined;
-  /** the possible targets: the running replicas, the running nodes, or the running pods that the fault selects */
+  /** the possible targets, depending on the fault: the running replicas, running nodes, or matching running pods */
   readonly running: readonly string[];
   /** the active faults */
   readonly lasting: readonly { readonly planned: PlannedFault; readonly victims: readonly string[] }[];

@@ -173,7 +173,7 @@ export const flippedLog: Inject = (strike) =>
 /** Damages the write-ahead log and does not restore it, so the replica must join as a new member. */
 export const lastingDamage: Inject = async (strike) => {
   const { cluster } = strike;
-  if (cluster.runsOtherVersion(victimOf(strike))) throw new NotNowError('the other version may not support healing');
+  if (cluster.runsOtherVersion(victimOf(strike))) throw new NotNowError('the --mix-with version might lack healing');
   return damageStopped(strike, 'wal', (victim, file) => ({
     detail: flipInLog(strike, file).detail,
     heal: async () => {
@@ -184,7 +184,7 @@ export const lastingDamage: Inject = async (strike) => {
       for (;;) {
         const obstacle = await cluster.heal(victim).catch(messageOf);
         if (obstacle === undefined)
-          return cluster.isRunning(victim) ? undefined : `${victim} recorded no damage, so it was not healed`;
+          return cluster.isRunning(victim) ? undefined : `${victim} did not report its damage, so it was not replaced`;
         if (systemClock.monotonicMs() > deadline) return `${victim} did not heal: ${obstacle}`;
         await sleep(500);
       }

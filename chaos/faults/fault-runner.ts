@@ -13,7 +13,7 @@ import type { FaultRecord } from './fault-record.ts';
 export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web'> {
   /** aborts the active faults and the rest of the plan */
   readonly signal: AbortSignal;
-  /** called when a fault's targets have recovered. The next fault waits for it, unless the faults may overlap */
+  /** called when a fault's targets have recovered. Unless faults overlap, the next one waits for this callback */
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
 }
 
@@ -86,8 +86,8 @@ export class FaultRunner {
   }
 
   /**
-   * Returns the targets, or why there are none. If the scenario is not random, or the fault names its target, waits a
-   * while for a target to become available.
+   * Returns the targets, or the reason why there are none. It waits a while for a target to become available, unless
+   * the scenario is random and the fault names no target.
    */
   async #victims(planned: PlannedFault): Promise<readonly string[] | string> {
     const { cluster, sampler, scenario } = this.#run;
@@ -126,8 +126,8 @@ export class FaultRunner {
   }
 
   /**
-   * Injects a fault. Retries if that is impossible right now and the scenario is not random, because a run of a fixed
-   * scenario is incomplete unless each listed fault happens.
+   * Injects a fault. In a fixed (not random) scenario, retries a fault that cannot be injected right now, because the
+   * run is incomplete unless each listed fault happens.
    */
   async #attempt(planned: PlannedFault, victims: readonly string[], number = 1): Promise<void> {
     await this.#strike(planned, victims);

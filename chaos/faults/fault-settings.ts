@@ -24,7 +24,7 @@ export interface FaultSettings extends Placed {
   readonly isExtra: boolean;
 }
 
-/** The random choices for a fault, drawn from the seed. Which replica leads and which pods exist is known later. */
+/** The random choices for a fault, drawn in advance. Its target is picked later, from the live replicas and pods. */
 export interface FaultDraw {
   readonly number: number;
   readonly entry: FaultSettings;
@@ -32,7 +32,7 @@ export interface FaultDraw {
   readonly prefersLeader: boolean;
   /** a number in [0, 1) that chooses among the possible targets */
   readonly pick: number;
-  /** a number in [0, 1) for the strength, if the fault has one */
+  /** a number in [0, 1) that sets how severe the fault is; some faults ignore it */
   readonly strength: number;
   readonly gapMs: number;
   readonly durationMs: number;

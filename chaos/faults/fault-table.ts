@@ -22,11 +22,11 @@ export interface FaultKind {
   readonly inject: Inject;
   /** the fault's targets: one replica, all replicas, a minority of them (two of five), a node, or pods */
   readonly hits: 'one' | 'all' | 'minority' | 'node' | 'pods';
-  /** the default, if the scenario sets no duration */
+  /** the range from which the fault's duration is drawn, unless the scenario sets one */
   readonly durationMs: TimeRange;
   /** what the fault requires of the cluster; absent if it loses no data and works in any cluster */
   readonly needs?: readonly Need[];
-  /** the minimum number of replicas; default 1. With fewer, this fault is impossible or the same as another one */
+  /** the minimum number of replicas; default 1. With fewer, this fault is impossible or equals another kind of fault */
   readonly replicasMin?: number;
   /** the fault's label on the timeline, shown before the names of its targets; by default the fault's name */
   readonly verb?: string;

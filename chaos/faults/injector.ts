@@ -17,7 +17,7 @@ export interface Injected {
 export interface InjectionContext {
   readonly cluster: ChaosCluster;
   readonly client: KubeClient;
-  /** the clients (`load`) and the test Deployment (`web`) of the chaos run, if it has them */
+  /** the chaos run's built-in clients (`load`) and test Deployment (`web`); absent if the run has none */
   readonly load?: Load;
   readonly web?: WebLoad;
   /** the targets, at least one */
@@ -36,8 +36,8 @@ export class NotNowError extends Error {
 }
 
 /**
- * Handles a failed request at the start of a fault. The failure is not a violation, because another fault may have
- * taken the API down. The new fault is postponed.
+ * Postpones a fault if an API request that is needed to start it has failed. The failed request does not count as a
+ * violation, because another fault may have taken the API down.
  */
 export function postpone(error: unknown): never {
   throw new NotNowError(`a request to the API failed: ${messageOf(error)}`, { cause: error });

@@ -51,7 +51,7 @@ async function runAtVictim(
 ): Promise<string> {
   const client = new StoreClient(strike.cluster.layout, strike.cluster.place(victimOf(strike)));
   try {
-    // call Status first to open the connection, so that the replica is not killed during the handshake
+    // open the connection with a Status call first, so that a kill by `onSent` does not hit the handshake
     await client.call('Maintenance/Status', {}, callTimeoutMs).finally(onSent);
     return await maintenance.run(client, strike);
   } finally {

@@ -37,7 +37,7 @@ const onLinks =
     delayMsOf: (strength: number) => number = () => 0,
   ): Inject =>
   async (strike) => {
-    const network = strike.cluster.network!; // the fault table requires `own-cluster` for these faults
+    const network = strike.cluster.network!; // always set: these faults need a cluster that `kuorum chaos` started
     const links = which(strike);
     const delayMs = delayMsOf(strike.planned.strength);
     const fault = { links, mode, delayMs };

@@ -93,8 +93,8 @@ const cutNetwork = silencing(
 );
 
 /**
- * Cuts a node off. A simulated node has no network to cut, so it is paused instead, which looks the same to the
- * cluster.
+ * Disconnects a node from the network. A simulated node has no network to cut, so it is paused instead, which looks the
+ * same to the cluster.
  */
 export const cutNode: Inject = (strike) =>
   (strike.cluster.shellOf(victimOf(strike)).exists ? cutNetwork : pauseNode)(strike);

@@ -9,7 +9,7 @@ import { RestClient } from '../../client/rest-client.ts';
 import { NotNowError } from './injector.ts';
 import type { Inject } from './injector.ts';
 
-/** All connections together have more writers than a member can queue (`pendingCommandsMax`). */
+/** `connections * writersPerConnection` exceeds the number of writes that a member can queue (`pendingCommandsMax`). */
 const connections = 10;
 const writersPerConnection = 1000;
 const kubeClients = 16;

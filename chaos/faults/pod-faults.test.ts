@@ -23,12 +23,12 @@ for (const fault of ['pod-kill', 'pod-pause', 'pod-cut', 'kubelet-kill'] as cons
   });
 }
 
-void t.test('pod-kill succeeds once it has deleted one pod, so that no retry deletes more pods', async (t) => {
+void t.test('pod-kill succeeds if any of its deletions does, because a retry would delete more pods', async (t) => {
   const context = contextOf(async (name) => (name === 'b' ? {} : Promise.reject(errors[0]!)));
   await t.resolves(faultKindOf('pod-kill').inject(context));
 });
 
-void t.test('kubelet-kill detects restarted containers even if listing the pods fails once afterwards', async (t) => {
+void t.test('kubelet-kill detects restarted containers even if its first pod list after the kill fails', async (t) => {
   const podsAfter = (restartCount: number) => [
     { metadata: { uid: 'u' }, spec: { nodeName: 'a' }, status: { containerStatuses: [{ restartCount }] } },
   ];

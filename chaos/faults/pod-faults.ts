@@ -62,7 +62,7 @@ const onNodes =
         if (!node.exists || (await node.signalContainers(containersOf(pod), '0')) === 0)
           throw new NotNowError(`${name} has no process on this machine: it is simulated, or its containers are down`);
         const undo = await begin(pod, node);
-        // undo only if the node still runs; otherwise killing the node has already ended the fault
+        // if the node was killed meanwhile, the fault has ended with it, and there is nothing to undo
         undos.push(async () => node.exists && undo());
       }
     } catch (error) {

@@ -4,7 +4,7 @@ import { tolerates } from '../../api/pods/tolerations.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { counted } from '../../base/text/counted.ts';
 
-/** A node fault waits for the eviction only of pods that tolerate an unreachable node for at most this long. */
+/** If a pod tolerates an unreachable node for longer than this, a node fault does not wait for the pod's eviction. */
 export const tolerationSecondsMax = 60;
 const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' } as const;
 const namesMax = 3;

@@ -92,9 +92,9 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
     { reads: [read(36, 2, 110)] },
     /shows write 2, but write 3 had been acknowledged/,
   ],
-  'a read from the future': [{ reads: [read(11, 4, 130)] }, /shows write 4, which had not begun/],
+  'a read that shows a write that has not begun': [{ reads: [read(11, 4, 130)] }, /shows write 4, which had not begun/],
   'a read that shows a refused write': [{ reads: [read(80, 6, 150)] }, /shows write 6, which never happened/],
-  'lists that go back in time': [
+  'a list with a lower resourceVersion than an earlier list': [
     { reads: [read(46, 4, 130, true), read(60, 4, 129, true)] },
     /a list has version 129, but an earlier list had version 130/,
   ],
@@ -116,7 +116,7 @@ const seeded: Readonly<Record<string, [change: Partial<KubeHistory>, told: RegEx
     watched([...events, event('MODIFIED', 5, 141)]),
     /got 2 events for write 5 of a/,
   ],
-  'a watch whose versions go back': [
+  'a watch whose resourceVersions decrease': [
     watched([events[1]!, events[0]!, ...events.slice(2)]),
     /got ADDED a with version 100 after version 110/,
   ],

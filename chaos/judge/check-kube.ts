@@ -149,7 +149,7 @@ function* objectProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes
  * writes.
  */
 function* deletionProblems(log: KubeWatchLog, events: readonly KubeEvent[], writes: Numbered): Generator<string> {
-  if (log.gaps.length > 0) return; // the response to a deletion has no version, so its event may have been in a gap
+  if (log.gaps.length > 0) return; // a deletion returns no version, so we cannot tell if its event fell into a gap
   for (const { object, number, kind, outcome } of writes.values()) {
     if (kind !== 'delete' || outcome !== 'ok') continue;
     const after = events.findIndex((event) => event.type !== 'DELETED' && event.number > number);

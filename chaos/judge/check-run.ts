@@ -7,7 +7,7 @@ import type { RunResult } from '../report/run-result.ts';
 import { checkKubeHistory } from './check-kube.ts';
 import { Projection } from './projection.ts';
 
-/** Above this many operations, skip the slow linearizability search. It only confirms the revision-based check. */
+/** Above this many operations, skip the slow linearizability search. It just cross-checks the revision-based check. */
 const searchOperationsMax = 2000;
 
 export interface CheckedRun {
@@ -19,7 +19,7 @@ export interface CheckedRun {
 
 /**
  * Adds to each revision the time at which a watch first delivered it. A request that began later cannot have created
- * that revision. (Responses that contain the revision give a similar bound, which the checker derives itself.)
+ * that revision. (Responses give a similar upper bound on a revision's time, which the checker derives itself.)
  */
 export function withTimes(records: readonly RevisionRecord[], watches: readonly Watch[]): RevisionRecord[] {
   const seen = new Map(records.map(({ revision, time }) => [revision, time ?? Infinity]));

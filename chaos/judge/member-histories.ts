@@ -53,7 +53,7 @@ async function stateOf(client: StoreClient): Promise<MemberState> {
   };
 }
 
-/** Reads one member's watch events for the test load's keys, from revision `from` to revision `until`. */
+/** Reads one member's watch events for the load generator's keys, from revision `from` to revision `until`. */
 function historyOf(client: StoreClient, from: number, until: number): Promise<Event[]> {
   return new Promise((resolve, reject) => {
     const found: Event[] = [];
@@ -79,8 +79,8 @@ function historyOf(client: StoreClient, from: number, until: number): Promise<Ev
 const byRevision = (events: readonly Event[]): Map<number, Event[]> => grouped(events, ({ kv }) => kv.modRevision);
 
 /**
- * Checks that each member has the events in `truth`, and no others. `truth` is what a watch on the test load's keys
- * recorded during the run.
+ * Checks that each member's history has exactly the events in `truth`. These are the events that a watch recorded
+ * during the run, for the keys that the load generator writes.
  */
 export async function checkMemberHistories(
   cluster: LoadedCluster,

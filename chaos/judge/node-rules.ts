@@ -35,7 +35,7 @@ async function problemOf(cluster: ChaosCluster, web: WebLoad, node: string): Pro
   return web.untilNodeReady(node);
 }
 
-/** Returns a problem for each node whose nftables rules differ from those that a restarted Service proxy writes. */
+/** Restarts each node, and reports those whose nftables rules differ before and after the restart. */
 export async function checkNodeRules(cluster: ChaosCluster, web: WebLoad): Promise<string[]> {
   const problems = cluster.nodeNames.map((node) =>
     problemOf(cluster, web, node).catch((error: unknown) => `cannot check the rules of ${node}: ${messageOf(error)}`),

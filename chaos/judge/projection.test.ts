@@ -92,7 +92,7 @@ void t.test('Projection counts only the revisions that touched keys of the load'
   t.end();
 });
 
-void t.test('the projected history of a store with other writers is correct', (t) => {
+void t.test('a history from a store with other writers passes the checks once it is projected', (t) => {
   const { violations, stats } = checkHistory(projected(history));
   t.strictSame(violations, []);
   t.equal(stats.byRevision, 'checked');
@@ -125,7 +125,7 @@ const wrong: Readonly<Record<string, (history: History) => History>> = {
   }),
 };
 for (const [name, change] of Object.entries(wrong)) {
-  void t.test(`the checks of a projected history find ${name}`, (t) => {
+  void t.test(`after projection, the checks still find ${name}`, (t) => {
     t.not(checkHistory(projected(change(history))).violations.length, 0);
     t.end();
   });

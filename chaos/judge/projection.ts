@@ -13,8 +13,8 @@ import type {
 } from '../../check/history.ts';
 
 /**
- * Presents the store as if it held only the keys of the load (the test's own clients). It leaves out other writers (the
- * API servers) by counting only the revisions that touched the load's keys. A linearizable history stays linearizable.
+ * Renumbers a history's revisions as if the load (the test's own clients) were the store's only writer. Revisions that
+ * touched no key of the load, such as the API servers' writes, are skipped. A linearizable history stays linearizable.
  *
  *     revision of the store      7    8    9    10   11         8 and 10 touched keys of the load
  *     revision of the history    1    2    2    3    3
@@ -22,7 +22,7 @@ import type {
 export class Projection {
   readonly #touched: readonly number[];
 
-  /** `touched` must be sorted in ascending order. */
+  /** `touched` lists the store's revisions that touched a key of the load, in ascending order. */
   constructor(touched: readonly number[]) {
     this.#touched = touched;
   }

@@ -14,7 +14,7 @@ export class Activity {
   readonly errors = new Map<string, number>();
   #startMs = performance.now();
 
-  /** Makes now the time 0 of `nowMs`. */
+  /** Resets `nowMs()` to 0. */
   begin(): void {
     this.#startMs = performance.now();
   }

@@ -40,7 +40,7 @@ export async function enableAuth({ layout }: LoadedCluster): Promise<void> {
  */
 export class AuthLoadClient {
   readonly problems: string[] = [];
-  /** the number of answers that were compared with the user's permissions */
+  /** the number of responses that were checked against the user's expected permissions */
   checked = 0;
   readonly #cluster: LoadedCluster;
   readonly #random: Random;

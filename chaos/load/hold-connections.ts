@@ -17,8 +17,8 @@ export function holdConnections(load: (name: string) => unknown, host: string): 
   const waitsFrom: number[] = [];
   const hold = (at: number): void => {
     waitsFrom[at] = now();
-    // If a pod acknowledges a request at the TCP level and is cut off before it responds, the client has nothing to
-    // retransmit. Only TCP keep-alives can end such a connection. Real Kubernetes clusters behave the same.
+    // If a server pod is cut off after its TCP ACK but before its response, the client retransmits nothing and would
+    // wait forever. Only TCP keep-alives can end such a connection, in real Kubernetes clusters too.
     const socket = net.connect({ host, port: 80, keepAlive: true, keepAliveInitialDelay: 1000 });
     const ask = (): void => {
       if (socket.destroyed) return;

@@ -6,7 +6,7 @@
 /**
  * An object has one writer, which numbers its writes 1, 2, 3, ... and puts the number into the object.
  *
- *     1 create    2 update    3 delete    4 create          a read may show the last write that ended before it began,
+ *     1 create    2 update    3 delete    4 create          a read may show the last write that ended before the read,
  *                                                           or any later write that began before the read ended
  */
 export interface KubeWrite {
@@ -51,7 +51,7 @@ export interface KubeEvent {
 /** The events of one watcher, over all its connections. */
 export interface KubeWatchLog {
   readonly name: string;
-  /** the watcher must get all events after this version, except in the gaps */
+  /** the watcher must get all events after this resourceVersion, except those in `gaps` */
   readonly startVersion: number;
   readonly events: readonly KubeEvent[];
   /**

@@ -57,7 +57,7 @@ export class KubeRecorder {
   }
 
   /**
-   * Sends a request and adds it to `activity`. Returns undefined if there is no response, or if its status is 5xx or
+   * Sends a request and records it in `activity`. Returns undefined if there is no response, or if its status is 5xx or
    * 429. The outcome then counts as unknown.
    */
   async ask(

@@ -31,7 +31,7 @@ interface Owned {
   view: ConfigMapView | null | undefined;
 }
 
-/** Creates, updates and deletes its own objects. Updates and deletes require the resourceVersion that it last saw. */
+/** Creates, updates and deletes its own objects. Each update or delete is conditional on the last seen version. */
 export class ObjectWriter implements KubeLoadClient {
   readonly #context: KubeLoadContext;
   readonly #rest: RestClient;

@@ -172,7 +172,7 @@ export class Load {
     const written = await KubeRecorder.until(async () => ((await last.once(put)) ? true : undefined), isOver);
     last.stop();
     await last.run();
-    if (written !== true) return ['no write to the etcd API was answered at the end'];
+    if (written !== true) return ['the final write to the etcd API did not succeed'];
     const end = this.recorder.operations.at(-1)!.outcome;
     const revision = end.status === 'ok' ? end.response.revision : 0;
     while (this.truth.lastRevision < revision && !isOver()) await sleep(20);
@@ -197,7 +197,7 @@ export class Load {
     }
     const listed = async (): Promise<true | undefined> =>
       (await this.kube.list(rest, this.#names)) ? true : undefined;
-    if ((await KubeRecorder.until(listed, isOver)) === undefined) problems.push('no list was answered at the end');
+    if ((await KubeRecorder.until(listed, isOver)) === undefined) problems.push('the final list did not succeed');
     const marked = await KubeRecorder.until(async () => {
       const answer = await this.kube.ask(rest, 'POST', collection, {
         ...configMap('', 1),
@@ -206,7 +206,7 @@ export class Load {
       return answer?.status === 201 ? viewOf(answer.json).resourceVersion : undefined;
     }, isOver);
     await rest.close();
-    if (marked === undefined) return [...problems, 'no write to the Kubernetes API was answered at the end'];
+    if (marked === undefined) return [...problems, 'the final write to the Kubernetes API did not succeed'];
     while (this.#watchers.some((watcher) => watcher.version < marked) && !isOver()) await sleep(20);
     for (const watcher of this.#watchers) {
       if (watcher.version >= marked) continue;

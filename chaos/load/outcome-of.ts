@@ -1,6 +1,6 @@
 import type { Outcome, StateError } from '../../check/history.ts';
 
-/** Maps etcd errors that reveal the store's state to their names in the history that the checker verifies. */
+/** The etcd errors that depend on the store's state, each with its name in the history that the checker verifies. */
 const stateErrors: Readonly<Record<string, StateError>> = {
   'etcdserver: mvcc: required revision has been compacted': 'compacted',
   'etcdserver: mvcc: required revision is a future revision': 'future-revision',
@@ -17,7 +17,7 @@ export function outcomeOfError(error: unknown): Outcome {
   const { details, message = String(error) } = error as { details?: string; message?: string };
   const reason = details ?? message;
   const known = stateErrors[reason];
-  // the history lacks the API servers' own compactions, so the checker cannot verify this error
+  // the checker cannot verify this error, because compactions by the API servers are not in the recorded history
   if (known === 'compacted') return { status: 'failed', reason };
   if (known !== undefined) return { status: 'error', error: known };
   return { status: neverApplied.some((pattern) => pattern.test(reason)) ? 'failed' : 'unknown', reason };

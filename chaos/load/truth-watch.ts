@@ -10,8 +10,8 @@ const silentMsMax = 3000;
 
 /**
  * Watches all of the workload's keys for the whole run, and records the order of revisions. The clients' history is
- * checked against this order. If this watch itself delivered wrong events, the check would fail too: they would
- * contradict acknowledged writes, or the members' final histories.
+ * checked against this order. A bug in this watch itself cannot go unnoticed: wrong events would contradict
+ * acknowledged writes, or the members' final histories.
  */
 export class TruthWatch {
   readonly records: RevisionRecord[] = [];

@@ -9,7 +9,7 @@ import type { OpenWatch } from './watch-stream.ts';
 
 const openMs: readonly [number, number] = [1500, 10_000];
 const reopenAfterMs = 100;
-/** How long to wait for a progress notification before closing a watch. With it, the checker can detect lost events. */
+/** How long a watch stays open for a last progress notification, which lets the checker detect lost events. */
 const drainMs = 300;
 const askEveryMs = 200;
 

@@ -29,7 +29,7 @@ const deployment: Deployment = {
       metadata: { labels },
       spec: {
         terminationGracePeriodSeconds: 2,
-        // built into the node, so it needs no registry
+        // this image is built into each node, so it needs no registry
         containers: [
           {
             name: 'web',
@@ -86,7 +86,7 @@ const clients: DaemonSet = {
 const service: Service = { metadata, spec: { selector: labels, ports: [{ port: 80, targetPort: 8080 }] } };
 
 /**
- * A Deployment of real containers, and a Service that must answer again once the pods have left a failed node.
+ * A Deployment of real containers and its Service, which must answer again once a failed node's pods are replaced.
  */
 export class WebLoad {
   readonly #client: KubeClient;
@@ -153,7 +153,7 @@ export class WebLoad {
     return this.#until(isClean, 'deleted pods still exist');
   }
 
-  /** Waits until each connection that the clients keep open gets answers, or has ended and been replaced. */
+  /** Waits until each connection that the clients keep open gets responses, or has been closed and reopened. */
   async untilNoneHangs(): Promise<string | undefined> {
     const isServed = async (): Promise<boolean> => {
       const { items } = await this.#client.resource(pods).list({ namespace, labelSelector: 'app=chaos-client' });

@@ -22,7 +22,7 @@ export const plainViolation =
   (checker: string) =>
   (text: string): Violation => ({ checker, text, operations: [] });
 
-/** Generates load with the built-in clients, and checks their observations against the cluster's guarantees. */
+/** Generates load with the built-in clients, and checks that the responses they got meet the cluster's guarantees. */
 export class ClientLoad implements Part {
   readonly load: Load;
   /** `figures` and `history` are set by `finish` */

@@ -71,7 +71,7 @@ async function podsOf({ client }: Run, { ready, namespace, atLeast }: Omit<Ready
   return { labelSelector: matcherOfSelector(workload.spec?.selector).toString(), wanted: atLeast ?? size };
 }
 
-/** Waits until the pods are ready. Throws with the state of those that are not. */
+/** Waits until enough pods are ready. On a timeout, throws an error that describes the unready pods. */
 export async function untilReady(run: Run, expected: Parameters<typeof podsOf>[1]): ReturnType<typeof podsOf> {
   const { labelSelector, wanted } = await podsOf(run, expected);
   const { ready, namespace } = expected;

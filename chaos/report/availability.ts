@@ -40,8 +40,8 @@ function* gaps(times: readonly number[]): Generator<Outage> {
 const outageMaxMs = 60_000;
 
 /**
- * Describes each outage that is longer than `outageMaxMs` plus `allowedMs`. `allowedMs` allows for the fault durations
- * and the pauses between calls that the user has configured.
+ * Describes each outage that is longer than `outageMaxMs` plus `allowedMs`. `allowedMs` is extra time for the user's
+ * settings, such as long faults or long pauses between calls.
  */
 export const tooLong = (api: string, { outages }: Availability, allowedMs = 0): string[] =>
   outages
@@ -72,7 +72,7 @@ export interface FaultSummary {
   readonly fault: string;
   readonly count: number;
   readonly leaderHits: number;
-  /** each fault of this kind is measured by the longest write gap that it caused. This is the median of those gaps */
+  /** the median, over all faults of this kind, of the longest gap between writes that each fault caused */
   readonly medianMs: number;
   readonly longestMs: number;
 }
@@ -80,7 +80,7 @@ export interface FaultSummary {
 /** How long after its end a fault can still cause an outage, for example because a replica rejoins the cluster. */
 const aftermathMs = 2000;
 
-/** Returns the cause of a write gap: among the nearby faults, the one that started closest to the gap's start. */
+/** Blames a write gap on a fault: of those active during or just before it, the one that began nearest its start. */
 export function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecord | undefined {
   const distance = ({ fromMs }: FaultRecord): number => Math.abs(fromMs - gap.fromMs);
   const around = faults.filter(({ fromMs, toMs }) => gap.toMs > fromMs && gap.fromMs < toMs + aftermathMs);
@@ -133,7 +133,7 @@ export function throughputOf(done: readonly Done[], endMs: number): Throughput {
   for (const { endMs: at, ok } of done) {
     if (ok && at < endMs) counts[Math.min(last, Math.floor(at / bucketMs))]!++;
   }
-  // add the leftover milliseconds to the last bucket, because a rate over so short a time would be meaningless
+  // add the leftover milliseconds to the last bucket, because a separate bucket would be too short for a rate
   const lengthMs = (bucket: number): number => (bucket < last ? bucketMs : Math.max(1, endMs - last * bucketMs));
   return { bucketMs, rates: counts.map((count, bucket) => Math.round((count * 1000) / lengthMs(bucket))) };
 }

@@ -68,7 +68,7 @@ void t.test('outagesByFault counts an outage once, even if a second fault begins
   t.end();
 });
 
-void t.test('throughputOf returns calls per second, and merges leftover time into the last bucket', (t) => {
+void t.test('throughputOf returns calls per second, and merges a partial last bucket into the previous one', (t) => {
   t.strictSame(throughputOf(sampleCalls, 600).rates, [8, 11]);
   t.end();
 });

@@ -7,7 +7,7 @@ import type { RunResult } from './run-result.ts';
  * Draws a run as rows with a common time axis:
  *
  *     calls per second  ▁▂▆▇▇▇▁▁▂▇▇▇     etcd API as an area, Kubernetes API as a line
- *     replica-1         ███████░░░░░░     thick while it leads, with a strip above it for its faults
+ *     replica-1         ███████░░░░░░     the bar is thick while the replica leads; a strip above it shows its faults
  *     replica-2         ─────────████     each new term is labelled under its leader
  *     outages           a red band over everything
  */

@@ -24,7 +24,7 @@ const cases: readonly (readonly [scenario: string, happened: string[], skipped: 
   ],
 ];
 
-void t.test("a run passes only if the scenario's non-extra faults have happened", async (t) => {
+void t.test("a run passes only if the scenario's faults without `extra: true` have happened", async (t) => {
   for (const [text, happened, skipped, problem] of cases) {
     const scenario = parseScenario(text, text === ours ? 'nodes' : 'my.yaml', '.');
     const entries = (names: string[]) => scenario.faults.filter(({ fault }) => names.includes(fault));

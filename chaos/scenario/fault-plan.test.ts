@@ -20,7 +20,7 @@ void t.test('planFaults draws the same faults for the same seed, and others for 
 
 for (const name of builtInScenarios.keys()) {
   void t.test(
-    `planFaults of ${name}: a main fault comes first, and no fault repeats before all have run`,
+    `planFaults of ${name}: the first fault is not an optional one, and no fault repeats before all have run`,
     async (t) => {
       const scenario = readScenario(name);
       const { faults, gapMs } = scenario;

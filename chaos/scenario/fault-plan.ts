@@ -15,8 +15,8 @@ function weighted(random: Random, entries: readonly FaultEntry[]): FaultEntry {
 }
 
 /**
- * Draws entries endlessly. The first is never an extra fault (`isExtra`). Each entry comes once before any is repeated,
- * so that a short run covers as many as possible. After that, entries are drawn by their weights.
+ * Yields random fault entries endlessly, by weight. The first is never an optional one (`isExtra`). Each entry comes
+ * once before any is repeated, so that a short run covers as many as possible.
  */
 function* drawEntries(all: readonly FaultEntry[], random: Random): Generator<FaultEntry, void> {
   let unseen = all;
@@ -39,7 +39,7 @@ export function* planFaults(scenario: Scenario, replicas: number, random: Random
       prefersLeader: random.next() < scenario.leaderChance,
       pick: random.next(),
       strength: random.next(),
-      // the first fault starts at once, so that it hits even a short command
+      // the first fault starts at once, so that it happens even if the user's command runs only briefly
       gapMs: between(random, number === 1 ? [0, 0] : scenario.gapMs),
       durationMs: between(random, entry.durationMs ?? faultKindOf(entry.fault).durationMs),
       overlaps: random.next() < scenario.overlapChance && replicas > 1,

@@ -39,9 +39,9 @@ export interface Scenario {
   readonly runtime?: string;
   readonly durationMs?: number;
   readonly isRandom: boolean;
-  /** the time from the end of a fault to the start of the next; if the two overlap, from start to start */
+  /** the time from the end of one fault to the start of the next. For overlapping faults, the time between starts */
   readonly gapMs: TimeRange;
-  /** the chance that a replica fault without a target hits the leader */
+  /** the probability that a replica fault hits the leader, if the fault names no `target` */
   readonly leaderChance: number;
   /** the chance that a fault starts before the end of the previous one */
   readonly overlapChance: number;

@@ -24,7 +24,7 @@ export class YamlValue {
   readonly #source: Source;
   readonly #node: unknown;
   readonly #offset: number;
-  /** its key, for errors */
+  /** the value's name in error messages, usually its key */
   readonly #name: string;
 
   private constructor(source: Source, node: unknown, name: string, offset = (node as Node | null)?.range?.[0] ?? 0) {
@@ -76,7 +76,7 @@ export class YamlValue {
     return String(this.#node.value).trim() || this.refuse('is empty');
   }
 
-  /** Matches the value against `known` in any letter case, and returns the spelling from `known`. */
+  /** Matches the value against `known` case-insensitively, and returns the spelling from `known`. */
   oneOf<T extends string>(known: readonly T[]): T {
     const text = this.text();
     const word = known.find((each) => each.toLowerCase() === text.toLowerCase());
@@ -106,7 +106,7 @@ export class YamlValue {
   }
 
   /**
-   * Returns the values of a map by their keys, which may have any letter case.
+   * Returns the values of a map by their keys, which are case-insensitive.
    * Refuses unknown keys, repeated keys, and keys without a value.
    */
   fields<K extends string>(known: readonly K[]): Partial<Record<K, YamlValue>> {

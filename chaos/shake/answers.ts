@@ -64,7 +64,7 @@ function portAnswerOf(item: YamlValue, fromStep: number): PortAnswer {
 }
 
 /**
- * Returns the answers of a file followed by the `earlier` ones. The first match wins, so the file takes precedence.
+ * Parses a file's answers and puts them before the `earlier` ones. The first match wins, so the file takes precedence.
  * Errors name file and line.
  */
 export function withAnswers(earlier: Answers, text: string, file: string, fromStep: number): Answers {

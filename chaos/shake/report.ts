@@ -49,7 +49,7 @@ export function summary(result: ShakeResult): string {
     .join('\n');
 }
 
-/** Returns JUnit XML with a test case per plan. Plans that did not run come first; `notRun` is their number. */
+/** Returns JUnit XML with a test case per plan. Plans that did not run come first; a `notRun` property counts them. */
 export function junitReport(result: ShakeResult, program: string): string {
   const { notRun, warnings, findings, plans, durationMs } = result;
   const ordered = plans.toSorted((a, b) => Number(b.outcome === 'not run') - Number(a.outcome === 'not run'));

@@ -1,4 +1,4 @@
-/** The data that testbeds and the judge exchange. Step 0 is the operator's start; the user's steps count from 1. */
+/** Types that describe runs and their results. Step 0 is the operator's start; the user's steps count from 1. */
 import type { KubeObject } from '../../client/types.ts';
 
 export interface Named {
@@ -34,7 +34,7 @@ export interface OperatorAction extends Named {
 export interface PastState {
   readonly step: number;
   /**
-   * n selects the state after the kind's n-th significant change (`Change.isTurn`) in the step. Default: the step's end
+   * how many of this step's significant changes (`Change.isTurn`) to the watched kind the state includes; default: all
    */
   readonly turn?: number;
 }
@@ -73,7 +73,7 @@ export interface Difference {
   readonly text: string;
   /** true if the difference is permanent, so that waiting longer would not help */
   readonly isFinal: boolean;
-  /** true if an object of the clean runs was never created. That needs no check for a late timer in the operator */
+  /** true if an object that clean runs create was never created. The search then skips its delayed-change check */
   readonly isBehind?: boolean;
 }
 
@@ -96,8 +96,8 @@ export interface Run {
   readonly injected: readonly number[];
   readonly durationMs: number;
   /**
-   * the first step that ended in a different state from the reference.
-   * A run without faults continues after a mismatch, and reports the last such step, with the differences of all steps
+   * the step whose end state differs from the reference. A run with faults stops at the first such step. A run without
+   * faults continues, and reports the last such step with the differences of all steps
    */
   readonly mismatch?: { readonly step: number; readonly differences: readonly Difference[] };
 }

@@ -24,7 +24,7 @@ export interface SearchSettings {
   readonly ignored: readonly Ignored[];
   /** returns the file for a plan's recording */
   readonly recordingOf: (plan: string) => string;
-  /** returns the command that repeats a plan */
+  /** returns the command line with which the user can rerun a plan */
   readonly repeatOf: (plan: string) => string;
   readonly note: (text: string) => void;
   readonly onPlan: (done: number, all: number, leftMs: number) => void;
@@ -37,8 +37,8 @@ export type RunExperiment = (experiment: ExperimentOptions, isUrgent?: boolean) 
 type Mismatch = NonNullable<Run['mismatch']>;
 
 /**
- * Thrown if the operator changes something after a step was considered settled. The reference (the results of the clean
- * runs) lacks that change, and so is incomplete.
+ * Thrown if the operator changes something after a step was considered settled. The reference (the results of the runs
+ * without faults) lacks that change, and so is incomplete.
  */
 export class LateChange extends Error {
   readonly pauseMs: number;
@@ -52,16 +52,16 @@ const symptomOf = ({ differences }: Mismatch): string => differences[0]!.symptom
 const capitalized = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /**
- * Matches a whole id, or a prefix of at most three of its colon-separated parts. Longer prefixes do not match.
- * Otherwise the plan id for a write's first occurrence would also select the plans for its later occurrences, whose ids
- * start with that id.
+ * Matches a whole id, or a prefix of at most three of its colon-separated parts. Longer prefixes do not match, because
+ * one id can be a prefix of another: if `ID` is the plan for a write's first occurrence, `ID:2` is the plan for its
+ * second.
  */
 const matchesId = ({ id }: Plan, wanted: string): boolean =>
   id === wanted || (id.startsWith(`${wanted}:`) && wanted.split(':').length < 4);
 
 /**
- * Runs the fault plans that were derived from the reference (the results of the clean runs). judge/order.ts decides the
- * order of the plans, and judge/verdict.ts judges their results.
+ * Runs the fault plans that were derived from the reference (the results of the clean, fault-free runs). judge/order.ts
+ * decides the order of the plans, and judge/verdict.ts judges their results.
  */
 export class Search {
   readonly #settings: SearchSettings;
@@ -78,9 +78,9 @@ export class Search {
   readonly #outcomes = new Map<Plan, Omit<ShakePlan, 'id' | 'text'>>();
   /** for each step, a run without faults that stops after that step and waits for late changes */
   readonly #observations = new Map<number, Promise<void>>();
-  /** for each symptom, the queue of reruns that confirm the plans that showed it; they run one at a time */
+  /** for each symptom, a queue that reruns the plans with that symptom one at a time, to confirm their failures */
   readonly #repetitions = new Map<string, Promise<void>>();
-  /** the symptoms that disappear with a longer wait, as `TYPE SYMPTOM` */
+  /** the symptoms that disappear with a longer wait, each prefixed with its fault's type and a space */
   readonly #slow = new Set<string>();
   /** symptoms that also appeared in a later run without faults, and so are not caused by a fault */
   readonly #byChance = new Set<string>();
@@ -147,8 +147,8 @@ export class Search {
   }
 
   /**
-   * Takes a turn: runs the next plans together in one experiment. If a plan seems to have failed, it is repeated for
-   * confirmation, in parallel with later turns.
+   * Runs the next batch of plans (a "turn") together in one experiment. If a plan seems to have failed, it is repeated
+   * for confirmation, in parallel with later turns.
    */
   async #takeTurn(onSuspect: (confirmation: Promise<void>) => void): Promise<void> {
     const waiting = this.#plans.filter((plan) => this.#waiting.has(plan));
@@ -179,7 +179,7 @@ export class Search {
     return confirmation;
   }
 
-  /** Decides whether a suspect plan has really failed. It runs the plan again, unless its symptom is already known. */
+  /** Checks whether a plan that seemed to fail really does, by running it again unless its symptom is already known. */
   async #confirm(plan: Plan, first: Mismatch): Promise<void> {
     const sort = `${plan.fault.type} ${symptomOf(first)}`;
     if (this.#isOver) return;

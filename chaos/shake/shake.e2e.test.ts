@@ -1,4 +1,4 @@
-/** Runs a few fault plans of `kuorum shake`. shake.slow.test.ts runs all plans, and on more operators. */
+/** Runs a few fault plans of `kuorum shake`. shake.slow.test.ts runs all plans and tests more operators. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
@@ -66,7 +66,7 @@ spec:
 `;
 
 void t.test(
-  'shake() gives the operator its env variables and canned answers, warns of its failures, and obeys the time limit',
+  'shake() passes env variables, stubs Services, warns of operator errors, and obeys the time limit',
   { skip: ownNetwork() === undefined && 'needs a network namespace' },
   async (t) => {
     const answers = 'ports: [{port: 8080, pod: db, path: /status, body: up}]';

@@ -20,7 +20,7 @@ export interface ShakeSettings extends TestbedOptions, TimedSettings {
   readonly jobs: number;
 }
 
-/** The testbeds that are ready, or soon will be. */
+/** The testbeds (clusters that run the operator under test). The first is ready; the others may still be starting. */
 interface Testbeds {
   readonly run: RunExperiment;
   /** one promise for each testbed after the first; it resolves when that testbed has started */
@@ -56,7 +56,7 @@ async function startTestbeds(pool: TestbedPool, settings: ShakeSettings): Promis
   return { run, others: [] };
 }
 
-/** Builds the reference from clean (fault-free) runs, then runs fault plans. Stops early on timeout or abort. */
+/** Learns the expected state from clean (fault-free) runs, then runs fault plans. Stops early on timeout or abort. */
 export async function shakeOn(starting: Promise<Testbeds>, settings: TimedSettings): Promise<ShakeResult> {
   const { scenario, ignored, timeMs, signal, note } = settings;
   const beganMs = systemClock.monotonicMs();

@@ -36,7 +36,7 @@ export interface Scenario {
 /** The kinds of objects that are part of an operator's installation. */
 const installing =
   /^(Namespace|CustomResourceDefinition|ServiceAccount|(Cluster)?Role(Binding)?|\w+WebhookConfiguration|StorageClass)$/;
-/** The API groups of optional add-ons. An operator's manifests often include such objects, but it runs without them. */
+/** The API groups of optional add-ons. Operators often ship objects of these groups, but run without them. */
 const addOns = new Set(['cert-manager.io', 'monitoring.coreos.com']);
 
 const answersBytesMax = 4 * 1024 * 1024;
@@ -59,7 +59,7 @@ function namesIn(folder: string): string[] {
       ? numberOf(name) >= 0
       : (numberOf(name) >= 0 && /\.(ya?ml|json)$/i.test(name)) ||
         (isManifestName(name) && !/^package(-lock)?\.json$/.test(name));
-  // skip hidden files: editors keep their own files in the folder, and Emacs leaves a dangling link
+  // skip hidden files: editors create them for swap files and locks, and Emacs' lock is a dangling symlink
   const names = readdirSync(folder).filter((name) => !name.startsWith('.') && isStep(name));
   if (names.length === 0) throw new UserError(`${folder} has no manifests, such as 00-crd.yaml and 01-apply.yaml`);
   return names.sort((a, b) => numberOf(a) - numberOf(b) || (a < b ? -1 : 1));
@@ -158,7 +158,7 @@ export async function readScenario(folder: string, account: string | undefined, 
   for (const [index, { name, action, objects }] of files.entries()) {
     const isInstall = numberOf(name) <= 0 && actionOf(name) === undefined;
     const isFirst = action === 'apply' && steps.length === 0;
-    // the last file stays a step even if it holds installation kinds, because the operator may reconcile those kinds
+    // namespaces and RBAC objects in the last file are not setup, because the operator may reconcile those kinds
     const mayInstall = isFirst && actionOf(name) === undefined && index < files.length - 1;
     const own: Manifest[] = [];
     for (const object of objects) {

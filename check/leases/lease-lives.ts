@@ -48,9 +48,9 @@ function livesOf({ operations, revisions = [] }: History): Map<LeaseName, Life> 
  *     end                  * revision 7
  *     keep-alive              |---|ok         too late: the lease had ended (etcd issue 20271)
  *
- * A successful keep-alive that overlaps the expiry is always wrong: if it came first, it would have prevented the
- * expiry, and otherwise it came too late. A lease that is gone must have no keys. Keep-alives are not checked if the
- * lease's id was granted twice.
+ * It is always a violation if a lease expires during a successful keep-alive: either the keep-alive came first and
+ * should have prevented the expiry, or it came second and should have failed. A lease that is gone must have no keys.
+ * Keep-alives are not checked if the lease's id was granted twice.
  */
 export function checkLeaseLives(history: History, timeline: Timeline, findings: Findings): void {
   const lives = livesOf(history);

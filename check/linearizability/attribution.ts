@@ -28,7 +28,7 @@ interface Candidate {
 
 /**
  * Assigns unanswered operations and lease expiries to the revisions that no response accounts for. A candidate fits a
- * revision if it produces the same events, and was called before any client saw that revision. Each candidate creates
+ * revision if it produces the same events, and began before any client saw that revision. Each candidate creates
  * at most one revision. This is bipartite matching by augmenting paths: if a candidate is already assigned to another
  * revision, the search tries to find a different candidate for that revision.
  */
@@ -166,7 +166,7 @@ class CandidateIndex {
     return ends;
   }
 
-  /** Returns the lease whose keys this revision deletes. If no candidate fits the revision, that lease ended early. */
+  /** Returns the lease whose keys this revision deletes. For an unexplained revision, that lease expired too early. */
   earlyEnd(timeline: Timeline, revision: number): LeaseName | undefined {
     return this.#leaseEnds(timeline, revision)[0]?.lease;
   }

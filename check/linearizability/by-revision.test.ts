@@ -35,7 +35,7 @@ for (const [name, shape] of Object.entries(shapes)) {
 const isOrderChecker = (checker: string): boolean => ['Linearizable', 'Durable', 'Lease'].includes(checker);
 
 for (const [name, shape] of Object.entries(shapes)) {
-  void t.test(`the check by revisions agrees with checkLinearizability on corrupted histories: ${name}`, (t) => {
+  void t.test(`the revision-based check agrees with checkLinearizability on corrupted histories: ${name}`, (t) => {
     const counts = { valid: 0, invalid: 0, onlySearch: 0 };
     let wrong = 0;
     for (let seed = 1; seed <= 1000 && wrong < 3; seed++) {
@@ -49,7 +49,7 @@ for (const [name, shape] of Object.entries(shapes)) {
       const slow = checkLinearizability(new EtcdModel(history), timedOperations(history)).verdict;
       counts[slow === 'ok' ? 'valid' : 'invalid']++;
       if (fast === slow) continue;
-      // with leases and compaction, the linearizability search finds violations that the check by revisions misses
+      // with leases and compaction, the linearizability search finds violations that the revision-based check misses
       const isAllowed = shape.leases === true && fast === 'ok';
       if (isAllowed) counts.onlySearch++;
       else {

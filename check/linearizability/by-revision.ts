@@ -2,7 +2,7 @@
  * Checks linearizability by using the revisions as the order of operations. Every answer carries its revision, so each
  * answered operation has a known place in that order: a write makes revision r, and reads at r come between the writes
  * of r and r + 1. The check compares each answer with the state at its place, and verifies that this order agrees with
- * real time. Only unanswered writes need a search for their place (`attribute`).
+ * real time. Only the place of an unanswered write must be searched for (see `attribute`).
  *
  *     revision      1 ──────── 2 ──────── 3 ──────── 4
  *                  reads     put a=1     ?        put b=2

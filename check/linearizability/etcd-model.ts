@@ -34,7 +34,7 @@ export class EtcdState implements View {
   readonly leases: ReadonlySet<LeaseName>;
   /** a running hash of all events so far */
   readonly trail: number;
-  /** the state before the newest revision */
+  /** the state at the previous revision */
   readonly before: EtcdState | undefined;
   readonly hash: number;
 

@@ -35,7 +35,7 @@ const r = (key: Key, read: number, call: number, end?: number): Timed<RegisterOp
 });
 
 const cases: Readonly<Record<string, { operations: Timed<RegisterOp>[]; verdict: 'ok' | 'violation' }>> = {
-  'nothing at all': { operations: [], verdict: 'ok' },
+  'an empty history': { operations: [], verdict: 'ok' },
   'a read during a write may see the old or the new value': {
     operations: [w('x', 1, 0, 10), r('x', 0, 2, 4), r('x', 1, 5, 7)],
     verdict: 'ok',
@@ -53,7 +53,7 @@ const cases: Readonly<Record<string, { operations: Timed<RegisterOp>[]; verdict:
     operations: [w('x', 1, 0), r('x', 0, 5, 6), r('x', 1, 7, 8)],
     verdict: 'ok',
   },
-  'an unanswered write may never take effect': { operations: [w('x', 1, 0), r('x', 0, 5, 6)], verdict: 'ok' },
+  'an unanswered write need not take effect': { operations: [w('x', 1, 0), r('x', 0, 5, 6)], verdict: 'ok' },
   'an unanswered write takes effect at most once': {
     operations: [w('x', 1, 0), r('x', 1, 1, 2), w('x', 2, 3, 4), r('x', 2, 5, 6), r('x', 1, 7, 8)],
     verdict: 'violation',

@@ -68,7 +68,7 @@ interface Entry {
   readonly index: number;
   readonly time: number;
   readonly isReturn: boolean;
-  /** a call's return; undefined for an unknown outcome */
+  /** for a call, the entry of its return; undefined if the outcome is unknown */
   match: Entry | undefined;
   before: Entry | undefined;
   after: Entry | undefined;
@@ -237,7 +237,7 @@ class Positions {
   readonly #positions: readonly (number | undefined)[];
   readonly #rank = new Map<number, number>();
   readonly #taken: boolean[];
-  /** all operations with a lower rank are already linearized */
+  /** an index into `#sorted`; all operations before it are already linearized */
   #low = 0;
 
   constructor(positions: readonly (number | undefined)[]) {

@@ -9,7 +9,7 @@ import type { Timeline } from '../timeline.ts';
 
 /**
  * Checks serializable reads. They may be stale, but each must show the true state at its revision, and that revision
- * must exist when the read returns. While a member runs (one `session`), its reads must not go back in time.
+ * must exist when the read returns. Until a member restarts (a new `session`), its reads must not go back in time.
  */
 export function checkSerializable(
   timeline: Timeline,

@@ -6,7 +6,7 @@ type Change = (outcome: Outcome & { status: 'ok' }, random: Random) => Outcome |
 const answered = (response: Response): Outcome => ({ status: 'ok', response });
 const altered = (kv: Kv): Kv => ({ ...kv, value: `${kv.value}!` });
 
-/** Changes that always make an answer wrong, because values are unique and counts are exact. */
+/** Changes to a response that the checker must always detect, as written values are unique and counts are exact. */
 export const wrongAnswers: Readonly<Record<string, Change>> = {
   'a revision that never existed': ({ response }) =>
     response.kind === 'lease-keep-alive' ? undefined : answered({ ...response, revision: response.revision + 1000 }),
@@ -38,7 +38,7 @@ export const wrongAnswers: Readonly<Record<string, Change>> = {
   'a write reported as failed': ({ response }) => (response.kind === 'put' ? { status: 'failed' } : undefined),
 };
 
-/** Changes that may or may not make a history wrong. */
+/** Changes after which a history may or may not still be valid. */
 const perhapsWrong: readonly ((operation: Operation, all: readonly Operation[], random: Random) => Operation)[] = [
   (operation, _, random) => shifted(operation, random.below(2) === 0 ? 1 : -1),
   (operation) => ({ ...operation, outcome: { status: 'unknown' } }),

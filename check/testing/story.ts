@@ -2,7 +2,7 @@ import type { Event, Operation, Request, RevisionRecord, Watch, WatchResponse } 
 import type { Outcome } from '../history.ts';
 import { ReferenceStore } from './reference-store.ts';
 
-/** Removes `readonly`, so that tests can put errors into a history. */
+/** Removes `readonly`, so that a test can corrupt a history and expect the checker to notice. */
 export type Mutable<T> = T extends string | number | boolean | undefined
   ? T
   : T extends readonly (infer E)[]

@@ -171,7 +171,7 @@ function* compactCancel(watched: Watched): Generator<string> {
     if (kind !== 'canceled' || compactRevision <= 0) continue;
     const needed = Math.max(start ?? 0, bookmark + 1);
     if (start !== undefined && needed >= compactRevision) {
-      yield `cancelled for a compaction to ${compactRevision}, though it needs revisions from ${needed} on`;
+      yield `cancelled for a compaction to ${compactRevision}, though it needs only revisions from ${needed} on`;
     }
     const known = truth.compactedByOthers ? Infinity : truth.compactedAt(time);
     if (compactRevision > known)

@@ -73,7 +73,7 @@ export class Watched {
     }
   }
 
-  /** The revision up to which the watch is complete. A client may resume from the next revision. */
+  /** The revision up to which all events have arrived, counting progress notifications. A client resumes after it. */
   get bookmark(): number {
     let mark = this.lastComplete;
     for (const { kind, revision } of this.watch.responses) if (kind === 'progress') mark = Math.max(mark, revision);

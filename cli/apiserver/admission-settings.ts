@@ -89,7 +89,7 @@ function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podS
   const manifests: { [plugin in ManifestPlugin]?: () => AdmissionManifests } = {};
   for (const { name, path: own, configuration } of (file.plugins ?? []) as readonly PluginConfiguration[]) {
     if (name !== 'PodSecurity' && !isManifestPlugin(name)) {
-      throw new UserError(`--${fileFlag}: a configuration of ${String(name)} is not supported by Kuorum`);
+      throw new UserError(`--${fileFlag}: Kuorum does not support configuring the plugin ${String(name)}`);
     }
     const given = typeof own === 'string' && own !== '' ? parsed(resolve(dirname(path), own)) : configuration;
     if (name !== 'PodSecurity') {
@@ -106,7 +106,7 @@ function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podS
   return { manifests, ...(podSecurity && { podSecurity }) };
 }
 
-/** `--admission-control` lists all enabled plugins. The other two flags list differences from the defaults. */
+/** `--admission-control` replaces the default set of plugins. The `--enable-…` and `--disable-…` flags modify it. */
 function choiceFrom(values: FlagValues): Required<PluginChoice> {
   const enable = values.list('enable-admission-plugins');
   const disable = values.list('disable-admission-plugins');

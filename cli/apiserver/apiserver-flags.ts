@@ -161,7 +161,7 @@ const authentication: readonly TableFlag[] = [
     'accept requests without credentials, as the user system:anonymous. Unless you set this flag explicitly, they can reach only the health and version endpoints',
     true,
   ),
-  file('client-ca-file', 'CA for client certificates, whose common name is the user name'),
+  file('client-ca-file', 'CA for client certificates; the common name in a client certificate is the user name'),
   list('api-audiences', 'accepted audiences of service account tokens (default the issuers)'),
   file(
     'authentication-config',

@@ -19,9 +19,7 @@ type Authentication = Pick<
   'jwt' | 'anonymous' | 'tokenWebhook' | 'bootstrapTokens' | 'requestHeader' | 'audiences'
 >;
 
-/**
- * Returns the prefix for OIDC user names: '' if the flag is `-`. The default is `ISSUER#`, or '' for the claim `email`.
- */
+/** Reads --oidc-username-prefix; `-` means none. Default: `ISSUER#`, or none if the username claim is `email`. */
 function usernamePrefix(values: FlagValues, issuer: string, claim: string): string {
   const prefix = values.text('oidc-username-prefix');
   if (prefix === '-') return '';

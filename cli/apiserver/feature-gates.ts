@@ -98,7 +98,7 @@ add(lockedOff, { fallback: false, locked: true });
 add(usuallyOn, { fallback: true, locked: false });
 add(usuallyOff, { fallback: false, locked: false });
 
-/** Names that switch all alpha or all beta gates at once. They have no effect here. */
+/** Names that switch all alpha or all beta gates at once. They have no effect in Kuorum. */
 const groups: ReadonlySet<string> = new Set(['AllAlpha', 'AllBeta']);
 
 const isOn: Readonly<Record<string, boolean>> = { true: true, false: false, t: true, f: false, '1': true, '0': false };

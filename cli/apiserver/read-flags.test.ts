@@ -56,7 +56,7 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['an unknown shorthand flag', [store, '-x'], /^unknown shorthand flag: 'x' in -x$/],
   ['a positional argument', [store, 'now'], /does not take any arguments, got "now"/],
   ['no value', ['--etcd-servers'], /^flag needs an argument: --etcd-servers$/],
-  ['no store', [], /^required flag --etcd-servers is not set$/],
+  ['no --etcd-servers', [], /^required flag --etcd-servers is not set$/],
   ['an invalid number', [store, '--secure-port=https'], /invalid argument "https" for "--secure-port"/],
   ['an invalid boolean', [store, '--anonymous-auth=maybe'], /invalid argument "maybe" for "--anonymous-auth"/],
   [
@@ -194,7 +194,7 @@ void t.test('--help lists every flag once', (t) => {
   t.end();
 });
 
-void t.test('a misspelled key in a configuration file causes an error, or a warning with its path', async (t) => {
+void t.test('a misspelled key in a configuration file causes an error, or a warning that names the key', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-typos-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const apiVersion = 'apiserver.config.k8s.io/v1';

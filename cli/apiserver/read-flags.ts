@@ -27,7 +27,7 @@ const others = new Map<string, ForeignFlag>(foreignFlags.map((flag) => [flag.nam
 const special: Readonly<Record<string, Flag['type']>> = { version: 'text', help: 'boolean' };
 /** Flags with one dash. The value is either attached (`-v2`) or the next argument (`-v 2`). */
 const shorthands: Readonly<Record<string, string>> = { h: 'help', v: 'v' };
-/** The implied values of flags that are given without one. */
+/** The value that a flag gets if it is given without a value: `--version` means `--version=true`. */
 const impliedValues: Readonly<Record<string, string>> = { version: 'true' };
 
 const typeOf = (name: string): Flag['type'] | undefined =>

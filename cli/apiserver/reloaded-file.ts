@@ -11,7 +11,7 @@ export interface ReloadedFileOptions<T> {
   readonly flag: string;
   readonly path: string;
   readonly parse: (text: string) => T;
-  /** default: the file's text without byte order mark and with LF line endings */
+  /** reads the file; the default removes a byte order mark and converts line endings to LF */
   readonly read?: (path: string) => string;
   readonly log: Log;
   /** false if the file is read only once */

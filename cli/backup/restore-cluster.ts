@@ -49,7 +49,7 @@ function refuseRunning(layout: Layout): void {
   );
 }
 
-/** Restores the backup into a new folder for each replica. The caller replaces the old stores once all are ready. */
+/** Restores the backup into a new folder for each replica. The caller swaps the new stores in once all exist. */
 async function makeStores(layout: Layout, backup: string, options: RestoreClusterOptions): Promise<Restored[]> {
   const salt = randomBytes(16).toString('hex');
   // An earlier restore may have bumped the revision. Clients have seen the bumped revision, so this restore must start

@@ -36,7 +36,7 @@ const writeFailures: Readonly<Record<string, string>> = {
   EROFS: 'its file system is read-only',
 };
 
-/** An error of the local disk, so another endpoint would not help. */
+/** An error of the local disk. It ends the backup, because trying another endpoint would not help. */
 class WriteError extends UserError {
   constructor(file: string, cause: unknown) {
     const { code = '', message } = cause as NodeJS.ErrnoException;
@@ -110,7 +110,7 @@ async function saveFrom(endpoint: string, options: SaveOptions, part: string): P
 }
 
 /**
- * Saves the snapshot of the first endpoint that sends one.
+ * Tries the endpoints in order until one delivers a snapshot.
  * The file gets its final name only when it is complete and durable.
  */
 export async function saveSnapshot(options: SaveOptions): Promise<Saved> {

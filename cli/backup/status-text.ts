@@ -36,7 +36,7 @@ function table(columns: readonly (readonly [string, string])[]): string {
   return [rule, `|${head}|`, rule, `|${row}|`, rule].join('\n');
 }
 
-/** Returns the output of `etcdutl snapshot status` as simple, table or json. Undefined for other formats. */
+/** Formats a status like `etcdutl snapshot status`. Undefined unless `format` is `simple`, `table` or `json`. */
 export function statusText(status: BackupStatus, format: string): string | undefined {
   const columns = columnsOf(status);
   if (format === 'simple') return columns.map(([, value]) => value).join(', ');

@@ -38,7 +38,7 @@ export interface StoreOptions {
 
 const defaultEndpoint = 'http://127.0.0.1:2379';
 const callTimeoutMs = 10_000;
-/** The client closes a stream that is silent for this time, because its member may be paused or cut off. */
+/** A snapshot download is aborted after this long without data, because the member may be paused or cut off. */
 const silenceMsMax = 30_000;
 
 function userOf({ user, password }: StoreOptions): StoreAddress['user'] {

@@ -21,7 +21,7 @@ interface Target {
   readonly directory: string;
   /** returns why the replica will refuse to start, judging by the report on its data. Undefined if it will start */
   readonly refusal?: (report: VerifyReport) => string | undefined;
-  /** true if the replica had a log, and has lost it */
+  /** true if the replica has run before, but its Raft log is now missing */
   readonly isLost?: boolean;
 }
 

@@ -3,8 +3,8 @@ import { changeCluster as change, renewLinks } from '../../cluster/cluster.ts';
 import type { Layout } from '../../cluster/files.ts';
 
 /**
- * Prints to standard error, because notices about another command's unfinished work are not part of this command's
- * output.
+ * Prints a notice, such as one about another command's unfinished work. Uses standard error, to keep it out of this
+ * command's regular output.
  */
 export const notice = (line: string): void => void process.stderr.write(`kuorum: ${line}\n`);
 

@@ -14,7 +14,7 @@ function folderFor(text: string): string {
   return dataDirOf({ file });
 }
 
-void t.test('a mistake outside dataDir is only a warning, but up, reset and restore refuse it', (t) => {
+void t.test('an invalid key other than dataDir is only a warning, except for up, reset and restore', (t) => {
   for (const mistake of ['replcas: 1', 'replicas: 2', 'nodes: {number: 1}', 'timeouts: {election: 50ms}']) {
     t.equal(folderFor(mistake), join(dir, '.kuorum'), mistake);
     t.equal(folderFor(`${mistake}\ndatadir: other`), join(dir, 'other'));
@@ -38,7 +38,7 @@ void t.test('broken YAML in a key other than dataDir is a warning that names the
   t.end();
 });
 
-void t.test('a mistake that may affect dataDir is an error, so no cluster is selected', (t) => {
+void t.test('if the dataDir key may be misspelled or malformed, the command fails and selects no cluster', (t) => {
   const random = seededRandom(1);
   const typos = Array.from({ length: 40 }, () => {
     const letters = 'dataDir'.split('');

@@ -22,7 +22,7 @@ export const withKubeAccess = (command: Command): Command =>
 
 /**
  * Returns the cluster that a command targets: the one named by `--kubeconfig`, `--data-dir` or `--file`, or else the
- * one that `kuorum dashboard` would show. Throws a UserError.
+ * default of `chosenKubeconfigs`. Throws a UserError if the kubeconfig cannot be loaded.
  */
 export function clusterOf(access: KubeAccess): UsersCluster {
   const { kubeconfig, context, dataDir, file } = access;

@@ -11,13 +11,13 @@ Examples:
   kuorum bench --kubeconfig ~/.kube/config -o json`;
 
 /**
- * `kuorum bench`. The exit code is 1 if a measurement has failed, a write was lost, or something could not be removed.
+ * `kuorum bench`. The exit code is 1 if a measurement has failed, a write was lost, or the cleanup has failed.
  */
 export function registerBenchCommand(program: Command): void {
   program
     .command('bench')
     .description('measure throughput and latency of a temporary cluster, or of any etcd or Kubernetes')
-    .option('--replicas <sizes>', 'sizes of temporary clusters to compare, such as 1,3,5 (default: 3)')
+    .option('--replicas <sizes>', 'replica counts of the temporary clusters, such as 1,3,5 (default: 3)')
     .addOption(new Option('--only <part>', 'measure only this part of a temporary cluster').choices(['store', 'api']))
     .option('--against <etcd>', 'also measure etcd, for comparison: `etcd`, or the path of its binary')
     .option(

@@ -117,7 +117,7 @@ export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' |
   };
 }
 
-/** Creates the folder before the run, so that a bad path fails early. */
+/** Creates the report folder. It is called before the benchmark runs, so that a bad path fails early. */
 function reportFolder(path: string): string {
   try {
     mkdirSync(path, { recursive: true });

@@ -23,7 +23,7 @@ void t.test('settingsOf refuses flags that cannot work, with exit code 2', async
     t.throws(() => settingsOf(command, flags, () => {}), { message, exitCode: 2 }, String(message));
 });
 
-void t.test('settingsOf skips and reports random faults that the cluster does not support', async (t) => {
+void t.test('settingsOf drops and reports the unsupported faults of a random scenario', async (t) => {
   const told: string[] = [];
   const { scenario } = settingsOf([], { scenario: 'partition' }, (text) => told.push(text));
   t.strictSame(told, ['left out: split, which needs at least 5 replicas']);

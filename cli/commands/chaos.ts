@@ -84,7 +84,7 @@ async function runWith(command: readonly string[], settings: ChaosSettings, flag
   const guard = killDescendantsOnExit(couldNotRun);
   const env = { ...process.env };
   const isOwn = settings.newCluster !== undefined;
-  // processes with this variable are killed at exit, but components that we restart in the user's cluster must survive
+  // `guard` kills processes with this variable at exit, so keep it from components restarted in the user's cluster
   if (!isOwn) delete process.env[guard.variable];
   if (settings.clients !== undefined) print(settings.repeat);
   const cluster = await clusterFor(settings, flags, signal);

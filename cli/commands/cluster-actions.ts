@@ -84,7 +84,7 @@ export async function start(dataDir: string, target: string): Promise<void> {
   try {
     if (!isRejoining(cluster.layout, component)) return await startWithoutHealing(dataDir, component);
   } catch (error) {
-    // the balancer may have healed the replica in the meantime
+    // the balancer process also heals replicas, and may have healed this one in the meantime
     const isHealed = healingsOf(cluster.layout)[component]?.at !== before;
     if (!isHealed && !replicasToHeal(cluster.layout).includes(component)) throw error;
     print(`${component} must rejoin as a new member, because its data is damaged or lost`);

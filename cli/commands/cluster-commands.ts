@@ -18,7 +18,7 @@ interface Simple {
   readonly run: (actions: typeof ClusterActions, dataDir: string, argument: string) => Promise<void>;
 }
 
-/** Commands whose only arguments are a component and --data-dir. */
+/** Commands that take at most a component as their argument, and have no flags of their own. */
 const simpleCommands: readonly Simple[] = [
   {
     usage: 'pause <component>',
@@ -78,7 +78,7 @@ function registerTop(program: Command): void {
     .description('show the CPU and memory usage of pods or nodes, now and over the last hour')
     .option('-n, --namespace <name>', "the pods' namespace (default: that of the context)")
     .option('-A, --all-namespaces', 'pods of all namespaces')
-    .option('--day', 'the last day instead of the last hour')
+    .option('--day', 'show the last 24 hours instead of the last hour')
     .option('-o, --output <format>', 'json (default: a table)')
     .action(async (what: string | undefined, flags: TopFlags) =>
       (await import('../top/top.ts')).top(what ?? 'pods', flags),
@@ -144,7 +144,7 @@ function registerKill(program: Command): void {
 function registerReset(program: Command): void {
   const reset = withCluster(program.command('reset'))
     .description('stop the cluster and delete all its data')
-    .option('--yes', 'delete without asking (the default without a terminal)')
+    .option('--yes', 'delete without asking (implied if there is no terminal)')
     .action(async (options: ClusterPlace & { yes?: boolean }) => {
       await (await import('./reset.ts')).reset(options, options.yes === true);
     });

@@ -18,7 +18,7 @@ interface Entry {
   readonly nodes?: number;
   readonly server?: string;
   readonly kubeconfig?: string;
-  /** the cluster's project folder; null if the user has chosen the data folder explicitly */
+  /** the folder in which the user runs `kuorum up`; null if the user has chosen the data folder explicitly */
   readonly project?: string | null;
   readonly isProjectGone?: boolean;
 }

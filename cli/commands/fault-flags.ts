@@ -31,6 +31,6 @@ export function wholeNumber(flag: string, text: string, min: number, max: number
   return refuse(`${flag} must be a whole number from ${min} to ${max}, not "${text}"`);
 }
 
-/** Exits with `couldNotRun` after an invalid flag, where commander would exit with 1. */
+/** Exits with `couldNotRun` after an invalid flag, instead of the exit code 1 that the commander library uses. */
 export const exitWithCouldNotRun = ({ exitCode }: { readonly exitCode: number }): never =>
   process.exit(exitCode === 0 ? 0 : couldNotRun);

@@ -19,7 +19,7 @@ const cases: Record<string, [yaml: string, environment: NodeJS.ProcessEnv, isBal
   'an unknown compression': ['', { ...endpoint, OTEL_EXPORTER_OTLP_COMPRESSION: 'zstd' }, true, /not zstd/],
 };
 
-void t.test('logsLines shows the log endpoint only for a new balancer, and warns of ignored settings', (t) => {
+void t.test('logsLines shows the OTLP endpoint only when the balancer starts, and warns of ignored settings', (t) => {
   for (const [name, [yaml, environment, isBalancerNew, said]] of Object.entries(cases)) {
     const lines = logsLines(parseClusterConfig(yaml, 'c').otlp, environment, isBalancerNew);
     t.match(stripVTControlCharacters(lines.join('\n')), said, name);

@@ -25,7 +25,7 @@ export function registerLogs(program: Command): void {
     .option('--since <duration>', 'print only lines newer than a duration such as 30s, 10m or 2h')
     .option('-i, --include <pattern>', 'print only lines that match; repeatable', all)
     .option('-e, --exclude <pattern>', 'leave out lines that match; repeatable', all)
-    .option('-o, --output <format>', 'text, json or raw (default: text, or json for a redirected component log)')
+    .option('-o, --output <format>', 'text, json or raw (default: text, or json if a component log is redirected)')
     .option('-n, --namespace <name>', "the pods' namespace (default: that of the context)")
     .option('-A, --all-namespaces', 'pods of all namespaces')
     .option('-l, --selector <labels>', 'pods with these labels')

@@ -49,14 +49,14 @@ export interface RemovalFlags extends ClusterPlace {
 const lifeMsMax = 168 * 3_600_000;
 const pollMs = 200;
 /**
- * How long `find` waits for a connection to a machine that it has found. Two connection attempts may have to time out
- * first: one to that machine's old address, and one to another machine whose old address the found machine now has.
+ * How long `find` waits for a connection to a machine that it has found. Two earlier attempts may have to time out
+ * first: one to its old address, and one to its new address if that address used to belong to another machine.
  */
 const connectMs = 15_000;
 const undoMs = 5000;
 const settleMs = 120_000;
 
-/** Creates a token. Standard output gets only the join command, so that `ssh b "$(kuorum invite)"` works. */
+/** Creates a join token. If stdout is piped, it gets only the join command, so `ssh b "$(kuorum invite)"` works. */
 export async function invite(dataDir: string, flags: InviteFlags): Promise<void> {
   const lifeMs = ownDurationMs(flags.ttl) ?? 0;
   if (lifeMs < 1000 || lifeMs > lifeMsMax) {
@@ -200,7 +200,7 @@ export async function leave(flags: RemovalFlags): Promise<void> {
   }
   await withRun(layout, { say: print }, (run) =>
     performSteps(steps, run).catch(async (error: unknown) => {
-      // make the nodes schedulable again. If the cluster does not answer now, the next `kuorum up` does that
+      // leaving failed, so uncordon the nodes. If the cluster does not answer now, the next `kuorum up` does that
       await Promise.race([ensureWantedNodes(run.client(), layout.config), sleep(undoMs)]).catch(() => {});
       throw error;
     }),

@@ -21,7 +21,7 @@ const withPlace = (command: Command): Command =>
 export function registerMachineCommands(program: Command): void {
   const invite = withPlace(program.command('invite'))
     .description('open a port for other machines, and print the command that lets one of them join')
-    .option('--replica', 'the new machine also runs a replica; with replicas on three machines, one machine may fail')
+    .option('--replica', 'the new machine also runs a replica; replicas on three machines survive the loss of one')
     .option('--ttl <duration>', 'how long the token is valid', '1h')
     .action(async (flags: MachineActions.InviteFlags) => (await actions()).invite(dataDirOf(flags), flags));
   examples(invite, 'kuorum invite\nkuorum invite --replica --ttl 10m');
@@ -51,7 +51,7 @@ export function registerMachineCommands(program: Command): void {
   examples(remove, 'kuorum machine remove b');
   const find = withCluster(machine.command('find [address...]'))
     .description(
-      'search the local network and the given addresses for the other machines, after all addresses have changed',
+      'if every machine has a new address, look for the others on the local network and at the given addresses',
     )
     .action(async (addresses: string[], place: ClusterPlace) => (await actions()).find(dataDirOf(place), addresses));
   examples(find, 'kuorum machine find\nkuorum machine find 192.168.1.20');

@@ -68,7 +68,7 @@ export async function memberList(dataDir: string): Promise<void> {
 
 export type MemberChange = 'add' | 'promote' | 'remove' | 'replace';
 
-/** Advice for the changes that a multi-machine cluster refuses because its link processes choose the voters. */
+/** A multi-machine cluster chooses its voters itself, so it refuses these changes and shows this advice. */
 const adviceOnMachines: Partial<Record<MemberChange, string>> = {
   promote: 'Learners are promoted automatically when the resulting number of voters is odd',
   remove: 'Use `kuorum machine remove` or `kuorum leave`',

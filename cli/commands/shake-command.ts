@@ -7,12 +7,12 @@ import type { ShakeFlags } from './shake.ts';
 export function registerShakeCommand(program: Command): void {
   const shake = program
     .command('shake <command...>')
-    .description('find bugs in your operator: replay your steps with one fault each, and compare with a fault-free run')
+    .description('find bugs in your operator: run your steps with one fault per run, and compare with a fault-free run')
     .requiredOption(
       '--steps <dir>',
       'folder with manifests such as 00-crd.yaml, 01-apply.yaml, 02-patch.yaml, 03-delete.yaml',
     )
-    .option('--time <time>', 'end within this time, such as 5m; the plans most likely to find a bug run first')
+    .option('--time <time>', 'end within this time, such as 5m; the fault plans most likely to find a bug run first')
     .option(
       '--plan <id>',
       'run only this plan, or all plans with this prefix, such as crash or crash:2; may be repeated',

@@ -38,7 +38,7 @@ export interface ShakeFlags {
 const jobsDefaultMax = 8;
 /** The default of `--patience`. Longer than the usual requeue interval of operators. */
 const timeoutMsDefault = 20_000;
-/** Longer than the minute that kopf, a Python operator framework, waits before it retries a failed handler. */
+/** The default of `--patience` after a failed write. kopf, a Python operator framework, retries only after 60 s. */
 const retryTimeoutMsDefault = 65_000;
 /** The interval between progress lines if the output is not a terminal. */
 const progressMs = 10_000;
@@ -82,7 +82,7 @@ async function settingsOf(
   const { ignore, jobs, time, patience } = flags;
   const note = (text: string): void => say(pc.dim(text));
   const timeoutMs = patience === undefined ? undefined : timeOf('--patience', patience, 100, dayMs);
-  // plans mostly wait, so run several at once. That needs /proc, to tell a CPU-starved operator from an idle one
+  // runs are mostly idle, so start several at once. That needs /proc, to tell a CPU-starved operator from an idle one
   const jobsDefault = hasProc ? Math.min(jobsDefaultMax, availableParallelism() + 1) : 1;
   return {
     command,

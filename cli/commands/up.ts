@@ -178,6 +178,6 @@ export async function up(options: UpOptions): Promise<void> {
     process.exit(0);
   }
   const stop = (): Promise<void> => stopAll(cluster, interrupted);
-  await withClusterLock(layout.dataDir, stop).catch(stop); // stop even if another command is changing the cluster
+  await withClusterLock(layout.dataDir, stop).catch(stop); // stop even if another command holds the lock
   process.exit(0);
 }

@@ -15,7 +15,7 @@ import { closest } from '../../base/text/suggest.ts';
 
 const apiTimeoutMs = 10_000;
 
-/** Accepts kubectl's forms, such as `svc/hello` and `ingress/shop`. A name without a prefix may mean either kind. */
+/** Accepts kubectl's forms, such as `svc/hello` and `ingress/shop`. A bare name may mean a Service or an Ingress. */
 function readName(text: string): { readonly name: string; readonly isIngress: boolean } {
   const isIngress = /^(ingress(es)?|ing)\//i.test(text);
   return { name: text.replace(/^(services?|svc|ingress(es)?|ing)\//i, ''), isIngress };

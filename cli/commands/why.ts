@@ -108,8 +108,8 @@ function failureText(error: unknown, replicas: Scope['more'] = []): string {
 }
 
 /**
- * Lists the kinds that could not be read. It leaves out kinds that the user may not read, except for `mainKinds`, which
- * often have problems. `-o json` lists all unread kinds.
+ * Lists the kinds that could not be read. It omits kinds that the user is forbidden to read, unless they are in
+ * `mainKinds`, where problems are common. `-o json` lists all unread kinds.
  */
 function gapsText({ unread }: Reading, { namespace, uid }: Scope): string {
   const matters = ({ kind, reason }: Reading['unread'][number]): boolean => {

@@ -28,7 +28,7 @@ interface OwnClient {
   start(bindAddress: string | undefined, port: number, log: Log): Part;
 }
 
-/** `kuorum apiserver`: the Kubernetes API in its own process, with our store or a real etcd. */
+/** `kuorum apiserver`: the Kubernetes API in its own process, backed by Kuorum's store or upstream etcd. */
 export async function runApiserver(settings: ApiserverSettings, own?: OwnClient): Promise<void> {
   const log = logFrom(settings.values);
   exitOnUncaughtError(log);

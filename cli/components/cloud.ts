@@ -15,7 +15,7 @@ import { noteIgnored } from './note-ignored.ts';
 import { rangeSource } from './node-ranges.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 
-/** Loads the provider's file. The provider's errors become UserErrors, because they are not bugs in Kuorum. */
+/** Imports the cloud provider module. The provider's errors become UserErrors, because they are not bugs in Kuorum. */
 async function providerOf(file: string): Promise<ProviderFactory> {
   const throwUserError = (error: unknown): never => {
     throw new UserError(messageOf(error), 1, { cause: error });
@@ -47,7 +47,7 @@ async function checkProvider(make: ProviderFactory, values: FlagValues): Promise
   }
   await provider.stop?.();
   if (failures > 0) throw new UserError(`${provider.name} failed the conformance checks`);
-  process.exit(0); // even if the provider still waits for something
+  process.exit(0); // exit even if the provider has left timers or connections open
 }
 
 /** `kuorum cloud-controller-manager` */

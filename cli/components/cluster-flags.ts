@@ -90,8 +90,8 @@ function apiserverOptions(
   for (const { level, fields, text } of settings.notices) log[level](fields, text);
   const before: Readonly<Record<string, unknown>> = { ...serverSettings(readApiserverFlags(own), log) };
   const changed = Object.entries(serverSettings(settings, log, admitKeys)).filter(([name, value]) =>
-    // two Egress objects never compare equal, so check whether the user set the flag. If not, keep the cluster's own
-    // Egress, which can reach the nodes
+    // two Egress objects never compare equal, so count `egress` as changed only if the user set its flag. Otherwise
+    // keep the cluster's own Egress, which can reach the nodes
     name === 'egress' ? settings.given.has('egress-selector-config-file') : !isDeepStrictEqual(value, before[name]),
   );
   return Object.fromEntries(changed);
@@ -120,7 +120,7 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
 }
 
 /**
- * Refuses unknown flags and invalid values. It works even if the cluster's files do not exist yet.
+ * Throws for unknown flags and invalid values. Works even if the cluster's files do not exist yet.
  * Returns a message for each flag that has no effect.
  */
 export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {

@@ -41,7 +41,7 @@ function signingPair(values: FlagValues): { cert: string; key: string } | undefi
   throw new UserError('--cluster-signing-cert-file and --cluster-signing-key-file must be used together');
 }
 
-/** Lets V8 collect garbage earlier, which saves a quarter of the memory. */
+/** Makes V8 collect garbage earlier, which cuts the process's memory use by a quarter. */
 const keepHeapSmall = (): void => setFlagsFromString('--optimize-for-size');
 
 /** `kuorum controller-manager` */

@@ -21,7 +21,7 @@ import { runUntilSignal } from '../../cluster/process.ts';
 export interface Outside {
   /** the socket of the process that pulls images */
   readonly pullsThrough: string;
-  /** the runtime's Unix socket for exec, attach and port-forward, and the host's TCP port that forwards to it */
+  /** the runtime's Unix socket for exec, attach and port-forward, and a TCP port on the host that relays to it */
   readonly streaming: { readonly path: string; readonly port: number };
 }
 const variable = 'KUORUM_CRI_OUTSIDE';

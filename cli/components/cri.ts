@@ -20,7 +20,7 @@ function networkFrom(text: string): 'own' | 'current' {
   throw new UserError(`--network must be own or current, not "${text}"`);
 }
 
-/** For a non-root user, the runtime restarts as root in a user namespace. Returns the flags for that process. */
+/** Returns the flags for the child process that runs a non-root user's runtime as root in a user namespace. */
 const flagsForRoot = (values: FlagValues): string[] =>
   ['network', 'pod-cidr', 'log-level', 'logging-format'].flatMap((name) =>
     values.isGiven(name) ? [`--${name}=${values.text(name)}`] : [],

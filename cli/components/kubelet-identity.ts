@@ -31,7 +31,7 @@ function configFrom(path: string): ClientConfig {
   }
 }
 
-/** Returns a kubeconfig with the server and CA of the bootstrap kubeconfig. `pem` is the certificate and key file. */
+/** Returns a kubeconfig with the server and CA of the bootstrap kubeconfig. `pem` is the path of the key pair file. */
 const kubeconfigText = ({ servers, ca }: ClientConfig, pem: string): string =>
   `${JSON.stringify(
     {

@@ -3,8 +3,8 @@ import { resolve } from 'node:path';
 import { kubeconfigPaths } from '../../cluster/files.ts';
 
 /**
- * Chooses the kubeconfig, in this order: `named`, $KUBECONFIG, the kubeconfig that `kuorum up` created in this folder,
- * kubectl's default file. So if $KUBECONFIG is set, the dashboard shows the same cluster as kubectl.
+ * Chooses the kubeconfig, in this order: `named`, $KUBECONFIG, the kubeconfig that `kuorum up` created in the working
+ * directory, kubectl's default file. So if $KUBECONFIG is set, the dashboard shows the same cluster as kubectl.
  */
 export function chosenKubeconfigs(
   named: string | undefined,

@@ -24,7 +24,7 @@ function viewOf(replica: ReplicaStatus, newest: number, isCutOff: boolean): Repl
 }
 
 /**
- * Merges the replicas' records of leader changes. Prefers the new leader's record: it knows the reason best.
+ * Merges the replicas' records of leader changes. Prefers the election winner's record: it knows the cause best.
  */
 function electionsOf({ replicas }: ClusterStatus): Election[] {
   const byTerm = new Map<string, Election>();

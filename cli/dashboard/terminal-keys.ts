@@ -35,7 +35,7 @@ export function listenToKeys(press: (key: string) => void): boolean {
       process.kill(process.pid, 'SIGTSTP');
     } else press(key);
   });
-  // listen again after `fg`. After `bg`, the keys belong to the shell
+  // listen again after `fg`. After `bg`, `listen` does nothing, because the shell has the terminal
   process.on('SIGCONT', listen);
   listen();
   return true;

@@ -15,7 +15,7 @@ function nearestFolder(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
 }
 
-/** Listens on a Unix socket and returns any error. This often fails in folders that a VM or container host shares. */
+/** Listens on a Unix socket and returns any error. This often fails in a host folder shared with a VM or container. */
 async function socketError(path: string): Promise<string | undefined> {
   if (Buffer.byteLength(path) > socketPathBytesMax) return undefined; // Node.js would truncate or refuse the path
   const server = createServer();

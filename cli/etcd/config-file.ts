@@ -69,7 +69,7 @@ export function readConfigFile(path: string, typeOf: (name: string) => string | 
     const type = name === undefined ? undefined : typeOf(name);
     if (name === undefined || type === undefined) throw new UserError(`--config-file ${path}: unknown key ${key}`);
     const text = textOf(`--config-file ${path}: ${key}`, value, type);
-    // except for string flags, treat '' as not set, because etcd's sample file uses it that way
+    // '' means "not set", as in etcd's sample file. Only string flags keep '' as their value
     if (text !== undefined && (text !== '' || type === 'text')) given.push({ name, text });
   };
   for (const [key, value] of Object.entries(content)) {

@@ -16,7 +16,7 @@ const otherPrograms: ReadonlySet<string> = new Set(['gateway', 'grpc-proxy']);
  *
  *     --name m1 -data-dir=/d --client-cert-auth --pre-vote=false
  *
- * `typeOf` returns a flag's type, and `known` lists all flags for suggestions.
+ * `typeOf` returns a flag's type, and `known` lists all flag names, for "did you mean" hints.
  * Throws a UserError that names the invalid argument.
  */
 export function readGoFlags(

@@ -48,7 +48,7 @@ const refusals: readonly [string, readonly string[], RegExp][] = [
   ['the v2 API', ['--enable-v2'], /--enable-v2=true is not supported/],
   ['an unsupported feature gate', ['--feature-gates=LeaseCheckpoint=true'], /LeaseCheckpoint=true is not supported/],
   ['an unknown feature gate', ['--feature-gates=Foo=true'], /unrecognized feature gate: Foo/],
-  ['both names of a flag', ['--corrupt-check-time=5m', '--experimental-corrupt-check-time=5m'], /Use only --corrupt-/],
+  ['old and new flag name', ['--corrupt-check-time=5m', '--experimental-corrupt-check-time=5m'], /Use only --corrupt-/],
   [
     'a heartbeat too slow for the timeout',
     ['--heartbeat-interval=300'],
@@ -198,7 +198,7 @@ void t.test('an unknown key in a configuration file is refused with an error tha
   t.end();
 });
 
-void t.test('flags are defined once, older names refer to known ones, and defaults are valid', (t) => {
+void t.test('no flag is defined twice, old names map to existing flags and gates, and defaults are valid', (t) => {
   const names = [...etcdFlags.map(({ name }) => name), ...foreignFlags.map(({ name }) => name)];
   t.strictSame(
     names.filter((name, i) => names.indexOf(name) !== i),
@@ -212,7 +212,7 @@ void t.test('flags are defined once, older names refer to known ones, and defaul
   t.end();
 });
 
-void t.test('parseInitialCluster joins the URLs of one name', (t) => {
+void t.test('parseInitialCluster groups the URLs by member name', (t) => {
   t.strictSame(parseInitialCluster('a=http://h:1,a=http://h:2,b=http://h:3'), {
     a: ['http://h:1', 'http://h:2'],
     b: ['http://h:3'],

@@ -114,8 +114,8 @@ function resolveFlags(flags: readonly GivenFlag[], notices: Notice[]): { values:
 }
 
 /**
- * Reads the settings of `kuorum etcd` from its command line and from the environment variables `ETCD_<FLAG>`. If a
- * configuration file is given, both are ignored. Throws a UserError that names the invalid flag, variable or key.
+ * Reads the settings of `kuorum etcd` from its command line and from the environment variables `ETCD_<FLAG>`. A
+ * configuration file, if given, replaces both. Throws a UserError that names the invalid flag, variable or key.
  */
 export function readSettings(args: readonly string[], environment: Environment): Settings {
   const notices: Notice[] = [];

@@ -10,7 +10,7 @@ import type { FlagValues } from '../flags/flags.ts';
 import { ciphersOf } from './cipher-suites.ts';
 import { selfSigned } from './self-signed.ts';
 
-/** The certificates of one port. The `prefix` is '' for clients and 'peer-' for peers. */
+/** The client port or the peer port. The names of its TLS flags start with `prefix`. */
 interface Port {
   readonly prefix: '' | 'peer-';
   readonly urls: readonly string[];

@@ -6,7 +6,7 @@ import { logFolderFault, refuse } from '../../cluster/files.ts';
 
 /**
  * Puts the write-ahead log into a separate folder. `<data-dir>/raft/wal` becomes a link to it, so that all programs
- * that read a data directory (recovery, verification, a start without the flag) find the log. Throws if the data
+ * that read a data directory (recovery, verification, a start without --wal-dir) find the log. Throws if the data
  * directory already keeps a log elsewhere, because a member that started with an empty log would forget its Raft votes.
  */
 export function linkWalDir(dataDir: string, walDir: string): void {

@@ -32,7 +32,7 @@ export interface Notice {
 }
 
 /**
- * Accepts a flag, or throws a UserError if its value is not supported here. `written` is the name on the command line.
+ * Accepts a flag, or throws a UserError if Kuorum does not support its value. `written` is its name as typed.
  */
 export function acceptForeignFlag(flag: ForeignFlag, written: string, text: string, notices: Notice[]): void {
   const value = readFlag({ name: written, type: flag.type }, text === '' && flag.type !== 'boolean' ? '0' : text);

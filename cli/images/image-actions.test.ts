@@ -49,7 +49,7 @@ async function printedBy(work: Promise<void>): Promise<string> {
   return lines.join('');
 }
 
-/** Installs a fake container engine that has one image. */
+/** Installs a fake `docker` or `podman` command that has one image. */
 async function engine(root: string, name: string, image: string, archive: string): Promise<void> {
   const path = join(root, 'bin', name);
   const unknown = `echo "Error: $last: no such image" >&2; exit 1`;
@@ -58,7 +58,7 @@ async function engine(root: string, name: string, image: string, archive: string
   await chmod(path, 0o755);
 }
 
-void t.test('load NAME gets the image from the engine that has it, and keeps the given name', async (t) => {
+void t.test('load NAME gets the image from Docker or Podman, whichever has it, and keeps the name', async (t) => {
   const root = setup(t);
   const archive = join(root, 'saved.tar');
   await writeFile(archive, archiveOf('localhost/app:dev', 'podman'));

@@ -14,11 +14,11 @@ async function outcomeOf({ folder, reference, auth }: PullRequest): Promise<Pull
   }
 }
 
-/** Pulls one image on behalf of a node, which has no access to this machine's proxies, logins and registries. */
+/** Pulls one image for a node, because nodes cannot use the host's HTTP proxies, registry logins or registries. */
 export async function servePull(): Promise<void> {
   const lines = createInterface({ input: process.stdin });
   const [line] = (await once(lines, 'line')) as [string];
-  // stdin closes when the node stops waiting, so exit. The node's next pull resumes the download
+  // exit when stdin closes: the node has stopped waiting. The node's next pull resumes the download
   lines.once('close', () => process.exit(1));
   const outcome = await outcomeOf(JSON.parse(line) as PullRequest);
   process.stdout.write(`${JSON.stringify(outcome)}\n`, () => process.exit(0));

@@ -17,7 +17,7 @@ export function pattern(text: string, flag: string): RegExp {
 
 /**
  * Returns a predicate for lines to show.
- * A line must match one `--include` pattern, if there are any, and no `--exclude` pattern.
+ * A line must match at least one `--include` pattern (if any is given), and must not match any `--exclude` pattern.
  */
 export function textFilter({ include = [], exclude = [] }: LineFilter): (text: string) => boolean {
   const included = include.map((text) => pattern(text, '--include'));

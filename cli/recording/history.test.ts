@@ -33,7 +33,7 @@ void t.test("a history of all objects leaves out nodes' heartbeats", async (t) =
   ]);
 });
 
-void t.test('a history names the client that deleted an object, if the recording has a mark for it', async (t) => {
+void t.test('a history names the client that deleted an object, if the recording notes that client', async (t) => {
   const lines = markedLinesOf(
     '2 step 02-delete.yaml\n3 by the operator\n',
     { kind: 'Shop', metadata: { name: 'a' } },

@@ -138,7 +138,7 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
 }
 
 /**
- * Yields the history of `target`, or of all objects if there is no target. Only the former shows field values. `marks`
+ * Yields the history of `target` with field values or, without a target, of all objects without field values. `marks`
  * has two kinds of lines: `318 fault: crash` adds a message after the change at that revision, and `320 by the
  * operator` names the author of a deletion.
  */
@@ -176,8 +176,8 @@ export function revisionAt(changes: Iterable<ObjectChange>, moment: string): num
 }
 
 /**
- * Converts a time of day to a timestamp on the day of the newest change. Uses the previous day if that timestamp is
- * over an hour after the newest change and the recording covers that time of the previous day.
+ * Converts a time of day to a timestamp on the day of the newest change. If the result is over an hour after that
+ * change, uses the previous day instead, provided that the recording goes back that far.
  */
 function onRecordedDay(clock: string, times: readonly number[]): number {
   const newestMs = times.reduce((a, b) => Math.max(a, b));

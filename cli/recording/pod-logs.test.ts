@@ -37,7 +37,7 @@ const cases: Readonly<Record<string, readonly [query: Parameters<typeof selectLi
   'a number of bytes': [{ timestamps: false, limitBytes: 2 }, 'on'],
 };
 for (const [name, [query, text]] of Object.entries(cases)) {
-  void t.test(`a recorded log answers kubectl logs: ${name}`, (t) => {
+  void t.test(`selectLines serves kubectl logs from a recording: ${name}`, (t) => {
     t.equal(selectLines(log, query), text);
     t.end();
   });

@@ -79,8 +79,8 @@ export interface RecordedNodesOptions {
 }
 
 /**
- * Acts as the API server's egress proxy. All outgoing connections terminate here, so a replayed cluster calls no
- * webhook, extension server or node that happens to have a recorded address.
+ * Acts as the API server's egress proxy. All outgoing connections terminate here, so a replayed cluster never calls a
+ * real webhook, extension server or node at an address from the recording.
  */
 export function serveRecordedNodes({ socketPath, folder, recordedAt, tls }: RecordedNodesOptions): Promise<void> {
   const kubelet = createTlsServer(tls, (request, response) => answer(folder, recordedAt, request, response));

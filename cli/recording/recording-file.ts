@@ -10,7 +10,7 @@ import { encodeHeader, endOfArchive, paddingOf } from '../../node/images/tar-for
 import { TarParser } from '../../node/images/tar-parser.ts';
 
 /**
- * A recording is a tar archive, compressed with gzip, so that people can also inspect it without Kuorum:
+ * A recording is an ordinary .tar.gz archive, so that people can also inspect it without Kuorum:
  *
  *     about.json                               see `RecordingMetadata`
  *     store.db                                 the store with its history, as an etcd snapshot

@@ -31,7 +31,7 @@ async function finding(name: string, dataDir: string): Promise<Finding> {
   return { name, found: await readSurvivor(dataDir, silentLog).catch((error: unknown) => messageOf(error)) };
 }
 
-/** Reads a replica's data as `kuorum up` would. */
+/** Reads a replica's data. Like `kuorum up`, it rejects data that belongs to another cluster or member. */
 async function findingOf(layout: Layout, replica: ReplicaPlace): Promise<Finding> {
   const { name, found } = await finding(replica.name, replica.dir);
   if (typeof found === 'string' || replicaRoles(layout)[name] === 'joins') return { name, found };

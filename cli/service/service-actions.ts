@@ -17,8 +17,8 @@ export interface ServiceOptions {
 }
 
 /**
- * The environment variables to copy into the unit. They locate programs, clusters and images. Other variables are not
- * copied, because they may hold secrets and all users can read a unit.
+ * The environment variables to copy into the unit. They tell Kuorum where programs, clusters and images are. Other
+ * variables are not copied, because they may hold secrets and unit files are world-readable.
  */
 const keptVariables = ['PATH', 'KUORUM_IMAGES', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_DATA_HOME'];
 

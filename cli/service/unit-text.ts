@@ -17,8 +17,8 @@ export const unitMark =
   '# Written by `kuorum service install`, which overwrites changes. Use `systemctl edit` for yours.';
 
 /**
- * Escapes `%`, because systemd expands specifiers such as %h in all settings. Adds no quotes, so it suits settings
- * whose value is the rest of the line.
+ * Escapes `%`, because systemd expands specifiers such as %h in all settings. It adds no quotes, so use it directly
+ * only where systemd reads the rest of the line as one value.
  */
 function plain(text: string): string {
   if (/\p{Cc}/u.test(text)) throw new UserError(`a unit cannot contain control characters: ${JSON.stringify(text)}`);
@@ -30,7 +30,7 @@ const quoted = (text: string): string => `"${plain(text).replaceAll(/["\\]/g, '\
 /** Quotes an argument of a command, and escapes `$`, because systemd expands variables there. */
 const argument = (text: string): string => quoted(text).replaceAll('$', '$$$$');
 
-/** Lets the unit start only if its cluster exists. Otherwise it would create a new cluster after `kuorum reset`. */
+/** Lets the unit start only if its cluster exists. Without this, it would create a new one after `kuorum reset`. */
 export const conditionOf = (dataDir: string): string => `ConditionPathExists=${plain(join(dataDir, 'cluster.json'))}`;
 
 export function unitText({ clusterName, dataDir, program: [node, kuorum], environment, uid }: UnitFacts): string {

@@ -20,7 +20,7 @@ function partsOf(status: ClusterStatus): readonly (readonly string[])[] {
   ];
 }
 
-/** The order in which parts become shorter: first the revision, then the term, then the image pulls, and so on. */
+/** Indexes into `partsOf`, in the order in which parts are shortened: the revision, the leader, the pulls, etc. */
 const shorteningOrder = [2, 1, 4, 3, 3, 1, 0];
 
 const join = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('  ');

@@ -83,7 +83,7 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
     const range = flags.day ? 'day' : 'hour';
     const history = await usageHistory(client, { range, namespace: of === 'nodes' ? '' : namespace }).catch(
       (error: unknown) => {
-        // a user who may not list nodes gets no history, but may be allowed to read the current usage
+        // the history needs permission to list nodes. Without that, fall back to the current usage
         if (isForbidden(error))
           return { periodSeconds: usageRanges[range].periodMs / 1000, series: [], silent: undefined };
         throw error;

@@ -39,7 +39,7 @@ void t.test('usageRows sums containers, drops pods that are gone, and falls back
   t.end();
 });
 
-void t.test('if a bar of sparkLine stands for several values, it shows the highest', (t) => {
+void t.test('sparkLine shows the highest value if several values share one bar', (t) => {
   t.equal(sparkLine([null, null, 0, 0, 1, 8, 4, 4], 4), ' ▁█▅');
   t.equal(sparkLine([0, 0], 2), '▁▁');
   t.end();

@@ -88,7 +88,7 @@ void t.test('an aborted request is cancelled at the server, and does not affect 
   test.equal(await textOf(other), 'fine');
 });
 
-void t.test('the error shows whether the server may have processed the request', async (test) => {
+void t.test('a request fails with NotSentError only if the server cannot have processed it', async (test) => {
   const { connections, sessions } = await start(test, 100, (stream, path) => {
     if (path === '/refused') stream.close(constants.NGHTTP2_REFUSED_STREAM);
     else if (path === '/broken') stream.session?.destroy();
@@ -118,7 +118,7 @@ void t.test('an incomplete response is an error, whichever side ends the connect
     test.equal(String((await chunks.next()).value), 'half');
     const next = chunks.next();
     end();
-    await test.rejects(next, `by the ${side}`);
+    await test.rejects(next, `the ${side} ends the connection`);
   }
 });
 

@@ -26,7 +26,7 @@ const headerListBytesMax = 256 * 1024;
 /** The client side of one HTTP/2 stream: a request and its response. */
 class Exchange extends SendingStream implements ServedStream, ReceivingStream {
   readonly body: AnswerBody;
-  /** Always false, because the connection drops an exchange as soon as the response has ended. */
+  /** Always false, because the connection forgets an exchange as soon as the response has ended. */
   readonly halfClosed = false;
   owedBytes = 0;
   /** The callbacks of the caller that waits for the response headers; undefined once they have arrived. */

@@ -8,7 +8,7 @@ import { readLines } from './read-lines.ts';
 import type { ContainerChoice } from './sources-of-pod.ts';
 import type { LogLine, LogRange, LogSource } from './types.ts';
 
-/** A deleted pod whose logs its node still has. Only Kuorum's nodes keep such logs. */
+/** A deleted pod whose logs are still on its node. Only Kuorum's nodes keep such logs. */
 interface DeletedPod {
   readonly metadata: ObjectMeta;
   readonly deletedAt: string;
@@ -39,7 +39,7 @@ async function deletedPodsOn(client: KubeClient, node: string): Promise<readonly
   return answer?.items ?? [];
 }
 
-/** Returns the nodes to ask: only the named one for `node/NAME`, otherwise all. */
+/** Returns the nodes to ask: only one if the scope selects pods by node name, otherwise all. */
 async function nodeNames(client: KubeClient, { fieldSelector }: PodScope): Promise<string[]> {
   const only = /^spec\.nodeName=(.*)$/.exec(fieldSelector ?? '')?.[1];
   if (only !== undefined) return [only];

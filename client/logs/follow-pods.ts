@@ -23,8 +23,8 @@ export interface NewSource {
 }
 
 /**
- * Returns a pod's log sources that are not in `known`. A container's previous run is included only if we already know
- * another of its runs. That catches a run that began and ended between two updates of the pod.
+ * Returns a pod's log sources that are not in `known`. That includes a container's previous run, which may have begun
+ * and ended between two updates of the pod, but not if we see the container for the first time.
  */
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
   const hasSeen = ({ podUid, container }: LogSource): boolean =>
@@ -40,7 +40,7 @@ class Follower {
   readonly #options: PodLogsOptions;
   /** each log that we have started to read, and whether its container still runs, as far as we know */
   readonly #known = new Map<string, boolean>();
-  /** the newest run of each container, by `nameOf`. A log request cannot choose a run: it always gets the newest */
+  /** the newest run of each container, by `nameOf`. A reopened log stream always reads the newest run */
   readonly #newest = new Map<string, LogSource>();
   #open = 0;
   #isFull = false;

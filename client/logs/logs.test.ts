@@ -105,7 +105,7 @@ void t.test('newSources also finds a container run that began and ended between 
   const pod = sourcesOfPod(podWith({ state: { running: {} }, containerID: 'c3', lastState: ended('c2') }));
   const found = (...known: string[]): string[] =>
     newSources(pod, new Map(known.map((id) => [`u/app/${id}`, false]))).map(({ source }) => source.containerId);
-  t.strictSame(found(), ['c3'], 'runs that had ended before the log was first followed are skipped');
+  t.strictSame(found(), ['c3'], 'if no run is known yet, runs that have already ended are skipped');
   t.strictSame(found('c1'), ['c2', 'c3']);
   t.strictSame(found('c2'), ['c3']);
   t.strictSame(found('c2', 'c3'), []);

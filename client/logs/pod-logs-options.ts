@@ -19,7 +19,7 @@ export interface PodLogsOptions {
   /** the maximum number of logs to read at the same time; default 250 */
   readonly sourcesMax?: number;
   readonly clock?: Clock;
-  /** called when a log exists at the start (`found`), is a deleted pod's, appears later (`joins`), or `ends` */
+  /** called when a log is `found` at the start, is read from a `deleted` pod, appears later (`joins`), or `ends` */
   readonly onSource?: (source: LogSource, change: 'found' | 'deleted' | 'joins' | 'ends') => void;
   readonly onProblem?: (message: string, source?: LogSource) => void;
   /**

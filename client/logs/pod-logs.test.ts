@@ -41,7 +41,7 @@ function withLogs(client: KubeClient, logs: Record<string, (string | Error)[]>, 
   };
 }
 
-void t.test('podLogs merges the logs of matching pods, then follows them and new pods', async (t) => {
+void t.test('podLogs merges and follows the logs of matching pods, including pods created later', async (t) => {
   const server = new FakeApiServer([pods]);
   const url = await server.listen();
   const client = createKubeClient({ servers: [url] });
@@ -118,7 +118,7 @@ void t.test('podLogs does not duplicate the lines of a restarted container', asy
   t.equal(copies, 1);
 });
 
-void t.test('if listing nodes is forbidden, podLogs fails only when asked for deleted pods', async (t) => {
+void t.test('if listing nodes is forbidden, podLogs fails only when asked for the logs of deleted pods', async (t) => {
   const list = async (ref: unknown) => {
     if (ref === pods) return { metadata: {}, items: [] };
     throw new ApiError(403, 'Forbidden', 'nodes is forbidden');

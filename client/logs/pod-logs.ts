@@ -14,12 +14,12 @@ import type { LogLine, LogSource } from './types.ts';
 
 const pageItems = 500;
 
-/** Thrown if the scope has more container logs than can be read at the same time. */
+/** Thrown if the selected pods have more container logs than can be read at the same time. */
 export class TooManyLogsError extends Error {
   override name = 'TooManyLogsError';
 }
 
-/** Lists the pods in a scope. Throws an ApiError. */
+/** Lists the pods that `scope` selects. Throws an ApiError. */
 export async function podsIn(client: KubeClient, scope: PodScope, signal?: AbortSignal): Promise<Pod[]> {
   const { includes = () => true, ...filter } = scope;
   const found: Pod[] = [];
@@ -33,8 +33,8 @@ export async function podsIn(client: KubeClient, scope: PodScope, signal?: Abort
 }
 
 /**
- * Returns the lines of all pods in a scope, merged by time, in batches. Throws a TooManyLogsError, or an ApiError
- * if the pods cannot be listed. A log that cannot be read is reported to `onProblem`.
+ * Yields the log lines of all pods that `scope` selects, merged by time, in batches. Throws a TooManyLogsError, or an
+ * ApiError if the pods cannot be listed. A log that cannot be read is reported to `onProblem`.
  */
 export async function* podLogs(options: PodLogsOptions): AsyncGenerator<LogLine[], void, void> {
   const { client, scope, signal, range = {}, follow = false, previous = false } = options;

@@ -6,7 +6,7 @@ const newline = 0x0a;
 
 const stamped = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d) ?/;
 
-/** Parses a line like `2026-01-02T03:04:05.678901234Z text`. Without a timestamp, its time is `previousMs`. */
+/** Parses a line like `2026-01-02T03:04:05.678901234Z text`. A line without a timestamp gets `previousMs`. */
 export function parseLine(raw: string, source: LogSource, previousMs: number): LogLine {
   const match = stamped.exec(raw);
   if (match === null) return { source, time: '', atMs: previousMs, text: raw };

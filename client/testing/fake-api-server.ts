@@ -195,7 +195,7 @@ export class FakeApiServer {
   }
 }
 
-/** Unlike a real server, it accepts any path in a field selector. */
+/** Returns a filter for the query's selectors. Unlike on a real server, a field selector may name any field. */
 function selectorOf(query: URLSearchParams): (object: KubeObject) => boolean {
   const labels = parseLabelSelector(query.get('labelSelector') ?? '');
   const text = query.get('fieldSelector') ?? '';

@@ -22,7 +22,7 @@ const propagationFinalizers: Record<string, string> = { Orphan: 'orphan', Foregr
 /** Objects with resource versions and their history. Several fake servers can share a store. */
 export class FakeStore {
   revision = 1;
-  /** watches from an older version get 410 */
+  /** watches that start before this revision get 410 */
   compacted = 0;
   readonly #objects = new Map<ResourceRef, Map<string, KubeObject>>();
   readonly #history: FakeEvent[] = [];

@@ -9,8 +9,8 @@ export interface BackendPlace extends Pick<BackendHealth, 'isRemote'> {
    */
   isPaused(): boolean;
   /**
-   * Returns true if the API server's process runs. This method is absent if the operating system has no cheap way to
-   * tell; in that case the balancer relies on pings.
+   * Returns true if the API server's process is running. This method is absent if the operating system offers no cheap
+   * check; in that case the balancer relies on pings.
    */
   runs?(): boolean;
 }

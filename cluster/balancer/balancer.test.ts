@@ -126,11 +126,11 @@ void t.test(
     await sleep(longMs);
     writeFileSync(enough, '');
     t.equal((await answer).body, 'computed');
-    t.equal(await serverOf(busy), servers[0], 'over the same connection');
+    t.equal(await serverOf(busy), servers[0], 'the old connection still works');
   },
 );
 
-void t.test('the balancer cuts connections that wait for a paused API server, but keeps idle ones', async (t) => {
+void t.test('the balancer cuts a connection to a paused API server only if a request is pending', async (t) => {
   const { servers, connection, ask, serverOf, spread } = await start(t);
   const [waiting] = await spread();
   const quiet = connection();
@@ -144,7 +144,7 @@ void t.test('the balancer cuts connections that wait for a paused API server, bu
   );
   await cut;
   servers[0].process.kill('SIGCONT');
-  t.equal(await serverOf(quiet), servers[0], 'over the same connection');
+  t.equal(await serverOf(quiet), servers[0], 'the old connection still works');
 });
 
 void t.test('the balancer forwards large responses completely, and serves its unix socket', async (t) => {

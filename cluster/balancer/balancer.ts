@@ -33,8 +33,8 @@ export interface Balancer {
 
 const connectionsMax = 10_000;
 /**
- * Enables TCP keep-alive to detect clients that vanished silently. The API servers cannot detect that from behind the
- * balancer.
+ * Enables TCP keep-alive to detect dead clients. The API servers cannot detect them, because their own TCP connections
+ * end at the balancer.
  */
 const socketOptions = { noDelay: true, allowHalfOpen: true, keepAlive: true, keepAliveInitialDelay: 180_000 };
 
@@ -78,7 +78,7 @@ class TcpBalancer {
 
   /**
    * Listens at the unix socket.
-   * A failure only logs a warning, because clients on the host do not need it, and some file systems have no sockets.
+   * A failure is only a warning: some file systems do not support sockets, and clients on the host do not need one.
    */
   async #listenInside(socket: string): Promise<void> {
     try {

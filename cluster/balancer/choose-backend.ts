@@ -8,7 +8,7 @@ export interface BackendHealth {
 
 /**
  * Returns the order in which to try the backends for connection number `turn`. Healthy backends come first, local ones
- * before remote ones. They rotate with `turn`, so that connections spread round-robin.
+ * before remote ones. Both of these groups rotate with `turn`, so that connections spread round-robin.
  *
  *     three backends with 0, 3 and 0 failures, turn 1  →  third, first, second
  */

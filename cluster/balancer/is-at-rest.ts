@@ -4,7 +4,7 @@ interface Resting extends Pick<Backend, 'failures' | 'silences' | 'runs'> {
   readonly connections: Iterable<{ readonly isWaiting: boolean }>;
 }
 
-/** True if this API server seems healthy and no client waits for it. We do not ping it then, to let it stay idle. */
+/** True if this API server seems healthy and no client awaits a response. We skip its pings to let it stay idle. */
 export function isAtRest({ failures, silences, connections, runs }: Resting): boolean {
   if (failures > 0 || silences > 0) return false;
   for (const { isWaiting } of connections) if (isWaiting) return false;

@@ -4,14 +4,14 @@ import { systemClock } from '../../base/clock.ts';
 
 const connectTimeoutMs = 500;
 /**
- * The maximum size of a ClientHello. A TLS client sends only this message, usually a few hundred bytes, before it waits
- * for the server's response.
+ * The most client data that is buffered for a replay. Before the server's first response, a TLS client sends only its
+ * ClientHello, usually a few hundred bytes.
  */
 const helloBytesMax = 64 * 1024;
 /** The lengths of TLS 1.3 records with one or two HTTP/2 WINDOW_UPDATE frames, for which a client expects no answer. */
 const windowUpdateLengths: ReadonlySet<number> = new Set([35, 48]);
 
-/** The part of a backend that its connections use. */
+/** The fields of a backend (an API server) that PassedConnection needs. */
 interface Target {
   readonly port: number;
   failures: number;

@@ -7,7 +7,7 @@ import { newBackend } from './backend.ts';
 import { Prober } from './prober.ts';
 
 void t.test(
-  'the prober counts each ping that a busy API server misses, but does not reconnect after each',
+  'the prober counts each ping that a busy API server leaves unanswered, without reconnecting every time',
   async (t) => {
     const sockets: Socket[] = [];
     const server = createServer((socket) => sockets.push(socket.on('error', () => {}))).listen(0, '127.0.0.1');

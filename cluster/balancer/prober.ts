@@ -8,19 +8,19 @@ import { isAtRest } from './is-at-rest.ts';
 const periodMs = 400;
 const roundsPerReadiness = 5;
 const restingPeriodMs = 2_000;
-/** While idle, check readiness only once in this many periods, because each request wakes the API server. */
+/** While idle, check readiness only every n-th `restingPeriodMs`, because each request wakes the API server. */
 const restingRoundsPerReadiness = 5;
 const readyTimeoutMs = 1000;
 /**
- * The timeout of a ping. /version does not need the store, so an API server that does not answer in time is busy,
- * paused or dead.
+ * The timeout of a ping, which is a GET of /version. That path does not need the store, so an API server that does not
+ * answer in time is busy, paused or dead.
  */
 const pingTimeoutMs = 350;
-/** A probe that has timed out counts as failed, but its request stays open. It is aborted this long after it began. */
+/** A probe that times out counts as failed, but its request stays open. The request is aborted at this age. */
 const lateMsMax = 10_000;
 /**
- * The probe timeout for an API server on another machine. It is longer, because connecting takes four round trips. That
- * does not delay failover: the link process notices an unresponsive machine sooner.
+ * The probe timeout for an API server on another machine, where connecting takes four round trips. The long timeout
+ * does not delay failover, because the process that links the machines notices an unresponsive one sooner.
  */
 const remoteTimeoutMs = 3000;
 
@@ -32,7 +32,7 @@ export interface ProberOptions {
   onPinged(backend: Backend): void;
 }
 
-/** Regularly checks that API servers answer and are ready, and updates each backend's `silences` and `failures`. */
+/** Regularly checks that API servers answer and are ready, and counts each backend's missed pings and failures. */
 export class Prober {
   readonly #options: ProberOptions;
   readonly #backends: readonly Backend[];
@@ -97,8 +97,7 @@ export class Prober {
   }
 
   /**
-   * Sends a request, unless the same one is in flight. `settle` gets the status, or undefined without an answer in
-   * time.
+   * Sends a request, unless the same one is in flight. `settle` gets the status; undefined on an error or timeout.
    */
   #probe(backend: Backend, path: string, timeoutMs: number, settle: (status: number | undefined) => void): void {
     const probeKey = `${backend.port}${path}`;
@@ -116,8 +115,8 @@ export class Prober {
     const cancelTimeout = systemClock.after(backend.isRemote === true ? remoteTimeoutMs : timeoutMs, () =>
       done(undefined),
     );
-    // Skip the probe if the same one is unanswered. A server accepts one connection per turn of its event loop, so a
-    // new connection for each probe would crowd out its clients.
+    // If an earlier request is still unanswered, send no new one and let this probe time out. A server accepts one
+    // connection per turn of its event loop, so a new connection for each probe would crowd out its clients.
     if (this.#unanswered.has(probeKey)) return;
     this.#unanswered.add(probeKey);
     const { host } = this.#options;

@@ -1,6 +1,6 @@
 import type { Backend } from './backend.ts';
 
-/** After this many unanswered pings (about 1.2 s), cut the clients that await a response from a paused API server. */
+/** After this many unanswered pings (about 1.2 s), disconnect clients that wait for a paused API server. */
 const silencesBeforeCut = 3;
 /** After this many unanswered pings (about 30 s, close to client-go's timeout), cut all connections to that server. */
 const silencesBeforeAllAreCut = 75;
@@ -12,9 +12,9 @@ interface Releasable {
 
 /**
  * Chooses the connections to move or cut when an API server does not answer pings. Connections that have had no
- * response yet move to another server. The others are kept unless the server's process is paused, because a silent
- * server that still runs is just busy. A paused process may never resume, so its waiting clients are cut off and can
- * reconnect to another server. Its idle connections, such as watches without events, are cut later.
+ * response yet move to another server. The others are kept if the server's process is running, because then it is just
+ * busy. A paused process may never resume, so its waiting clients are disconnected and can reconnect to another server.
+ * Its idle connections, such as watches without events, are cut later.
  */
 export function releasedConnections<C extends Releasable>(
   backend: Pick<Backend, 'silences' | 'isPaused'> & { readonly connections: Iterable<C> },

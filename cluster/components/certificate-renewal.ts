@@ -17,7 +17,7 @@ const periodMs = 3_600_000;
 async function renew({ dataDir }: Layout, log: Log): Promise<void> {
   try {
     const change = async (now: Layout): Promise<void> => {
-      noteStarted(now); // in case a command started a replica, and died before it could record that
+      noteStarted(now); // a command may have started a replica and died before it recorded the start
       const renewed = await ensurePki(now);
       renewKubeconfigs(now); // even if `renewed` is empty: another command may have renewed the certificates
       if (renewed.length > 0) log.info({ renewed }, 'renewed certificates');

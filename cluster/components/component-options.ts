@@ -26,7 +26,7 @@ export interface ComponentSettings {
   readonly loops?: LoopSettings;
 }
 
-/** Called with the text of a reloaded encryption configuration. Rejects if the API server must not use its keys yet. */
+/** Called with the text of a reloaded encryption configuration. Rejects if the keys in it must not be used yet. */
 export type AdmitKeys = (text: string) => Promise<void>;
 
 /** Parses flags as Kubernetes' own components do. For an invalid flag, throws a UserError that names it. */
@@ -41,8 +41,8 @@ export type FlagReader = (
 export const componentOptionsVariable = 'KUORUM_COMPONENT_OPTIONS';
 
 /**
- * Reads the options of `startCluster()` from the environment, and merges them with the flags of cluster.yaml. If the
- * options have flags for a component, they replace that component's flags in cluster.yaml.
+ * Reads the options of `startCluster()` from the environment, and merges them with the flags of cluster.yaml. Flags
+ * that the options set for a component replace that component's flags in cluster.yaml.
  */
 export function componentOptionsOf(config: ClusterConfig, environment: NodeJS.ProcessEnv = {}): ComponentOptions {
   const options = JSON.parse(environment[componentOptionsVariable] || '{}') as ComponentOptions;

@@ -17,7 +17,7 @@ const renewalsPerGracePeriod = 2;
 export async function runFleet(layout: Layout, log: Log): Promise<Part[]> {
   const client = createKubeClient({
     servers: [layout.balancerUrl, ...layout.replicas.map((replica) => replica.apiUrl)],
-    // all nodes share this client, so it uses the admin certificate: a node's identity may change only that node
+    // all nodes share this client, so it uses the admin certificate: a node's certificate would cover only one Node
     ...(await renewedPair(layout, 'admin', log, 'ca')),
     userAgent: 'kuorum-nodes',
   });

@@ -48,8 +48,8 @@ function folderGuard(layout: Layout): Part {
 }
 
 /**
- * Restarts crashed components. In the balancer (`front`), it covers all other components. In the link process or a
- * replica, it covers only the balancer.
+ * Restarts crashed components. The balancer (`front`) restarts all other components. The link process and the replicas
+ * restart only the balancer.
  */
 function restarter(layout: Layout, own: string, log: Log): Part[] {
   if (process.env['KUORUM_FRONT_HEALS'] === undefined) return [];

@@ -44,7 +44,7 @@ export async function serviceProxyOf(
     return { name: 'NetworkPolicies', stop };
   }
   const machineRange = machineRangeOf(layout);
-  // the built-in nameserver answers at these addresses while CoreDNS has no pods, so the proxy must not reject queries
+  // the proxy must not reject traffic to these addresses when CoreDNS has no pods: the built-in nameserver answers it
   const answeredElsewhere = layout.dnsServiceAddresses;
   const options = { client, nodeName: name, podCidrs, machineRange, answeredElsewhere, families, log: own };
   const start = (): ServiceProxy => startServiceProxy(options);

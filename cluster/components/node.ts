@@ -46,7 +46,7 @@ async function simulatedNode(layout: Layout, node: NodePlace, settings: KubeletS
  * host network share their addresses, so each takes any free port.
  */
 const kubeletPort = 10_250;
-/** How long pods get to terminate when the node stops. Less than the grace period of the node's process. */
+/** How long pods get to terminate when the node stops. It is shorter than the process's time limit to exit. */
 const podsEndWithinMs = 5000;
 
 /**
@@ -61,7 +61,7 @@ const realNode = ({ config, pkiDir, runDir, dnsServiceAddresses }: Layout, { add
     clusterDns: dnsServiceAddresses,
     clusterDomain,
     podsEndWithinMs,
-    // the CA certificate's mtime is the time when the cluster was created
+    // simulate pods with missing images, unless a registry has answered since the cluster's creation (ca.crt's mtime)
     ...(config.nodes.offline === 'simulate' && { simulatesOfflineSinceMs: statSync(join(pkiDir, 'ca.crt')).mtimeMs }),
     dataDir: '/var/lib/kubelet',
     nodeLogs: '/var/log',
@@ -93,7 +93,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
   });
   const server = await kubeletServerOf(layout, node.name, log);
   const configured = kubeletConfigurationOf(node);
-  // set the taints at registration. `kuorum up` sets them too, but only later, when a pod may already be scheduled
+  // register the node with its taints. `kuorum up` sets them too, but by then a pod may already be scheduled here
   const { taints } = marksOf(layout.config.nodes.groups, node.name);
   const settings = { ...configured, registerWithTaints: [...configured.registerWithTaints, ...taints] };
   const anyAddress = familiesOf(node.podCidr).includes('IPv6') ? '::' : '0.0.0.0';
@@ -106,7 +106,7 @@ export async function startNode(layout: Layout, node: NodePlace, inNode: boolean
     nodeName: node.name,
     podCidr: node.podCidr,
     sharedVolumesFolder: join(layout.dataDir, 'node-volumes'),
-    // include the machine's key: a later machine may reuse the name, but does not have these volumes
+    // add part of the machine's key, because a machine that later joins with the same name lacks these volumes
     sharedVolumesGroup:
       own?.isFirst === false ? `${own.name}-${Buffer.from(own.key, 'base64url').toString('hex', 0, 4)}` : undefined,
     labels: own && { [machineLabel]: own.name },

@@ -4,7 +4,7 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
 
 const checkMs = 5000;
 
-/** Calls `act` as soon as the user installs nft. If nft is already installed, `act` is never called. */
+/** Polls until the user has installed nft, then calls `act`. If nft is already installed, `act` is never called. */
 export function onceNftIsInstalled(act: () => void): Part {
   if (hasNft()) return { name: 'wait for nft', stop: () => Promise.resolve() };
   const cancel = systemClock.every(checkMs, () => {

@@ -17,7 +17,7 @@ export function projectGuard({ dataDir }: Layout): Part {
   let cancel = (): void => {};
   const failed = new Promise<Error>((fail) => {
     const stopAll = async (): Promise<void> => {
-      if (!hasLostProject(dataDir)) return; // check again: `kuorum up` may have run in the moved folder meanwhile
+      if (!hasLostProject(dataDir)) return; // `kuorum up` may have run in the moved folder before we got the lock
       const layout = loadState(dataDir);
       const others = everyComponent(layout).filter((name) => name !== 'front');
       await stopComponents(layout, others.reverse());

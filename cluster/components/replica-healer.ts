@@ -12,8 +12,8 @@ import { notedDamageOf, stateOf } from '../processes/processes.ts';
 const periodMs = 3000;
 
 /**
- * True if a replica has exited because of damaged data, or is still being healed by rejoining as a new member. A
- * rejoining replica that the user has stopped is ignored, so that it stays down.
+ * True if a replica has exited because of damaged data, or is still being healed by rejoining as a new member. If the
+ * user has stopped a rejoining replica, it is ignored so that it stays down.
  */
 const hasWork = (layout: Layout): boolean =>
   layout.replicas.some(({ name, dir }) =>

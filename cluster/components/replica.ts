@@ -36,9 +36,9 @@ const ownFirst = (layout: Layout, replica: ReplicaPlace): ReplicaPlace[] => [
   ...allReplicas(layout).filter((other) => other.name !== replica.name),
 ];
 
-/** Allows a cluster of one replica to grow to seven in one step. */
+/** Replicas join as learners, so six let a cluster grow from one replica to seven in one step. */
 const maxLearners = 6;
-/** Grace periods for in-flight requests: the first if the process stops, the second if only its API server stops. */
+/** Time for in-flight requests to finish: 1 s if the whole process stops, 10 s if only the API server stops. */
 const stopGraceMs = 1000;
 const handOverGraceMs = 10_000;
 
@@ -46,7 +46,7 @@ export interface ReplicaOptions extends ComponentSettings {
   readonly controllers?: ComponentOptions['controllers'] | undefined;
   /** if false, writes do not wait for the disk, so a power failure may lose acknowledged ones */
   readonly isDurable?: boolean;
-  /** runs when the API server is ready but still idle, because the controllers have not started yet */
+  /** runs after the API server is ready and before the controllers start, so the server is still idle */
   readonly beforeControllers?: () => Promise<void>;
 }
 
@@ -99,7 +99,7 @@ async function startMember(
   return { member, port };
 }
 
-/** Starts the controllers once this process' API server is up. Earlier, they would only slow down its start. */
+/** Starts the controllers once this process' API server is up. An earlier start would only slow the server down. */
 function controllersAfter(started: Promise<void>, start: () => Promise<Part[]>): Part {
   let starting: Promise<Part[]> | undefined;
   let stopped = false;
@@ -159,21 +159,21 @@ async function kubeletClientOf(layout: Layout, log: Log): Promise<Pick<ApiServer
 }
 
 /**
- * Returns the settings that connect the API server with the nodes. Nodes with real containers have their own network,
- * which the balancer connects with this machine's network. Pods reach all API servers at one address, and API servers
+ * Returns the API server's network settings. Nodes with real containers are in a separate network, and the balancer
+ * forwards between it and this machine's network. Pods reach the API servers at one shared address. The API servers
  * reach nodes, pods and Services through a proxy.
  */
 function networkOf(
   layout: Layout,
 ): Pick<ApiServerOptions, 'egress' | 'advertiseAddress' | 'advertisePort' | 'bootstrapTokens'> {
   const { apiServer, port } = layout.config;
-  // stock kubelets join with a token, and their pods reach the balancer directly
+  // with an address, upstream kubelets may join by bootstrap token. Their pods reach the balancer at that address
   if (apiServer.address !== '')
     return { advertiseAddress: apiServer.address, advertisePort: port, bootstrapTokens: true };
   if (!hasNodeNetwork(layout)) return {};
   const proxy = { socketPath: socketIn(layout.runDir, 'cluster'), isLocal: true };
   return {
-    // `controlplane` needs the proxy too, because a webhook's URL may point to a pod
+    // the egress type `controlplane` needs the proxy too, because a webhook's URL may point to a pod
     egress: new Egress({ cluster: proxy, controlplane: proxy }),
     advertiseAddress: layout.apiAddresses[0],
     advertisePort: layout.config.port,
@@ -223,7 +223,7 @@ export async function startReplica(
   const serverLog = log.child({ part: 'apiserver' });
   const { member, access } = await storeOf(layout, replica, options, log);
   const parts: Part[] = member ? [{ name: 'store member', stop: () => member.stop(), failed: member.failed }] : [];
-  // a leaving replica runs nothing but its store member, whose vote the others may need to commit its removal
+  // a replica that is being removed runs only its store member, because the removal may need that member's vote
   if (member && replicaRoles(layout)[replica.name] === 'leaves') return { parts, endClients: () => Promise.resolve() };
   const server = await startApiServer({
     ...access,

@@ -18,7 +18,7 @@ import { onceNftIsInstalled } from './once-nft-is-installed.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../processes/lifecycle/process-life.ts';
 
 /**
- * Runs the router process, which gives the pods on real nodes access to the API, DNS and outside networks.
+ * Runs the router process, which gives real (not simulated) pods access to the API, DNS and outside networks.
  * It runs in the outer network namespace, which all nodes route through.
  */
 export async function runRouter(dataDir: string): Promise<void> {

@@ -52,10 +52,10 @@ void t.test('kuorum logs -f misses no line of a rotated log', async (t) => {
     follower.kill('SIGKILL');
     rmSync(dataDir, { recursive: true, force: true });
   });
-  await eventually('it follows', () => seen === 'first, and long\n', 60_000);
+  await eventually('the first line is printed', () => seen === 'first, and long\n', 60_000);
   appendFileSync(path, 'second\n');
   await setLogAside(path, 10);
   appendFileSync(path, 'third\n');
-  await eventually('it has printed the last line', () => seen.endsWith('third\n'), 60_000);
+  await eventually('the last line is printed', () => seen.endsWith('third\n'), 60_000);
   t.equal(seen, 'first, and long\nsecond\nthird\n');
 });

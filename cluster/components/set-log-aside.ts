@@ -14,8 +14,8 @@ function readFrom(path: string, start: number): Buffer {
 }
 
 /**
- * Copies a log longer than `bytesMax` to `<path>.1`, and truncates the original. A rename would not work: the process
- * would keep writing to the renamed file, which is its stderr. Node.js writes fatal errors there, too.
+ * Copies a log longer than `bytesMax` to `<path>.1`, and truncates the original. A rename would not work: the log is
+ * the process's stderr, so its output, including Node.js's fatal errors, would keep going to the renamed file.
  */
 export async function setLogAside(path: string, bytesMax: number): Promise<void> {
   if (sizeOf(path) <= bytesMax) return;

@@ -6,8 +6,8 @@ import type { Place } from './port.ts';
 import { hostsMax, isCount, isHost, isKey, isPort, list, machinesMax, object } from './shapes.ts';
 
 /**
- * The addresses at which a machine listens. Machines gossip these records, and the record with the highest `stamp`
- * wins, so no quorum is needed.
+ * The addresses at which a machine listens. Machines gossip these records, and a machine's record with the highest
+ * `stamp` wins, so no quorum is needed.
  */
 export interface Address extends Place {
   readonly key: string;
@@ -40,8 +40,8 @@ export const hostsOf = ({ named }: Listening, found = interfaceHosts()): string[
   [...new Set([...named, ...found])].slice(0, hostsMax);
 
 /**
- * Returns the newest record of each machine in `keys`. If this machine's record differs from `own`, it is replaced by
- * `own` with a higher stamp.
+ * Returns the newest record of each machine in `keys`. `own` holds this machine's current addresses. If they differ
+ * from its newest record, they replace that record, with a higher stamp.
  */
 export function mergeAddresses(
   all: readonly Address[],

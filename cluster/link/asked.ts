@@ -1,4 +1,4 @@
-/** The result of a request to another machine or a replica. Only `answered` tells us the other side's state. */
+/** The result of a request to another machine or a replica. Without an answer, that side's state is unknown. */
 export type RemoteResult<T> =
   | { readonly state: 'answered'; readonly answer: T }
   /** `refused`: the other side is running, but rejects requests from this machine */

@@ -1,11 +1,11 @@
-/** Pure functions that decide which machine keeps running after a split brain, or when two have the same key. */
+/** Pure functions that decide which machine keeps running after a split brain, or if two machines share a key. */
 import { isMajority } from '../state/config/machine-table.ts';
 import type { Machine, MachineTable } from '../state/config/machine-table.ts';
 
 export interface RecoveryFacts {
   /** the time since another machine ran `kuorum recover` to continue alone */
   readonly recoveredAgoMs: number;
-  /** the time since this machine last served requests while the recovered machine was away; Infinity if never */
+  /** the time since this machine last served requests while a remote replica was unreachable; Infinity if never */
   readonly servedAgoMs: number;
   readonly isServing: boolean;
   /** false if the recovery is reported by a worker (a machine without replicas), which has no right to stop others */
@@ -23,8 +23,8 @@ export function answerToRecovery(news: RecoveryFacts): 'overrule' | 'wait' | 'st
 }
 
 /**
- * Called when `sender` tells this machine to stop. Returns true if a majority still works without the sender. In that
- * case the sender is wrong: after a real removal, the other machines would have disconnected from this machine.
+ * Checks the claim of `sender` that this machine was removed, or that the majority was lost. Returns true if a majority
+ * still works without the sender, which disproves the claim: machines disconnect from a removed machine.
  */
 export const isOutvoted = (table: MachineTable, sender: Machine, works: (machine: Machine) => boolean): boolean =>
   isMajority(table, (machine) => machine.key !== sender.key && works(machine));

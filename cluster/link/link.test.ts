@@ -124,7 +124,7 @@ void t.test('a removed machine loses its streams, learns of its removal, and get
   t.equal(await text(socket), '');
 });
 
-void t.test('a copy of a connected machine is refused and reported, but a restarted machine is accepted', async (t) => {
+void t.test('a second machine with the same key is refused and reported, but a restart is accepted', async (t) => {
   const { a, b, c, machines, folder, start } = await threeLinks(t);
   await start(1, 'copy');
   await eventually('the copy has halted', () => haltOf(join(folder, 'copy')) !== undefined, waitMs);
@@ -147,7 +147,7 @@ void t.test('a copy of a connected machine is refused and reported, but a restar
 });
 
 void t.test(
-  'a machine that `kuorum recover` treated as lost learns when the recovery happened, and can overrule it',
+  'a machine that `kuorum recover` dropped as lost learns the time of the recovery, and can report that it is alive',
   async (t) => {
     const { a, b, machines, start } = await threeLinks(t);
     for (const link of [a, b]) link.stop();
@@ -165,7 +165,7 @@ void t.test(
     await eventually('b learns of the recovery', () => ages.length > 0, waitMs);
     t.ok(ages[0]! >= 7000 && ownMachine(former.table) !== undefined, 'b stays in its own machine table');
     await former.overrule(machines[0]!);
-    await eventually('the recovered machine is overruled', () => overruledBy.join() === 'b', waitMs);
+    await eventually('a learns that b is still serving', () => overruledBy.join() === 'b', waitMs);
   },
 );
 

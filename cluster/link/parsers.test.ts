@@ -90,7 +90,7 @@ void t.test('readMessage reassembles messages from chunks of any size, and leave
   await t.rejects(readMessage(new PassThrough(), 1), /no answer in time/);
 });
 
-void t.test('the newest address wins, and a machine corrects outdated records of itself', (t) => {
+void t.test('mergeAddresses keeps the newest record of each machine, and replaces our own if it is outdated', (t) => {
   const record = (key: string, stamp: number, host: string) => ({ key, stamp, hosts: [host], port: 1 });
   const own = { key: k1, hosts: ['new'], port: 1 };
   const heard = [record(k1, 4, 'old'), record(k2, 2, 'b2'), record(k2, 1, 'b1'), record('gone', 1, 'c')];

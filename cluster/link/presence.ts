@@ -26,7 +26,7 @@ export class Presence {
     return this.state !== 'up' && this.ticks >= this.#dialAtTick;
   }
 
-  /** Counts a tick. Halves `silentTicks` again after every `calmTicks` ticks without a silence. */
+  /** Counts a tick. Halves a raised `silentTicks` each time the machine has stayed up for another `calmTicks` ticks. */
   tick(calmTicks: number): void {
     this.ticks++;
     if (this.state === 'up' && this.ticks % calmTicks === 0) {
@@ -34,7 +34,7 @@ export class Presence {
     }
   }
 
-  /** Enters `state` and returns true, but only for a change to or from `up`. Otherwise it returns false. */
+  /** Applies a state change to or from `up`, and returns true. Ignores any other change, and returns false. */
   enter(state: PresenceState): boolean {
     if ((state === 'up') === (this.state === 'up')) return false;
     const endsShortSilence = this.state === 'silent' && this.ticks < 2 * this.silentTicks;

@@ -32,7 +32,7 @@ void t.test('an invalid message is reported as the reason why the connection end
   t.strictSame(troubles, [undefined, 'a message of 0 bytes is not allowed']);
 });
 
-void t.test('the heartbeat timeout grows after false alarms, and shrinks again after a stable period', async (t) => {
+void t.test('the heartbeat timeout grows after brief silences, and shrinks again after a stable period', async (t) => {
   const { remote, arriving } = await connectedRemote(t);
   const ping = async (): Promise<void> => {
     sendMessage(arriving, {});

@@ -28,7 +28,7 @@ interface Channel {
   readonly run: unknown;
   readonly startedMs: number;
   missedTicks: number;
-  /** the highest ping number (`challenge`) that the other side has echoed */
+  /** the latest `challenge` number that the other side has echoed to prove that it is alive */
   echoed: number;
 }
 
@@ -69,7 +69,7 @@ export class RemoteMachine {
   /** maps each stream to its path: the local and the remote address */
   readonly #streams = new Map<Socket, string>();
   readonly #callBacks = new Map<string, (socket: TLSSocket | undefined) => void>();
-  /** changes when this side abandons its streams, so that the other side does the same */
+  /** a random id that changes when this side abandons its streams, which tells the other side to close them too */
   #epoch = newSecret();
   #otherEpoch: unknown;
   readonly #presence = new Presence();
@@ -156,7 +156,7 @@ export class RemoteMachine {
     else sendMessage(socket, message);
   }
 
-  /** Registers a stream. Returns false if it is already closed, or the machine was removed meanwhile. */
+  /** Registers a stream. Returns false if the stream is already closed, or if `stop` was called meanwhile. */
   #keep(socket: Socket): boolean {
     if (this.#isStopped) socket.destroy();
     if (socket.destroyed) return false;
@@ -220,8 +220,8 @@ export class RemoteMachine {
   }
 
   /**
-   * Returns the channel of another process with the same machine key, if that process still answers. This tells a twin
-   * from a restart, after which the old process is silent.
+   * Returns the channel of a twin: another process with the same machine key that still answers. If the machine has
+   * merely restarted, its old process does not answer, so there is no twin.
    */
   async #twinOf({ run }: Channel): Promise<Channel | undefined> {
     const others = (): Channel[] => this.#live().filter((each) => each.run !== undefined && each.run !== run);
@@ -240,7 +240,7 @@ export class RemoteMachine {
     const host = remoteHostOf(socket);
     const ageMs = Math.round(systemClock.monotonicMs() - twin.startedMs);
     sendMessage(socket, { twin: { host: remoteHostOf(twin.socket), ageMs } });
-    // a live twin confirms the refusal. If this is a stale connection from an earlier process, the read throws
+    // a running process acknowledges the refusal. On a stale connection from an ended process, the read throws
     await readMessage(socket, handshakeTimeoutMs);
     this.#options.onCopy(host);
   }
@@ -261,7 +261,7 @@ export class RemoteMachine {
       if (twin !== undefined) return await this.#refuse(socket, twin);
       if (this.#isStopped) return;
       if (!isDialed) sendMessage(socket, this.#hello());
-      if ('twin' in hello) this.#send(channel, {}); // confirms the refusal
+      if ('twin' in hello) this.#send(channel, {}); // acknowledges that we were refused as a twin
       this.#options.onNews(hello);
       if (typeof hello['epoch'] !== 'string' || this.#isStopped) return;
       this.#add(channel, hello['epoch']);

@@ -93,8 +93,8 @@ export class StreamPool {
 }
 
 /**
- * Serves the other end of a pool's connection. `connect` returns undefined for a name that the other machine may not
- * use.
+ * The server side of a StreamPool's connection. `connect` opens the target that each stream names. It returns undefined
+ * if the calling machine is not allowed to use that target.
  */
 export async function servePool(connection: Socket, connect: (name: unknown) => Socket | undefined): Promise<void> {
   try {

@@ -53,6 +53,6 @@ export interface Invitation {
   readonly untilMs: number;
   /** the key of the machine that used the token. Only that machine may reuse it, to resume an interrupted join */
   readonly usedBy?: string;
-  /** true once that machine's link has connected, which shows that its join is complete */
+  /** true once the `link` process of the joining machine has connected, which shows that the join is complete */
   readonly hasArrived?: boolean;
 }

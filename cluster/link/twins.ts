@@ -23,7 +23,7 @@ const fileOf = (dataDir: string): string => linkFileOf(dataDir, 'copies.json');
 export const refusedCopies = (dataDir: string): RefusedCopy[] =>
   (readLinkFile<RefusedCopy[]>(fileOf(dataDir)) ?? []).filter(({ atMs }) => systemClock.nowMs() - atMs < shownMs);
 
-/** Records that a copy of the machine `of` was refused. Only the latest record for each machine is kept. */
+/** Records a refused connection from a copy of the machine named `of`. Keeps only the latest record per machine. */
 export function noteCopy(dataDir: string, of: string, host: string): void {
   const others = refusedCopies(dataDir).filter((copy) => copy.of !== of);
   writeWholeSync(fileOf(dataDir), JSON.stringify([...others, { of, host, atMs: systemClock.nowMs() }]));

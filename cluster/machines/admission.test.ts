@@ -58,7 +58,7 @@ void t.test('a worker gets no CA key, no access to the store, and no certificate
   }
 });
 
-void t.test('a join refuses a wrong clock (k3s#5163) and a machine address inside the cluster’s CIDRs', (t) => {
+void t.test('a machine with a wrong clock (k3s#5163) or an address in the cluster’s CIDRs cannot join', (t) => {
   t.throws(() => checkClock(0, 600_000, 601_000), /600 s ahead of.*timedatectl/);
   t.throws(() => checkClock(100_000, 0, 1000), /99 s behind/);
   t.doesNotThrow(() => checkClock(100_000, 0, 90_000), 'a slow response is not mistaken for clock skew');

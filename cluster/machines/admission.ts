@@ -1,4 +1,4 @@
-/** The inviter's side of a join. `offer` is a dry run of `admit`, so the joining machine can run its checks first. */
+/** Handles a join on the inviting machine. `offer` is a dry run of `admit`, for the new machine's own checks. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
@@ -54,8 +54,8 @@ const isProbed = object<Probed>({ ...place, key: isKey });
 const probeMs = 5000;
 
 /**
- * Every machine with a replica gets these files and can sign certificates and tokens, so that the cluster depends on no
- * particular machine.
+ * Every machine with a replica gets these files, so that signing certificates and tokens does not depend on any single
+ * machine.
  */
 const authorityFiles = [
   'ca.crt',

@@ -30,14 +30,14 @@ const toKeep = ({ dataDir }: Layout, others: string): string =>
   `The data on this machine is unchanged. To continue with that data instead, stop ${others}, delete ${haltFileOf(dataDir)}, and run \`kuorum up\`. If this machine has no majority, also run \`kuorum recover\``;
 
 /**
- * Responds to `sender`'s claim that a recovery has removed this machine. Rejects if it is not yet clear which side must
+ * Responds to `sender`'s claim that a recovery has removed this machine. Throws if it is not yet clear which side must
  * stop.
  */
 export async function answerRecovery({ layout, link }: Host, sender: Machine, recoveredAgoMs: number): Promise<void> {
   if (layout().replicas.length === 0) return;
   const news = { recoveredAgoMs, servedAgoMs: servedAgoMs(layout()), isFromReplica: sender.replicas.length > 0 };
-  // two machines that restart after the recovery could form a new majority, which must not overrule the recovery. So
-  // this machine counts as serving only if it has served since the recovery, or its link started before the recovery
+  // old members that restart after the recovery could form a majority again, but must not overrule the recovery. So
+  // this machine counts as serving only if it has served since the recovery, or its link process started before it
   const mayServe = news.servedAgoMs < recoveredAgoMs || link.ageMs > recoveredAgoMs;
   const answer = answerToRecovery({ ...news, isServing: mayServe && (await isServing(layout())) });
   if (answer === 'overrule') return link.overrule(sender);

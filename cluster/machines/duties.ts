@@ -1,6 +1,6 @@
 /**
- * A duty is a background task of a machine's link process. Each duty first checks locally whether it has work, so it
- * costs an idle cluster little. Each is safe to repeat.
+ * A duty is a background task of the link process, which connects this machine to the others. Each duty first checks
+ * locally whether it has work, so it costs an idle cluster little. Each is safe to repeat.
  */
 import { sleep, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
@@ -65,7 +65,7 @@ const removeLeftovers: Duty = async (host, _, log) => {
   await withRun(host.layout(), optionsOfLink(host, what), (run) => performSteps([{ do: 'remove-nodes' }], run));
 };
 
-/** Deletes expired invitations. If a machine began to join with one and never finished, removes that machine too. */
+/** Deletes expired invitations (join tokens). Also removes any machine that used one but never finished joining. */
 const tidyInvitations: Duty = async (host) => {
   const { dataDir } = host.layout();
   for (const invitation of invitationsIn(dataDir)) {

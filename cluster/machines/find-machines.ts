@@ -1,6 +1,6 @@
 /**
  * `kuorum machine find`: gets the new addresses of other machines from the user and from the local network.
- * The link process then tells the rest of the cluster, like any address change.
+ * The link process then announces them to the rest of the cluster, as it does for any address change.
  */
 import { join } from 'node:path';
 import { hostPort } from '../../base/net/host-port.ts';

@@ -145,7 +145,7 @@ export async function invite(before: Layout, options: InviteOptions, say: Report
   const hosts = hostsOf(listening);
   if (hosts.length === 0) {
     throw new UserError(
-      'this machine has no address but loopback. Connect it to a network, or name one with --address',
+      'this machine has no address but loopback. Connect it to a network, or give an address with --address',
     );
   }
   if (config.machines === undefined) machineName(options);

@@ -1,6 +1,6 @@
 /**
- * The joining machine's side of a join. If it is interrupted before cluster.json is written, a retry with the same
- * token resumes it with the same key. If it is interrupted later, `kuorum up` resumes it. The steps:
+ * Joins this machine to a cluster. If the join is interrupted before cluster.json is written, a retry with the same
+ * token resumes it and reuses the machine's key. After that point, `kuorum up` resumes it. The steps:
  *
  *     make a key ──▶ offer ──▶ check ──▶ admit ──▶ certificates ──▶ cluster.json
  */
@@ -117,7 +117,7 @@ async function checkOffer(
   return { layout, config, founders: offer.founders, listening: listeningOf(options, config.port), steps };
 }
 
-/** Opens this machine's port for the duration of a request, because the cluster checks that it can reach the port. */
+/** Listens on this machine's port while `ask` runs, because the inviting machine checks that it can reach the port. */
 async function withPort<T>(identity: Identity, listening: Listening, ask: (place: Place) => Promise<T>): Promise<T> {
   const { port } = listening;
   const probed = await openPort({ identity, port, isKnown: () => false, accept: (socket) => socket.destroy() });

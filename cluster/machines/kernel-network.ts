@@ -5,7 +5,7 @@
  *
  *     node-1 ── router's network: kuorum-vx3 ┄┄ eth0 ══ UDP ══ eth0 ┄┄ kuorum-vx1 ── node-3
  *
- * The device's routes take precedence over those through the link process, and vanish with the device.
+ * The device's routes take precedence over the userspace tunnel (the link process), and vanish with the device.
  */
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
@@ -25,7 +25,7 @@ export interface KernelTunnel {
   readonly ranges: readonly string[];
 }
 
-/** The interface group of all VXLAN devices, so that one `ip` command can remove all that an earlier run left. */
+/** The interface group of all VXLAN devices, so that one `ip` command can remove those left from an earlier run. */
 const group = 0x6b;
 /**
  * The next hops of the tunnels' routes. No interface has these addresses; they only select the other end's MAC address.

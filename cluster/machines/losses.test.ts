@@ -9,7 +9,7 @@ const serve = (names: string): string =>
     .map((name) => `${name}:serves`)
     .join(' ');
 
-void t.test('the status says which machine failures the cluster survives, based only on observed answers', (t) => {
+void t.test('the status says which machine losses the cluster survives, using only what the machines report', (t) => {
   const cases = [
     ['AAA -w', serve('a'), /^The cluster does not survive the loss of a\. Add two more machines/],
     ['A b', serve('ab'), /^The cluster does not survive the loss of a\. Add one more machine/],

@@ -1,6 +1,6 @@
 /**
- * Makes the replicas and nodes of other machines appear on this one, at the same ports and sockets as on their own
- * machine. So no other component needs a machine's address:
+ * Proxies the replicas and nodes of other machines on this one, at the same ports and socket paths as on their own
+ * machine. So other components connect only locally, and never need a machine's address:
  *
  *     replica-1 ──▶ 127.0.0.1:6485 ──▶ link ═══▶ link ──▶ 127.0.0.1:6485, replica-4
  */
@@ -55,7 +55,7 @@ export const connectTo = (at: Mirrored['at']): Socket =>
 export class Mirror {
   readonly #link: Link;
   readonly #log: Log;
-  /** the function that closes each listener, keyed by the machine's key and the endpoint's name */
+  /** a function that closes each listener, by `<machine key> <endpoint name>` */
   readonly #listeners = new Map<string, () => void>();
   readonly #storeStreams = new Map<Socket, Machine>();
   readonly #pools = new Map<string, StreamPool>();

@@ -31,8 +31,8 @@ process.on('message', () => {});`;
 const env = (): NodeJS.ProcessEnv => ({ PATH: searchPath() });
 
 /**
- * Returns the nsenter flags that enter the user namespace of `pid`, where an ordinary user is root. None if this
- * process is in that namespace already.
+ * Returns the nsenter flags to enter the user namespace of `pid`, in which our unprivileged user is mapped to root.
+ * Returns no flags if this process is already in that namespace.
  */
 const asRootOf = (pid: number): string[] =>
   readlinkSync(`/proc/${pid}/ns/user`) === readlinkSync('/proc/self/ns/user')
@@ -93,7 +93,7 @@ export class PodDevice {
         handed,
         unlessEnds(holder, (resolve) => holder.stdout?.once('data', resolve)),
       ]);
-      // the device of an earlier link process may still exist, because the kernel removes it with a delay
+      // the device from this process's previous run may still exist, because the kernel removes it with a delay
       await ip(outer, [`link delete ${device}`]).catch(() => {});
       // without these checksum options, packets arrive with partial checksums
       const vxlan = `id 1 dstport ${port} remote ${socketAddress} nolearning udpcsum remcsumtx remcsumrx`;

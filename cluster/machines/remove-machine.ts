@@ -1,6 +1,6 @@
 /**
- * `kuorum machine remove` and `kuorum leave`. The command asks the link process of a remaining machine to plan and
- * perform the removal.
+ * `kuorum machine remove` and `kuorum leave`. Both ask a remaining machine to plan and perform the removal in its link
+ * process (the process that connects it to the other machines).
  */
 import { UserError } from '../../base/user-error.ts';
 import { otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
@@ -19,8 +19,8 @@ import { changeTable } from './stored-table.ts';
 const planMs = 60_000;
 
 /**
- * The options for a change that runs in the link process. If another change is in progress, it fails at once instead of
- * waiting, because its caller retries.
+ * The options for a change that runs in the link process. It does not wait for another change that is in progress, but
+ * fails at once, because its caller retries.
  */
 export const optionsOfLink = ({ layout, link }: Host, what: string): RunOptions => ({
   what,

@@ -69,7 +69,7 @@ export function servicesOf(host: Host, images: ImageFetcher, pods: PodLink): Map
       probe: call((from, opening) => (from.replicas.length > 0 ? probe(host, opening) : undefined)),
       'plan-removal': call((_, { key }) => describeRemoval(host, checked(isKey, key))),
       remove: call((_, { key }) => removeMachine(host, checked(isKey, key))),
-      // known machines may call these join steps too: after an interrupted join, a machine may be known already
+      // machines in the table may call these join steps too, because an interrupted join may already have added them
       offer: call(({ key }, opening) => offer(host, key, opening)),
       admit: call(({ key }, opening) => admit(host, key, opening)),
     }),

@@ -26,7 +26,7 @@ import { askLink } from '../link/ask-link.ts';
 
 export interface Archive {
   readonly id: string;
-  /** the names of its images, or the id of an image that has no name */
+  /** the names of the images in the archive; an image without a name is listed by its id */
   readonly names: readonly string[];
   /** the image name that the user gave, if it differs from the name in the archive; otherwise '' */
   readonly alias: string;
@@ -73,8 +73,8 @@ function noteLoaded(layout: Layout, { names, atMs }: Archive): void {
 }
 
 /**
- * Offers an archive that this machine has loaded to the other machines. Resolves with a status line for each other
- * machine that runs nodes.
+ * After this machine has loaded an archive, tells the other machines to fetch it. Resolves with a status line for each
+ * other machine that runs nodes.
  */
 export async function shareArchive(
   layout: Layout,
@@ -111,7 +111,7 @@ export function sendArchive(layout: Layout, socket: Socket, id: unknown): void {
   else socket.destroy();
 }
 
-/** Unpacks an archive in a child process, so that the work does not delay the link process's heartbeats. */
+/** Unpacks an archive in a child process, so that this process's heartbeats to other machines are not delayed. */
 async function load(stream: Socket, { alias }: Archive): Promise<void> {
   const { file, flags } = ownProgram();
   const child = spawn(process.execPath, [...flags, file, 'image', 'load-shared', alias], {

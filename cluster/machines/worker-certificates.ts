@@ -1,6 +1,6 @@
 /**
- * A worker generates its own keys, and a machine with a replica signs the certificates. The signing machine alone
- * decides what the certificates contain.
+ * A worker (a machine without a replica) generates its own keys, and a machine with a replica signs the certificates.
+ * The signing machine alone decides what the certificates contain.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';

@@ -58,7 +58,7 @@ export async function retryWhileLeaseHeld<T>(
 }
 
 export interface LeaseOptions {
-  /** describes the change to other commands that wait for it */
+  /** a description of the change, which other commands print while they wait */
   readonly what: string;
   readonly say: ReportProgress;
   /** how long to wait for the lease; with 0, fails at once if another change is in progress */

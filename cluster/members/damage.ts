@@ -46,10 +46,10 @@ const fileOf = ({ dataDir }: Layout): string => join(dataDir, 'healed.json');
 
 /** Returns the last healing of each replica, keyed by the replica's name. */
 export function healingsOf(layout: Layout): Readonly<Record<string, Healing>> {
-  return (maybeReadJson(fileOf(layout)) ?? {}) as Record<string, Healing>; // `kuorum up` can join without this file
+  return (maybeReadJson(fileOf(layout)) ?? {}) as Record<string, Healing>; // a rejoin works even without this file
 }
 
-/** Records a replica's healing. Undefined deletes the record. */
+/** Records a replica's healing, or deletes the record if `healing` is undefined. */
 export function noteHealing(layout: Layout, replica: string, healing: Healing | undefined): void {
   const all = healingsOf(layout);
   if (healing !== all[replica]) writeWholeSync(fileOf(layout), JSON.stringify({ ...all, [replica]: healing }, null, 2));

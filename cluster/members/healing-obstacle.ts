@@ -5,8 +5,8 @@ export type MemberView = Pick<MemberDescription, 'name' | 'role' | 'term' | 'err
 
 /**
  * Returns why the `damaged` members must not be replaced now, or undefined if replacing them is safe. The healthy
- * voters must be a majority of all voters (counting the damaged ones). This ensures that the healthy voters hold every
- * acknowledged write, and stay a majority after each removal.
+ * voters must be a majority of all voters (counting the damaged ones). Then they hold every acknowledged write, and
+ * stay a majority as each damaged member is removed.
  */
 export function healingObstacle(views: readonly MemberView[], damaged: readonly string[]): string | undefined {
   const leader = views.filter(({ role }) => role === 'leader').sort((a, b) => b.term - a.term)[0];

@@ -46,7 +46,7 @@ void t.test('beginStart refuses a replica that was removed', async (t) => {
   });
 });
 
-void t.test('lostReplicas: with an old state file, all replicas count as started if one has a log', (t) => {
+void t.test('lostReplicas: if the state lacks `started`, all replicas count as started if one has a log', (t) => {
   const layout = newCluster(t);
   const { started: _, ...old } = JSON.parse(readFileSync(layout.stateFile, 'utf8')) as Record<string, unknown>;
   writeFileSync(layout.stateFile, JSON.stringify(old));

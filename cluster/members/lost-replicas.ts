@@ -29,14 +29,14 @@ export function noteStarted(layout: Layout): readonly string[] {
   return started;
 }
 
-/** True if a replica of a restored cluster has no `store` folder. Started empty, it would belong to another cluster. */
+/** True if a replica of a restored cluster has no `store` folder. If started, it would get another cluster ID. */
 const hasLostStore = ({ dataDir }: Layout, { dir }: ReplicaPlace): boolean =>
   isRestored(dataDir) && !existsSync(join(dir, 'store'));
 
 /**
  * Returns the members whose log is gone. They must not start, because they have forgotten their votes and acknowledged
- * writes. For example, if replicas 1 and 2 of three have acknowledged a write and 2 restarts empty, it may elect 3,
- * which has never seen that write.
+ * writes. For example, replicas 1 and 2 of three acknowledge a write. If 2 restarts empty, it may vote for 3, which
+ * lacks that write.
  */
 export function lostReplicas(layout: Layout, started = noteStarted(layout)): ReplicaPlace[] {
   if (!hasOwnStore(layout.config)) return [];
@@ -84,7 +84,7 @@ export function damagesOf(layout: Layout): Record<string, string> {
 
 const needsRecovery = (layout: Layout): boolean => costsMajority(Object.keys(damagesOf(layout)), votersOf(layout));
 
-/** Returns the command that repairs a damaged replica. Undefined if the replica heals itself at its next start. */
+/** Returns the command that repairs a damaged replica. Undefined if its next start repairs it automatically. */
 export function repairOf(layout: Layout, replica: string): string | undefined {
   if (needsRecovery(layout)) return 'kuorum recover';
   return canHeal(layout) ? undefined : `kuorum replace ${replica}`;

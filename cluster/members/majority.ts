@@ -28,8 +28,8 @@ export function missingMajority(layout: Layout): string | undefined {
 }
 
 /**
- * Returns why restarting `component` would cause an outage; undefined if it would not. Restarting the link cuts all
- * replicas of this machine off from the other machines.
+ * Returns why restarting `component` would cause an outage; undefined if it would not. Restarting the link process cuts
+ * all replicas of this machine off from the other machines.
  */
 export function restartObstacle(
   layout: Layout,

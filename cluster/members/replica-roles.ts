@@ -6,8 +6,8 @@ import type { Layout } from '../state/layout/layout.ts';
 
 /**
  * The special roles of replicas, in <data-dir>/membership.json. `removed`: the replica has left the cluster and never
- * starts. `joins`: it has no data, and `kuorum up` adds it as a new member. `leaves`: it may still be a member,
- * but runs no API server.
+ * starts. `joins`: it has no data, and `kuorum up` adds it as a new member. `leaves`: it is being removed; it may still
+ * be a store member, but runs no API server.
  */
 export type ReplicaRole = 'removed' | 'joins' | 'leaves';
 export type ReplicaRoles = Readonly<Record<string, ReplicaRole>>;

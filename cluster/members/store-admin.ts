@@ -52,7 +52,7 @@ export class StoreAdmin {
   readonly #reach: StoreConnector;
   readonly #timeoutMs: number;
 
-  /** Given a Layout, connects to its replicas through `localStoreConnector`. */
+  /** If `store` is a Layout, the admin connects to its replicas through `localStoreConnector`. */
   constructor(store: Layout | StoreConnector, timeoutMs = defaultTimeoutMs) {
     this.#timeoutMs = timeoutMs;
     if ('config' in store) requireOwnStore(store.config, 'managing members', 'Use `etcdctl member`');
@@ -76,7 +76,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Removes a member. `replica` runs that member, and gets the request only if all other replicas fail. */
+  /** Removes a member. `replica` is the one being removed, so it gets the request only if all other replicas fail. */
   async remove(ID: bigint, replica?: Placed): Promise<void> {
     try {
       await this.#call('MemberRemove', { ID }, replica);
@@ -94,7 +94,7 @@ export class StoreAdmin {
     }
   }
 
-  /** Promotes the learners with these peer URLs when all have caught up. The `StoreConnector` must reach them. */
+  /** Promotes the learners with these peer URLs when all have caught up. The `StoreConnector` must know them. */
   async promoteTogether(peerUrls: readonly string[]): Promise<void> {
     const learners = (await this.list()).filter((member) => member.isLearner && isAt(member, peerUrls));
     const { raftIndex } = (await this.#repeat(() => this.#leader())).status;
@@ -188,7 +188,7 @@ export class StoreAdmin {
         }
       }
     };
-    // tell the user about a long wait, except in background calls, which have a shorter limit than the default
+    // tell the user about a long wait, except in background calls. We recognize those by a timeout below the default
     return limitMs < defaultTimeoutMs ? repeat() : longWaits.during(() => `the store${lastError}`, repeat());
   }
 }

@@ -21,7 +21,7 @@ export interface StoreConnector {
   obstacle(): string | undefined;
 }
 
-/** Reaches the replicas that run on this machine, and those of other machines through this machine's link. */
+/** Reaches this machine's replicas directly, and those of other machines through this machine's `link` process. */
 export const localStoreConnector = (layout: Layout): StoreConnector => ({
   members: () =>
     allReplicas(layout)

@@ -6,7 +6,7 @@ import { nextVoterChange, withMachine, withoutMachine } from './table-changes.ts
 
 const { network } = parseClusterConfig('', '/');
 
-void t.test('a second replica stays a learner until a third has joined (k3s#3723, kubeadm#2275)', (t) => {
+void t.test('a second machine stays a learner until a third has joined (k3s#3723, kubeadm#2275)', (t) => {
   const cases = [
     ['AAA b -w', '', undefined],
     ['AAA b c', '', 'c promotes b,c'],
@@ -42,7 +42,7 @@ void t.test('a new machine gets the lowest free replica and node numbers, and ke
   t.end();
 });
 
-void t.test('refusals name the cause and the fix', (t) => {
+void t.test('the error for a refused join or removal names the cause and the fix', (t) => {
   const join =
     (table: string, change: object, podCidr = network.podCidr) =>
     () =>

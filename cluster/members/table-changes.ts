@@ -83,8 +83,8 @@ export type VoterChange =
   | { readonly do: 'keep-one'; readonly by: Machine };
 
 /**
- * Returns the next step towards the goal: an odd number of machines vote, and each of them has one replica. In this
- * example each letter is a replica, each word a machine, and capitals are voters:
+ * Returns the next step towards an odd number of voting machines with one replica each. In this example, each group of
+ * letters is a machine and each letter a replica. Capitals are voters, and lowercase letters are learners:
  *
  *     AAA b  ──▶  AAA b c  ──promote──▶  AAA B C  ──keep one──▶  A B C  ──▶  A B C d
  */

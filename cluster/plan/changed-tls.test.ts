@@ -7,7 +7,7 @@ import { findState, saveState } from '../state/layout/state.ts';
 import { ensurePki, readPair } from '../state/pki/cluster-pki.ts';
 import { observe } from './observe.ts';
 
-void t.test('each change of the tls settings renews the certificates once', async (t) => {
+void t.test('each change of the tls settings causes exactly one renewal of the certificates', async (t) => {
   const dataDir = t.testdir();
   for (const [days, name] of [
     [365, 'a.test'],

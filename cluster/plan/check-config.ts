@@ -66,8 +66,8 @@ export function checkCanLink({ config, fleet }: Layout): void {
 
 /**
  * Refuses settings that do not fit the machine or the existing cluster. It runs before any state is saved, so that a
- * failed start does not pin the cluster's ports. For an existing cluster, it checks only a changed runtime, and checks
- * the network only if the network changes or nodes are added.
+ * failed start does not pin the cluster's ports. For an existing cluster, the runtime is checked only if it changes,
+ * and the network only if it changes or nodes are added.
  */
 export async function checkConfig(layout: Layout, existing: Layout | undefined, say: ReportProgress): Promise<void> {
   const { config } = layout;

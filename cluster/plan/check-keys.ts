@@ -1,4 +1,4 @@
-/** Keeps a machine from writing Secrets that another one cannot read. */
+/** Keeps a machine from encrypting Secrets with a key that another machine lacks. */
 import { isDeepStrictEqual } from 'node:util';
 import { systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -31,8 +31,8 @@ export async function checkKeys(layout: Layout, existing = layout): Promise<KeyH
 }
 
 /**
- * Checks and records the encryption keys in a replica, before its API server reads them. The CLI has checked them
- * already, but the key file may have changed since.
+ * Runs in a replica before its API server reads the encryption keys, and checks and records them. The CLI has checked
+ * them already, but the key file may have changed since.
  */
 export async function adoptKeys(layout: Layout): Promise<void> {
   const keys = await checkKeys(layout);

@@ -50,7 +50,7 @@ const plan = (...survivors: (readonly [string, Given | string])[]) =>
     survivors.map(([name, given]) => ({ name, found: typeof given === 'string' ? given : survivor(name, given) })),
   );
 
-void t.test('chooseSurvivor: the report for one survivor of three', (t) => {
+void t.test('chooseSurvivor reports what may be lost if one of three members survives', (t) => {
   const { base, report } = plan(
     ['a', 'no data'],
     ['b', { members: 'abc', last: [12, 3], commit: 9, revisions: [7, 9] }],
@@ -129,7 +129,7 @@ for (const [name, survivors, expected] of refusals) {
   });
 }
 
-void t.test('chooseSurvivor recovers from the last voter if the removal of the other voter is uncommitted', (t) => {
+void t.test('chooseSurvivor chooses the last voter if the removal of the other voter is uncommitted', (t) => {
   const { base } = plan(['a', { ...usual, members: 'a', committed: 'ab', last: [6, 2] }]);
   t.equal(base?.memberId, idOf('a'));
   t.end();

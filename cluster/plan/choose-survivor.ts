@@ -72,8 +72,8 @@ function losses(base: Survivor, baseName: string, left: ReadonlySet<string>): st
 }
 
 /**
- * Groups the members by cluster ID, and returns the best member of a group that has a quorum. Members can belong to
- * different clusters, for example after an interrupted restore.
+ * Groups the members by cluster ID, and returns the most up-to-date member of a group that has a quorum. Members can
+ * belong to different clusters, for example after an interrupted restore.
  */
 function workingCluster(all: readonly Survivor[]): Survivor | undefined {
   const clusters = [...new Set(all.map(({ clusterId }) => clusterId))];

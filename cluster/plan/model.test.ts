@@ -30,10 +30,10 @@ function firstViolation(
   return undefined;
 }
 
-void t.test('no random sequence of commands and faults breaks one of the five rules', (t) => {
+void t.test('no random sequence of commands and faults breaks a rule of docs/internals/machines.md', (t) => {
   const completed = new Set<string>();
   t.equal(firstViolation(first, last, [], completed), undefined);
-  t.equal(firstViolation(7860, 7860, []), undefined, 'a half-removed machine loses its disk');
+  t.equal(firstViolation(7860, 7860, []), undefined, 'no violation if a half-removed machine loses its disk');
   const all = 'add choose-voters heal join promote recover remove remove-machine replace tidy up upgrade';
   if (last - first >= 1000)
     t.equal([...completed].sort().join(' '), all, 'each kind of command succeeded at least once');

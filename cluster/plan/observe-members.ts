@@ -32,8 +32,8 @@ async function askReplica(layout: Layout, replica: ReplicaPlace): Promise<Remote
 }
 
 /**
- * Asks the store for its members, and each replica for its status. The store must have a quorum. When the link process
- * calls this, it passes `readTable` to read the table of machines from the store.
+ * Asks the store for its members, and each replica for its status. The store must have a quorum. The table of machines
+ * comes from the local state, or from the store if `readTable` is given (by the link process).
  */
 export async function observeMembers(given: Layout, readTable?: () => Promise<Machines>): Promise<ObservedMembers> {
   const listed = await new StoreAdmin(given).list();

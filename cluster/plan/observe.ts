@@ -39,7 +39,7 @@ export interface Observed {
   readonly unfinished: Work | undefined;
   /** the state of each component, including former nodes. Components without an entry are stopped */
   readonly processes: Readonly<Record<string, RunState>>;
-  /** components that run a Kuorum too old to record its build. They cannot handle a change in the replica count */
+  /** components whose Kuorum version is so old that it records no build ID. They cannot handle a new replica count */
   readonly older: readonly string[];
   /** the running components that were started from a different installation of Kuorum */
   readonly outdated: readonly string[];
@@ -53,7 +53,7 @@ export interface Observed {
   readonly hasStarted: boolean;
   /** true if the store's data was restored from a backup */
   readonly isRestored: boolean;
-  /** true if a node has run real containers, whose pods need the router */
+  /** true if a node has run real containers, because such pods need the router */
   readonly needsRouter: boolean;
   /** true if the nodes might run real containers. Whether a node can do so is known only once it starts */
   readonly mayNeedRouter: boolean;

@@ -78,7 +78,7 @@ export function checkResumesJoin(
   throw new UserError(`${folder} already has ${what}. ${advice}`);
 }
 
-/** Certificates are backdated by five minutes, but service account tokens and Leases tolerate less clock skew. */
+/** The largest clock skew for a join. Certificates would tolerate five minutes, but tokens and Leases would not. */
 const clockGapMsMax = 30_000;
 
 /** The keys of cluster.yaml that each machine sets for itself. The others come from the cluster. */
@@ -102,7 +102,7 @@ export function joinedConfig(cluster: ClusterConfig, own: ClusterConfig, isRepli
   return { ...config, flags, schedulerConfig: '', cloud: config.cloud === 'local' ? 'local' : 'external' };
 }
 
-/** Throws if the clock skew is too large. The inviter read `clusterMs` between our local times `fromMs` and `toMs`. */
+/** Throws if the clock skew is too large. The inviter's clock showed `clusterMs` between our `fromMs` and `toMs`. */
 export function checkClock(clusterMs: number, fromMs: number, toMs: number): void {
   const gapMs = Math.max(fromMs - clusterMs, clusterMs - toMs);
   if (gapMs <= clockGapMsMax) return;

@@ -1,6 +1,6 @@
 /**
- * Plans every change of the store's membership that a command or a machine's link process requests. The functions here
- * have no side effects.
+ * Plans every change of the store's membership. Requests come from commands, and from the link process that connects a
+ * machine to the others. The functions here have no side effects.
  */
 import { UserError } from '../../base/user-error.ts';
 import { isVoting, ownMachine } from '../state/config/machine-table.ts';
@@ -35,13 +35,13 @@ export interface ObservedMembers {
   readonly members: readonly StoreMember[];
   /** each member's status, by name. Members that other tools have added are not queried, and have no entry */
   readonly views: Readonly<Record<string, RemoteResult<MemberView>>>;
-  /** which of this machine's replicas are joining, leaving or removed, and which on other machines are leaving */
+  /** the replicas that are joining, leaving or removed. For other machines, only the leaving ones are listed */
   readonly roles: ReplicaRoles;
   /** this machine's replicas whose data is damaged, each mapped to the cause of the damage */
   readonly damaged: Readonly<Record<string, string>>;
   /** this machine's replicas whose healing is unfinished */
   readonly healing: readonly string[];
-  /** the table of machines, read later than `members`; undefined if the cluster runs on a single machine */
+  /** the table of machines, at least as recent as `members`; undefined if the cluster runs on a single machine */
   readonly table: Machines | undefined;
   /** the keys of the machines that are reachable */
   readonly answering: readonly string[];
@@ -191,7 +191,7 @@ function tidy(observed: ObservedMembers, { machines }: Machines): Step[] {
   const left = observed.members
     .map(({ name }) => name)
     .filter((name) => /^replica-\d$/.test(name) && !known.includes(name));
-  // machines that already vote in the store, but are still learners in the table because a promotion was interrupted
+  // after an interrupted promotion, a machine may vote in the store while the table still lists it as a learner
   const promoted = machines.filter(
     (each) => each.isLearner && replicasOf(each).some((name) => votersIn(observed).includes(name)),
   );

@@ -19,7 +19,7 @@ const refusal = (why: string): UserError => new UserError(`Nothing was changed, 
 const namesOf = (machines: readonly Machine[]): string => machines.map(({ name }) => name).join(' and ');
 
 /**
- * Throws if the other machines' reports show that a recovery is unnecessary or would lose writes stored on them.
+ * Throws if the other machines report that a recovery is unnecessary, or that they have writes which it would lose.
  * Otherwise returns lines that tell the user the state of those machines.
  */
 export function checkOthersAreLost(table: Machines, reports: Reports, own: OwnData): string[] {

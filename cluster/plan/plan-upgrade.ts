@@ -14,8 +14,8 @@ export interface UpgradePlanInput {
   /** the healthy replicas of other machines */
   readonly reached?: readonly string[];
   /**
-   * the replicas that vote according to the store. After an interrupted promotion, the table of machines still lists
-   * some of them as learners
+   * the replicas that the store lists as voters. After an interrupted promotion, the table of machines still lists some
+   * of them as learners
    */
   readonly voting?: readonly string[];
   /** if true, a replica restarts even if the remaining ones have no quorum */
@@ -23,7 +23,7 @@ export interface UpgradePlanInput {
 }
 
 /**
- * Returns the steps that restart all outdated components: those whose build differs from this program's. Pure. Replicas
+ * Returns the steps that restart all outdated components: those whose build differs from this program's. Replicas
  * restart first, because kubelets must not be newer than API servers. The leader is the last replica to restart, so
  * that the leadership moves only once. Stopped components stay down.
  */

@@ -110,7 +110,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
       ...inApi,
     ],
   ],
-  'a lost replica': [
+  'a replica that lost its data': [
     { processes: run(except('replica-2')), members: { 'replica-2': 'lost' } },
     [
       ...unchanged,
@@ -120,7 +120,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
       ...inApi,
     ],
   ],
-  'a lost replica, with healing turned off': [
+  'a replica that lost its data, with healing turned off': [
     { stored: noHealing, processes: run(except('replica-2')), members: { 'replica-2': 'lost' } },
     [...unchanged, 'do not start replica-2, because it has lost its data', wait(except('replica-2')), ...inApi],
     { config: noHealing },
@@ -220,7 +220,7 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
     { hasStarted: false, isRestored: true },
     [...unchanged, ...start(all), wait(all), ...inApi, volumes],
   ],
-  'an interrupted restore, whose replicas look lost': [
+  'an interrupted restore, after which replicas seem to have lost their data': [
     { unfinished: { kind: 'restore' }, members: { 'replica-1': 'lost', 'replica-2': 'lost' } },
     ['finish the interrupted `kuorum restore`, then plan the other steps'],
   ],
@@ -239,7 +239,7 @@ void t.test('plan refuses to start if a majority has lost its data', (t) => {
   t.end();
 });
 
-void t.test('plan refuses to scale if only a removed replica would remain, or while an older version runs', (t) => {
+void t.test('plan refuses to scale down to a single replica that was removed, or while an older version runs', (t) => {
   const removed = { ...stopped, members: { 'replica-1': 'removed' } } as const;
   t.throws(() => plan({ config: sized(1) }, removed), /replica-1 was removed. First run `kuorum member add replica-1`/);
   const older = { ...stopped, processes: run(all), older: ['front', 'node-1'] };
@@ -270,7 +270,7 @@ void t.test('planUpgrade restarts the outdated followers, then the leader, then 
   const others = ['restart balancer', 'restart router', 'restart the kubelet of node-1'];
   const every = [...all, 'boundary'];
   t.strictSame(upgradeOf(every, every), ['restart replica-2', 'restart replica-3', leader, ...others]);
-  t.strictSame(upgradeOf(every, ['replica-1']), [leader], 'after an interruption');
+  t.strictSame(upgradeOf(every, ['replica-1']), [leader], 'an interrupted upgrade continues');
   t.strictSame(upgradeOf(every, []), []);
   t.end();
 });

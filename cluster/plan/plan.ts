@@ -25,7 +25,7 @@ export interface Plan {
   readonly ranBefore: boolean;
   /** the voting replicas; a majority of them must start */
   readonly voters: readonly string[];
-  /** true for the first start, where every failure is fatal, because there is no data to lose yet */
+  /** true for the cluster's first start. Any failure aborts that start, which is safe because there is no data yet */
   readonly isNew: boolean;
 }
 
@@ -47,7 +47,7 @@ const replicasThat = ({ replicas }: Layout, { members }: Observed, ...kinds: (Me
 const when = (condition: boolean, step: Step): Step[] => (condition ? [step] : []);
 
 /**
- * Starts the stopped components. Replicas without data start after the others are ready, and removed ones never.
+ * Starts the stopped components. Replicas without data wait until the others are ready. Removed ones stay down.
  */
 function processSteps(layout: Layout, observed: Observed): Step[] {
   const hasStoppedRouter = observed.needsRouter && stateIn(observed, routerName) === 'stopped';
@@ -134,7 +134,7 @@ function checkCanResize({ older }: Observed): void {
 }
 
 /**
- * Returns the steps from the observed cluster to the wanted one. Pure. Throws a UserError if no steps can get there.
+ * Returns the steps from the observed cluster to the wanted one. Pure. Throws a UserError if that is impossible.
  */
 export function plan(wanted: Wanted, found: Observed): Plan {
   const { config, origin, snapshot } = wanted;

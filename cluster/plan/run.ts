@@ -1,4 +1,4 @@
-/** Executes plans, which are lists of steps. All CLI commands that have a plan share this code. */
+/** Executes plans, which are lists of steps, for `kuorum up`, `kuorum scale` and other commands. */
 import { systemClock } from '../../base/clock.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { messageOf } from '../../base/user-error.ts';
@@ -96,7 +96,7 @@ export const changeMembers = (
   });
 
 /**
- * Heals one replica after another.
+ * Heals damaged replicas one by one.
  * It does not hold the cluster's lock while a learner catches up, so users can start and stop replicas meanwhile.
  */
 async function heal(run: Run): Promise<void> {
@@ -122,7 +122,7 @@ export const healReplicas = (layout: Layout, options: RunOptions): Promise<void>
 
 /**
  * Performs the steps that start a cluster.
- * After a membership step fails, it skips the remaining membership steps, and the cluster keeps running as it is.
+ * If a membership step fails, the other membership steps are skipped, and the cluster keeps its current members.
  */
 async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise<readonly string[]> {
   const { layout } = run;
@@ -145,7 +145,7 @@ async function performStart({ steps, stopped, voters }: Plan, run: Run): Promise
     const started = stopped.filter((name) => stateOf(layout, name).pid !== undefined);
     if (started.length > 0) await stopComponents(layout, started);
     refuseRemoved(findState(layout.dataDir)?.config ?? layout.config);
-    if (voters.length > 1) checkDamage(layout); // with one replica, `error` is more detailed, so throw that
+    if (voters.length > 1) checkDamage(layout); // skipped for one replica, where `error` is more detailed
     throw error;
   }
   return [...faults.values()];
@@ -161,7 +161,7 @@ export async function runPlan(given: Layout, planned: Plan, options: RunOptions)
   const faults = await withRun(layout, options, (run) => performStart(planned, run), planned);
   if (planned.steps.at(-1)?.do !== 'finish') return faults;
   const now = loadState(layout.dataDir);
-  // reload the table of machines, because finishing a recovery changes it
+  // reload `config.machines`, because finishing a recovery changes it
   const config = { ...wanted.config, ...(now.config.machines && { machines: now.config.machines }) };
   const again = { ...given, ...layoutDuring(config, now.replicas.length) };
   return runPlan(again, plan({ ...wanted, config }, observe(again, now)), options);

@@ -17,7 +17,7 @@ export interface Resize {
 
 /** Compares the existing replicas with those that `layout.config` wants. */
 export function resizeOf({ config, replicas }: Layout, { stored, places, members }: Observed): Resize {
-  // in a cluster of several machines, the link processes decide which replicas exist
+  // with several machines, the link processes (which connect the machines) decide which replicas exist
   if (config.machines !== undefined) return { added: [], leaving: [] };
   const names = replicas.map(({ name }) => name);
   const kept = names.slice(0, config.replicas);
@@ -39,8 +39,8 @@ export function resizeOf({ config, replicas }: Layout, { stored, places, members
 export function memberSteps(layout: Layout, { members }: Observed, { leaving }: Resize): Step[] {
   const { machines, replicas } = layout.config;
   const kept = layout.replicas.slice(0, machines ? undefined : replicas).map(({ name }) => name);
-  // with three or more voting machines, the link process reduces each machine to one replica. It also finishes those
-  // removals itself
+  // with three or more voting machines, each machine keeps only one replica. The link process removes the others, and
+  // also finishes such a removal if it was interrupted
   const isLinksWork = machines !== undefined && kept.length > 1 && machines.machines.filter(isVoting).length >= 3;
   // finish an interrupted removal before the replica rejoins, because its store member may be gone already
   const again = kept.filter((name) => !isLinksWork && (members[name] === 'leaves' || members[name] === 'left'));

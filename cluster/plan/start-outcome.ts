@@ -9,13 +9,13 @@ interface StartOutcomeOptions {
   readonly members: readonly string[];
   /** how many of `members` must be running */
   readonly quorum: number;
-  /** true for the cluster's first start. Any failure aborts it, which is safe because there is no data yet */
+  /** true for the cluster's first start, which any failure aborts; that is safe because there is no data yet */
   readonly isNew: boolean;
   readonly progress: Progress;
 }
 
 /**
- * Records which components failed to start. The cluster's start is aborted only if it cannot work without them.
+ * Records which components failed to start. The start is aborted only if the cluster cannot work without them.
  */
 export class StartOutcome {
   /** for each failed component, its last message and advice for the user */

@@ -5,7 +5,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import { buildOf, hasNoClients, noteEnd, signalComponent, stateOf, untilGone } from './processes.ts';
 import { namespacesOf } from './real-nodes.ts';
 
-/** Sends signals to components. For a node with real containers, they go to all its processes. */
+/** Sends signals to components. If the component is a node with real containers, all its processes get the signal. */
 
 /**
  * Kills a component. For a node, this is like a power cut. `kubeletOnly` keeps the containers running.

@@ -7,7 +7,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import { stateOf } from './processes.ts';
 import type { RunState } from './processes.ts';
 
-/** Kills, pauses or stops single nodes of a fleet. Commands write a file, which the nodes' shared process reads. */
+/** Halts single nodes of a fleet (simulated nodes in one process). CLI commands write a file that the process reads. */
 
 export type Halt = 'killed' | 'paused' | 'stopped';
 type Halts = Readonly<Record<string, Halt>>;

@@ -25,7 +25,7 @@ export interface TakenPort {
   readonly owner: PortOwner | undefined;
 }
 
-/** Returns ports that our stopped components need, but that other programs use. */
+/** Returns the ports that other programs use, among those that our components still have to open. */
 export async function takenPorts(layout: Layout): Promise<TakenPort[]> {
   const replicas = allReplicas(layout);
   const openerOf = (replica: ReplicaPlace): string => (layout.replicas.includes(replica) ? replica.name : linkName);
@@ -70,7 +70,7 @@ export function portAdvice(layout: Layout, taken: readonly TakenPort[], hasData:
     : `Choose another port (\`--port 0\` finds free ones), or s${stop}`;
 }
 
-/** Throws if another program uses a port that one of our stopped components needs. */
+/** Throws if another program uses a port that one of our components needs in order to start. */
 export async function checkPortsFree(layout: Layout, hasData: boolean): Promise<void> {
   const taken = await takenPorts(layout);
   if (taken.length === 0) return;

@@ -33,7 +33,7 @@ interface RunFile {
   readonly damage?: string;
   /** true if `pid` is a shell that restarts the component. The component is that shell's only child */
   readonly restarts?: boolean;
-  /** the Kuorum installation that the process runs (`ownBuild`); absent if `layout.programs` chose another version */
+  /** identifies the process's Kuorum build (see `ownBuild`); absent if `layout.programs` chose another version */
   readonly build?: string | undefined;
   /** true once a replica has stopped its API server and controllers, and runs only its store member */
   readonly hasNoClients?: boolean;
@@ -105,7 +105,7 @@ export interface ComponentProgram {
   readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** V8 flags that keep the heap small by collecting garbage often, for a process with thousands of small objects. */
+/** V8 flags for a process that holds thousands of small objects. Frequent garbage collection keeps its heap small. */
 const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
 /**
  * Turns off V8's memory reducer, which would run an extra full garbage collection 100 s after the start. That
@@ -113,7 +113,7 @@ const smallHeap = ['--max-semi-space-size=1', '--optimize-for-size'];
  */
 const steadyHeap = ['--no-memory-reducer'];
 
-/** Limits V8's young generation, which would grow to 48 MB. Only replicas need one that large. */
+/** Limits V8's young generation, which would otherwise grow to 48 MB. Only replicas need that much. */
 const smallNursery = '--max-semi-space-size=1';
 
 function heapFlagsOf(component: string): readonly string[] {
@@ -139,8 +139,8 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
       ...process.env,
       ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedCaCerts()),
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
-      // enables automatic restarts and healing. Off if components have individual environments, because the process
-      // that would restart them does not know those environments
+      // lets components restart crashed ones and repair damaged replicas. Off if `layout.environment` is set: it is not
+      // saved to disk, so a restarted component would lose those variables
       KUORUM_FRONT_HEALS: layout.environment === undefined ? '1' : undefined,
       ...layout.environment?.[component],
     },
@@ -208,7 +208,7 @@ export function noteEnd(
 export const oldSettingsOf = (layout: Layout, component: string): KeyValues =>
   readRun(layout, component)?.oldSettings ?? {};
 
-/** Records the old values of changed settings, because running components keep the old values until they restart. */
+/** Records the old values of changed settings in each run file: a component uses them until it restarts. */
 export function noteOldSettings(layout: Layout, replaced: KeyValues): void {
   for (const component of runningComponents(layout)) {
     const run = readRun(layout, component);
@@ -245,7 +245,7 @@ export function signalComponent(layout: Layout, component: string, signal: NodeJ
 export const isStoppedByCommand = (layout: Layout): boolean =>
   everyComponent(layout).every((component) => readRun(layout, component) === undefined);
 
-/** True if the component has ended, and neither a command nor damaged data is the cause. */
+/** True if the component has ended, but was not stopped or killed by a command, and did not stop on damaged data. */
 export function hasCrashed(layout: Layout, component: string): boolean {
   if (stateOf(layout, component).state !== 'stopped') return false;
   const run = readRun(layout, component);

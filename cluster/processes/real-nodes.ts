@@ -36,7 +36,7 @@ export function namespacesOf(layout: Layout): ClusterNamespaces {
   });
 }
 
-/** Chooses the node's runtime. Returns undefined on an error, which the node's own process reports later. */
+/** Chooses the node's runtime. On an error, returns undefined: the node's own process will report the error. */
 async function chosenRuntime(layout: Layout, node: NodePlace): Promise<RuntimeChoice | undefined> {
   const { runtimeForNode } = await import('./runtime/choose-runtime.ts');
   return runtimeForNode(layout, node).catch(() => undefined);
@@ -86,7 +86,7 @@ async function startRouter(layout: Layout): Promise<void> {
   rmSync(begunFileOf(layout), { force: true });
   const shell = await namespacesOf(layout).ensureService(routerName, routerText(layout));
   noteStart(layout, routerName, shell, logBytes, true);
-  // wait until the shell has started the router, because the component counts as stopped until then
+  // wait until the shell has started the router, because until then the router's status is "stopped"
   for (let polls = 0; polls < pollsMax && !existsSync(begunFileOf(layout)); polls++) await sleep(pollMs);
 }
 

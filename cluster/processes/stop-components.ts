@@ -11,8 +11,8 @@ const defaultGraceMs = 10_000;
 
 /**
  * Stops components, and kills those that still run after `graceMs`.
- * Stopping a node ends all its processes. Stopping the last node also removes the outer Linux namespaces, which all
- * nodes share and in which the router runs.
+ * Stopping a node ends all its processes. Stopping the last node also stops the router, and removes the outer Linux
+ * namespaces that all nodes share.
  */
 export async function stopComponents(
   layout: Layout,
@@ -43,7 +43,7 @@ export async function stopComponents(
 }
 
 /**
- * Stops the router and removes the outer namespaces that all nodes share, unless a node still has its own namespaces.
+ * Stops the router and removes the outer namespaces that all nodes share, unless a node's init process still runs.
  */
 export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGraceMs): Promise<void> {
   const namespaces = namespacesOf(layout);
@@ -52,7 +52,7 @@ export async function endUnusedNamespaces(layout: Layout, graceMs = defaultGrace
   await namespaces.end();
 }
 
-/** Sends SIGTERM to all processes in a node, and waits up to 5 s until only init and this shell are left. */
+/** A script that sends SIGTERM to all processes in a node, and waits up to 5 s until only init and itself are left. */
 const askToEnd = `
 kill -TERM -1
 for _ in $(seq 50); do

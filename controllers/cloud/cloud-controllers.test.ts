@@ -138,7 +138,7 @@ void t.test('with CloudAllocator, new nodes get their pod CIDRs from the provide
   await eventually('the node has its pod CIDRs', () => ranges() === '10.7.0.0/24,fd00:7::/64');
 });
 
-void t.test('a Service has a load balancer while it needs one, and failures are reported', async (t) => {
+void t.test('a Service has a load balancer only while it needs one, and an event reports the deletion', async (t) => {
   const provider = myProvider({ ...context });
   const { store, reasons } = await startCluster(t, () => provider);
   const create = (name: string, more: object = {}): void => {
@@ -169,17 +169,17 @@ void t.test('a Service has a load balancer while it needs one, and failures are 
   t.equal(await provider.loadBalancers?.get({ metadata: { name: 'b', namespace: 'default' } }), undefined);
 });
 
-void t.test('a provider still sees the current Services after another leader election', async (t) => {
+void t.test('a provider still sees the current Services after the controller manager is restarted', async (t) => {
   let given = context;
   const { store, client, manager, factories } = await startCluster(t, (own) => {
     given = own;
     return { name: 'test' };
   });
   store.create(services, 'default', { metadata: { name: 'a' } });
-  await eventually('the first Service', () => given.services().length === 1);
+  await eventually('the provider sees one Service', () => given.services().length === 1);
   await manager.stop();
   store.create(services, 'default', { metadata: { name: 'b' } });
   const next = startControllerManager({ client, identity: 'm', leaderElect: false, factories, log: silentLog });
-  await t.resolves(eventually('both Services', () => given.services().length === 2));
+  await t.resolves(eventually('the provider sees both Services', () => given.services().length === 2));
   await next.stop();
 });

@@ -66,7 +66,7 @@ export async function startCloud({ provider: make, client, clusterName, settings
   const factories = Object.entries(makers).map(([name, maker]) => [
     name,
     (context: ControllerContext): Controller => {
-      // update `known`, because the informers are recreated each time this process becomes the leader
+      // use the current Service informer: informers are recreated each time this process becomes the leader
       known = context.informers.informer(services);
       return maker(context, provider, { ...defaultCloudSettings, ...settings }) ?? idleController;
     },

@@ -6,7 +6,7 @@ export interface CloudSettings {
   readonly nodeMonitorPeriodMs: number;
   /** time between checks of all routes; undefined: only when nodes change */
   readonly routePeriodMs: number | undefined;
-  /** the route controller changes only routes to these CIDRs */
+  /** the route controller manages only the routes whose destination is within these CIDRs */
   readonly clusterCidrs: readonly string[];
   /** whether new nodes get their pod CIDRs from the provider */
   readonly takesNodeRanges: boolean;

@@ -9,7 +9,7 @@ type ImportFile = (file: string) => Promise<{ default?: unknown }>;
 
 /**
  * Returns the function that imports a provider's file. That function is in an unbundled module in `bin`, because the
- * bundler turns import() into require(). `../bin` works from `bin`, and from `dist`, where worker threads start.
+ * bundler turns import() into require(). `../bin` finds it from both `bin` and `dist` (for worker threads).
  */
 function importer(program = process.argv[1] ?? ''): ImportFile {
   const path = join(dirname(program), '..', 'bin', 'import-provider.cjs');

@@ -1,5 +1,5 @@
 /**
- * Checks any provider for the behaviour that the cloud controllers need.
+ * Checks that a cloud provider behaves as the cloud controllers require.
  * Each check removes the load balancers and routes that it creates.
  */
 import assert from 'node:assert/strict';
@@ -31,7 +31,7 @@ export function providerChecks(provider: CloudProvider, { node }: ConformanceSub
   const { name, instances, loadBalancers, routes } = provider;
   const checks: ConformanceCheck[] = [
     {
-      title: 'has a name that can be the scheme of a providerID',
+      title: 'has a name that is valid as the URL scheme of a providerID',
       run: async () => assert.match(name, /^[a-z][a-z\d+.-]*$/),
     },
   ];

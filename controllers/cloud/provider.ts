@@ -16,7 +16,7 @@ export interface CloudProvider {
 
 /** The machines that nodes run on. */
 export interface Instances {
-  /** If this is false for a node that is not ready, the cluster deletes the Node. */
+  /** Resolves with false if the node's machine is gone. The cluster then deletes the Node, unless it is Ready. */
   exists(node: Node): Promise<boolean>;
   isShutDown(node: Node): Promise<boolean>;
   /** Resolves with undefined if the node belongs to another provider. */
@@ -47,7 +47,7 @@ export interface LoadBalancers {
   delete(service: Service): Promise<void>;
 }
 
-/** Routes between nodes, for their pods. */
+/** The cloud's network routes, which send the traffic for each node's pod CIDR to that node. */
 export interface Routes {
   list(): Promise<readonly Route[]>;
   create(route: Route): Promise<void>;

@@ -25,7 +25,7 @@ const job = (name: string, spec: object) => ({
 });
 
 for (const seed of [1, 2, 3]) {
-  void t.test(`a wall clock jump neither shortens nor extends the waits of controllers, seed ${seed}`, async (t) => {
+  void t.test(`a wall clock jump neither shortens nor extends controllers’ timeouts, seed ${seed}`, async (t) => {
     const random = seededRandom(seed);
     const time = jumpingClock();
     const { list, create, patch } = await startCluster(t, { clock: time.clock, nodeMonitorGraceMs: Infinity });

@@ -3,7 +3,7 @@ import type { Controller } from './controller-context.ts';
 /** A controller, or a shared helper that must stop together with the controllers. */
 type Part = Pick<Controller, 'stop'> & Partial<Controller>;
 
-/** Starts and stops several parts as one controller, where Kubernetes has a single controller for their work. */
+/** Combines several parts into one controller. Use it if they implement a single controller of Kubernetes. */
 export const combinedController = (...parts: readonly Part[]): Controller => ({
   start: () => parts.forEach((part) => part.start?.()),
   stop: async () => void (await Promise.all(parts.map((part) => part.stop()))),

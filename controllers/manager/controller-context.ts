@@ -27,7 +27,7 @@ export interface ControllerSettings {
   readonly nodeMonitorPeriodMs: number;
   /** the eviction rate limit of each zone, in nodes per second */
   readonly nodeEvictionRate: number;
-  /** how long a Node must have been deleted before its pods are deleted too */
+  /** the delay between the deletion of a Node and the deletion of its pods */
   readonly podGcQuarantineMs: number;
   readonly podGcPeriodMs: number;
   /** the maximum number of finished pods to keep; the oldest are deleted first */
@@ -80,9 +80,7 @@ export interface ControllerContext {
   readonly recorder: (component: string) => EventRecorder;
 }
 
-/**
- * `start` is called once the controller's caches are synced. Until then, it records changes but does not act.
- */
+/** `start` is called once the controller's caches are synced. Before that, the controller only queues changes. */
 export interface Controller {
   start(): void;
   stop(): Promise<void>;

@@ -94,11 +94,11 @@ void t.test('foreground deletion removes dependents first, orphaning keeps them'
   test.equal(list(pods).length, 2);
   const set = list(replicaSets)[0]?.metadata?.name ?? '';
   store.delete(replicaSets, 'default', set, { propagationPolicy: 'Foreground' });
-  test.ok(store.find(replicaSets, 'default', set), 'the owner waits');
+  test.ok(store.find(replicaSets, 'default', set), 'the owner stays until its dependents are gone');
   await eventually('all gone', () => list(replicaSets).length + list(pods).length === 0);
 });
 
-void t.test('an object is collected if its owner never existed, and kept while any owner exists', async (test) => {
+void t.test('an object is deleted if its owner never existed, and kept while any owner exists', async (test) => {
   const { store, list, create } = await startCluster(test);
   const owner = create(configMaps, { metadata: { name: 'owner' } });
   const ownedBy = (uid: string, name: string) => ({ apiVersion: 'v1', kind: 'ConfigMap', name, uid });
@@ -156,7 +156,7 @@ void t.test('a namespace gets its service account and CA, and is emptied before 
   const space = (): Namespace | undefined => store.find(namespaces, '', 'team');
   const remaining = () => space()?.status?.conditions?.find((c) => c.type === 'NamespaceFinalizersRemaining')?.message;
   await eventually('it waits for the pod', () => /example.com\/run in 1 resource instances/.test(remaining() ?? ''));
-  test.notOk(store.find(configMaps, 'team', 'held')?.metadata?.deletionTimestamp, 'ConfigMaps outlive pods');
+  test.notOk(store.find(configMaps, 'team', 'held')?.metadata?.deletionTimestamp, 'pods are deleted first');
   store.patch(pods, 'team', 'runs', { metadata: { finalizers: null } }, '');
   await eventually('it waits for the other finalizer', () =>
     /example.com\/hold in 1 resource instances/.test(remaining() ?? ''),

@@ -4,7 +4,7 @@ import type { ResourceClient } from '../../client/types.ts';
 import { isPodFinished } from './pod-state.ts';
 
 export interface Disruption {
-  /** The reason of the DisruptionTarget condition (for a Job's podFailurePolicy). Absent if the pod has finished. */
+  /** The reason of the DisruptionTarget condition (for a Job's podFailurePolicy). Absent for finished pods. */
   readonly reason?: string;
   readonly message?: string;
   /** true to set the pod's phase to Failed; needed if no kubelet will report that the pod terminated */

@@ -38,7 +38,7 @@ export interface OwnedPodsOptions<O extends KubeObject> {
   readonly delayMs?: number;
   /** added to adopted pods and removed from released ones */
   readonly finalizer?: string;
-  /** builds event messages; the default is the ReplicaSet controller's wording */
+  /** builds the messages of Events; the default is the ReplicaSet controller's wording */
   readonly words?: (verb: 'Create' | 'Delete', owner: O, pod: string) => string;
 }
 
@@ -143,8 +143,8 @@ export class OwnedPods<O extends KubeObject> implements Source {
         const pod = await request(() => this.#podClient.create(wanted[i] as Pod));
         this.#succeeded(owner, 'Create', pod);
       } catch (error) {
-        // Report only errors that the API server returned. A closed connection may just mean that this controller
-        // manager lost the leader election.
+        // Report only errors that the API server returned. Other errors, such as a closed connection, may just mean
+        // that this controller manager lost its leadership.
         if (error instanceof ApiError && !isNamespaceTerminating(error))
           this.#failed(owner, 'Create', wanted[i] as Pod, error);
         throw error;

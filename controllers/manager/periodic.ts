@@ -9,7 +9,7 @@ export interface PeriodicController extends Controller {
 }
 
 /**
- * Runs `action` now, again `periodMs` after each run ends, and when the clock is advanced. Logs failures and continues.
+ * Runs `action` now, then in a loop with pauses of `periodMs`. Advancing the clock ends a pause. Failures are logged.
  */
 export function periodicController(
   { clock, log }: ControllerContext,

@@ -27,7 +27,7 @@ export function isPodAvailable(pod: Pod, minReadySeconds: number, nowMs: number,
   return since !== undefined && since + minReadySeconds * 1000 <= nowMs;
 }
 
-/** The ms until the next ready pod becomes available; undefined if there is none. */
+/** Returns the ms until the next pod has been ready for `minReadySeconds`; undefined if no pod is waiting for that. */
 export function untilAvailableMs(
   pods: readonly Pod[],
   minReadySeconds: number | undefined,

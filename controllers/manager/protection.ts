@@ -22,7 +22,7 @@ export interface Protection<T extends KubeObject> {
 }
 
 /**
- * Removes the protection finalizer from a terminating object once nothing uses it.
+ * Removes the protection finalizer from a terminating object that is no longer in use.
  * Admission adds the finalizer to new objects, and this controller adds it to existing ones that lack it.
  */
 export function protectionController<T extends KubeObject>(

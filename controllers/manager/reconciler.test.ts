@@ -28,7 +28,7 @@ function contextFor(informers: FakeInformers, more: object = {}): ControllerCont
   return { informers, clock: systemClock, log: silentLog, ...more } as unknown as ControllerContext;
 }
 
-/** Starts a controller for Deployments. `runs(cause)` returns the keys that are reconciled because of `cause`. */
+/** Starts a controller for Deployments. `runs(cause)` calls `cause`, and returns the keys reconciled as a result. */
 function start(test: Test, options: Partial<ReconcilerOptions<Deployment>> = {}) {
   const informers = new FakeInformers();
   const reconciled: string[] = [];

@@ -39,7 +39,7 @@ export interface ReconcilerOptions<T extends KubeObject> extends Omit<KeyReconci
   readonly delayMs?: (object: T, before?: T) => number;
   /** the resources that the reconciled objects own; a change of an owned object wakes its owner */
   readonly owns?: readonly (ResourceRef | Source)[];
-  /** Selects the orphans that an owner could adopt. A change of such an orphan also wakes the owner. */
+  /** Selects the ownerless objects that `object` could adopt. A change to one of them also wakes `object`. */
   readonly matcherOf?: (object: T) => LabelMatcher;
   /**
    * The key is `namespace/name`, or `name` for cluster-scoped objects. Pass a stored timestamp through `correct` before

@@ -11,8 +11,8 @@ import { deleteByUid } from './delete-exactly.ts';
 import { templateHash } from './deployment/template-hash.ts';
 
 /**
- * On a revision, this label contains the hash from the revision's name.
- * On a StatefulSet's pod, it contains the name of the pod's revision, and on a DaemonSet's pod, the hash.
+ * On a ControllerRevision or a DaemonSet's pod, this label holds the hash in the revision's name. On a StatefulSet's
+ * pod, it holds the revision's whole name.
  */
 export const revisionLabel = 'controller-revision-hash';
 const nameMax = 223;
@@ -109,8 +109,8 @@ export class RevisionHistory<O extends RevisionedOwner> {
   }
 
   /**
-   * True if an earlier Kuorum release, which treated `{}` and an absent field as equal, has matched this revision to
-   * the owner's current template. The owner keeps the revision until its spec changes, so that an upgrade starts no
+   * True if an earlier Kuorum release accepted this revision for the owner's current template, because it treated `{}`
+   * and an absent field as equal. The owner keeps the revision until its spec changes, so that an upgrade starts no
    * rollout.
    */
   async #wasAccepted(owner: O, revision: ControllerRevision): Promise<boolean> {

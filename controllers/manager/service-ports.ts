@@ -33,7 +33,7 @@ export function resolvePorts(service: Service, pod: Pod): ResolvedPort[] {
   });
 }
 
-/** Returns the pod's address of this IP family; undefined if it has none that the API allows in an endpoint. */
+/** Returns the pod's address of this IP family; undefined if it has none, or none that is valid in an endpoint. */
 export function podIpOf(pod: Pod, family: string): string | undefined {
   const ips = [...(pod.status?.podIPs ?? []).map((p) => p.ip), pod.status?.podIP];
   return ips.map((ip) => endpointAddressOf(ip ?? '')).find((ip) => ip && ip.includes(':') === (family === 'IPv6'));

@@ -1,6 +1,6 @@
 /**
- * Controllers that delete must not trust a stale cache: a missing object may just be new, and a deleted one may have
- * been recreated with the same name.
+ * A controller must not delete objects based on a stale cache: an object that the cache lacks may just be new, and one
+ * that the cache shows as deleted may have been recreated with the same name.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';

@@ -21,8 +21,8 @@ export class TriggerTimes {
   readonly #seen = new Map<string, Seen>();
 
   /**
-   * Returns the time of the earliest change since the last call for this Service.
-   * Undefined if no timestamp has changed.
+   * Returns the time of the earliest change to the Service or its pods since the last call for it. Undefined if no
+   * timestamp has changed.
    */
   next(service: Service, pods: readonly Pod[]): string | undefined {
     const key = keyOf(service);

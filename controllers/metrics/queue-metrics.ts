@@ -10,7 +10,7 @@ interface Queue {
   readonly worked: DurationHistogram;
 }
 
-/** Metrics of the controllers' work queues, with the same names as in client-go. */
+/** Metrics of the controllers' work queues. The metric names are those of client-go. */
 export class QueueMetrics implements WorkQueueMetrics {
   readonly #queues = new Map<string, Queue>();
 

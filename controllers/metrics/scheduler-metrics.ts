@@ -9,7 +9,7 @@ export class SchedulerMetrics {
   readonly #algorithm = new DurationHistogram();
   readonly #untilScheduled = new DurationHistogram();
 
-  /** Records a scheduling attempt. `profile` is the pod's `schedulerName`, `waitedMs` the pod's age if scheduled. */
+  /** Records an attempt. `profile` is the pod's `schedulerName`. `waitedMs` is the pod's age; pass it on success. */
   decided(profile: string, result: AttemptResult, tookMs: number, waitedMs?: number): void {
     let attempts = this.#attempts.find((each) => each.profile === profile && each.result === result);
     if (attempts === undefined) this.#attempts.push((attempts = { profile, result, of: new DurationHistogram() }));

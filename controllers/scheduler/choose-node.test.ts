@@ -174,7 +174,7 @@ const cases: [name: string, nodes: Node[], pods: Pod[], wanted: Pod, expected: s
     'b1',
   ],
   [
-    'hard spreading that cannot be met',
+    'a hard spread constraint that no node satisfies',
     [...zoned().slice(0, 1), node('b1', { [zone]: 'b' }, {}, { cpu: '100m' })],
     [on('a1')],
     pod({ requests: { cpu: '1' }, spec: spread(zone, 'DoNotSchedule') }),
@@ -342,9 +342,9 @@ void t.test('a pod gets a node that can use its volumes', (t) => {
     ],
   };
   const cases: [string, string[], string][] = [
-    ['bound', ['on-a2'], 'a2'],
-    ['to be provisioned anywhere', ['new'], 'a1 a2 b1'],
-    ['to be provisioned in a zone', ['in-b'], 'b1'],
+    ['a bound claim', ['on-a2'], 'a2'],
+    ['a claim whose volume can be provisioned anywhere', ['new'], 'a1 a2 b1'],
+    ['a claim whose volume must be provisioned in zone b', ['in-b'], 'b1'],
     ['a claim that already has a selected node', ['chosen'], 'a1'],
     ['a free volume', ['disk'], 'b1'],
     ['one volume, two claims', ['disk', 'disk-2'], "3 node(s) didn't find available persistent volumes to bind"],
@@ -356,7 +356,7 @@ void t.test('a pod gets a node that can use its volumes', (t) => {
       'available: pod has unbound immediate PersistentVolumeClaims.',
     ],
     ['no such claim', ['none'], 'persistentvolumeclaim "none" not found'],
-    ['its volume is gone', ['lost'], 'persistentvolume "none" not found'],
+    ['a claim whose volume is gone', ['lost'], 'persistentvolume "none" not found'],
   ];
   const using = (...names: string[]): PodShape => ({
     spec: { volumes: names.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })) },

@@ -31,8 +31,8 @@ const sampledMin = 100;
 const sampledPercentMin = 5;
 
 /**
- * Returns how many feasible nodes end the filtering: by default 100 in a cluster of 100 nodes, 420 in one of 1,000,
- * and 500 in one of 5,000.
+ * Returns the number of feasible nodes at which filtering stops: by default 100 in a cluster of 100 nodes, 420 in one
+ * of 1,000, and 500 in one of 5,000.
  */
 export function feasibleNodesToFind(nodes: number, percentage = 0): number {
   if (nodes < sampledMin) return nodes;

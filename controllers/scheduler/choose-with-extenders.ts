@@ -40,7 +40,7 @@ export async function chooseWithExtenders(
   return { node: bestNode(nodes, totals, options.random) };
 }
 
-/** Extenders score up to 10, and plugins up to 100. */
+/** Scales an extender's scores (0 to 10) to the range of the plugins' scores (0 to 100). */
 const extenderScoreFactor = 10;
 
 /** Adds an extender's scores to `totals`. If the extender fails, `totals` stays unchanged. */

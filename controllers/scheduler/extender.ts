@@ -30,7 +30,7 @@ function agentOf({ urlPrefix, tls }: ExtenderSettings): HttpAgent | HttpsAgent {
   });
 }
 
-/** enough for the nodes of a large cluster, which an extender may return as complete Node objects */
+/** The response size limit. It is high, because an extender may return all Node objects of a large cluster. */
 const answerBytesMax = 256 * 1024 * 1024;
 const tooLong = (bytesMax: number): Error => new Error(`the answer of an extender is longer than ${bytesMax} bytes`);
 

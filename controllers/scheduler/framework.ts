@@ -54,7 +54,7 @@ export interface ClusterView {
   namespaceLabels(namespace: string): Labels;
   /** the PodGroup that a pod belongs to; undefined if it has none, or if the group does not exist */
   groupOf(pod: PodInfo): PodGroup | undefined;
-  /** the pods of a group (`namespace/name`) that have a node */
+  /** the already scheduled pods of a PodGroup, which is given as `namespace/name` */
   scheduledIn(group: string): readonly PodInfo[];
   /** the node of a scheduled pod */
   nodeOf(pod: PodInfo): NodeInfo | undefined;
@@ -93,7 +93,7 @@ export interface ScorePlugin<S = unknown> {
   readonly weight: number;
   prepareScore(pod: PodInfo, view: ClusterView, feasible: readonly NodeInfo[]): S | undefined;
   score(state: S, node: NodeInfo): number;
-  /** scales the scores to 0..scoreMax; optional if they already are in that range */
+  /** scales the scores to 0..scoreMax; a plugin may omit it if its scores are already in that range */
   normalize?(state: S, scores: number[], nodes: readonly NodeInfo[]): void;
 }
 

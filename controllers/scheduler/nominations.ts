@@ -34,7 +34,7 @@ export class Nominations {
     return this.#byUid.get(metadata?.uid ?? '')?.node;
   }
 
-  /** Returns the pods nominated for `node` that have a lower priority. A preemption there clears their nominations. */
+  /** Returns the pods below `priority` that are nominated for `node`. A preemption there clears their nominations. */
   lowerOn(node: string, priority: number): Pod[] {
     return [...this.#byUid.values()]
       .filter((nomination) => nomination.node === node && priorityOf(nomination.info.pod) < priority)

@@ -43,7 +43,7 @@ export class PodFilter {
       const node = view.nodeNamed(name);
       if (node) this.add(node, info);
     }
-    // plugins that depend on other pods run twice, so prepare a second state without the nominated pods
+    // plugins that depend on other pods must also pass without the nominated pods, so give them a second state
     if (expected.length > 0)
       this.#prepared = [...this.#prepared, ...prepare(plugins.filter((plugin) => plugin.update !== undefined))];
   }

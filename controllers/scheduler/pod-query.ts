@@ -28,7 +28,7 @@ export interface PodTraits {
 
 export type NamespaceLabels = (namespace: string) => Labels;
 
-/** The selectors `nothing` and `everything` both have no requirements, so `empty` tells their ids apart. */
+/** A selector without requirements matches either everything or nothing, so its id is its `empty` flag. */
 const selectorId = (selector: LabelMatcher | undefined): readonly Requirement[] | boolean =>
   selector === undefined ? false : selector.requirements.length > 0 ? selector.requirements : selector.empty;
 
@@ -59,7 +59,7 @@ const valued = new Set<Requirement['operator']>(['=', '==', 'in']);
 const keyed = new Set<Requirement['operator']>(['exists', 'gt', 'lt']);
 
 /**
- * Returns labels of which every matching pod must have one, for use in index keys: the `key=value` pairs that one
+ * Returns labels for index keys. Every matching pod has one of them. They are the `key=value` pairs that one
  * requirement allows, or else a key that must exist. Returns [''] if the selector requires no label.
  */
 function labelsAskedFor({ requirements }: LabelMatcher): readonly string[] {

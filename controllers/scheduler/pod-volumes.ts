@@ -32,7 +32,7 @@ export interface StorageListers {
   readonly attachments: Lister<VolumeAttachment>;
 }
 
-/** An unbound claim with WaitForFirstConsumer, which is bound only after its pod gets a node. */
+/** An unbound claim whose class has WaitForFirstConsumer, so it is bound only after its pod gets a node. */
 export interface WaitingClaim {
   readonly claim: PersistentVolumeClaim;
   readonly storageClass: StorageClass;
@@ -42,7 +42,7 @@ export interface WaitingClaim {
   readonly rooms: readonly FreeCapacity[] | undefined;
 }
 
-/** Free storage that some nodes can use. */
+/** The free storage of one CSIStorageCapacity. `reaches` matches the nodes that can use it. */
 export interface FreeCapacity {
   readonly capacity: string | undefined;
   readonly reaches: LabelMatcher;

@@ -158,7 +158,7 @@ void t.test('ineligible finds pods that cannot preempt others', (t) => {
     ['a high-priority pod may preempt', important(), pod('other'), undefined, undefined],
     ['a pod with preemptionPolicy Never', never, pod('other'), undefined, /preemptionPolicy=Never/],
     ['a pod whose victims are terminating', important(), preempted, 'a', /terminating pod on the nominated node/],
-    ['an eviction, not a preemption', important(), leaving('EvictionByEvictionAPI'), 'a', undefined],
+    ['the terminating pod was not preempted', important(), leaving('EvictionByEvictionAPI'), 'a', undefined],
     ['a pod whose victims are gone', important(), pod('other'), 'a', undefined],
     ['the terminating pod is on another node', important(), preempted, 'b', undefined],
   ];

@@ -46,7 +46,7 @@ export class Preemptor {
     this.#options = options;
   }
 
-  /** Returns the victims, whose node becomes the pod's nominated node. Returns a message if it cannot preempt. */
+  /** Chooses the victims, and nominates their node for the pod. Returns the reason if preemption is not possible. */
   plan(pod: PodInfo, view: ClusterView, profile: Profile, startAt: number): Preemption | string {
     const found = this.#candidates(pod, view, profile, startAt);
     return typeof found === 'string' ? found : this.#nominate(pod.pod, leastHarmful(found));

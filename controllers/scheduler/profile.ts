@@ -2,7 +2,7 @@ import type { Pod } from '../../api/types/core-v1.ts';
 import type { FilterPlugin, ScorePlugin } from './framework.ts';
 import { filterPlugins, scorePlugins } from './plugins/index.ts';
 
-/** How many nodes preemption compares: a share of all nodes, but at least `candidatesMin`. */
+/** How many candidate nodes preemption compares: the fraction `candidatesShare` of all, at least `candidatesMin`. */
 export interface PreemptionBounds {
   readonly candidatesMin: number;
   readonly candidatesShare: number;

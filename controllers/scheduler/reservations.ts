@@ -5,7 +5,7 @@ import type { NodeInfo, PodInfo } from './framework.ts';
 
 /**
  * The reservation that a plugin holds for a pod between the choice of its node and the binding.
- * Its methods are called in the order below.
+ * The scheduler calls `permit`, `preBind` and `bound` in this order, or `unreserve` if a step fails.
  */
 export interface Reservation {
   /** Resolves once the pod may be bound, and rejects if it may not. `signal` aborts if the pod is deleted. */

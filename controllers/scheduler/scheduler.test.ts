@@ -154,7 +154,7 @@ void t.test('an unschedulable pod is tried again after each change that may help
     get(name).status?.conditions?.some(({ reason }) => reason === 'Unschedulable') ?? false;
   /**
    * Creates a pod that the scheduler refuses, and returns its name. Pods and nodes arrive on separate watches, so the
-   * pod may be bound before the scheduler sees the last change. In that case this function tries another pod.
+   * scheduler may bind the pod before it sees the test's last change. Then this function retries with a new pod.
    */
   const refused = async (why: string, labels: object, spec: object): Promise<string> => {
     for (let i = 0; ; i++) {
@@ -175,7 +175,7 @@ void t.test('an unschedulable pod is tried again after each change that may help
     put('first', { app: 'web' }, { nodeName: 'n1' });
     const second = await refused('zone a is full', { app: 'web' }, { topologySpreadConstraints: [constraint] });
     store.delete(nodes, '', 'n2', undefined);
-    await eventually('there is only zone a', () => isBound(second));
+    await eventually('the pod is bound once only zone a is left', () => isBound(second));
   });
   await t.test('reducing the requests of a pod wakes a pod that needs the room', async () => {
     put('large', {}, { nodeName: 'n1', ...asking('3') });
@@ -215,7 +215,7 @@ void t.test('an unschedulable pod is tried again after each change that may help
   });
 });
 
-void t.test('a cached refusal for a missing node feature affects only pods that need that feature', async (t) => {
+void t.test('a pod refused for a missing node feature does not block similar pods that do not need it', async (t) => {
   const { create, get, isBound, server } = await cluster(t, ['n1']);
   const containers = [{ name: 'c', image: 'i', resources: { requests: { cpu: '1' } } }];
   const spec = { hostNetwork: true, hostUsers: false, containers };

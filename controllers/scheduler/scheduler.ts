@@ -174,7 +174,7 @@ function podHandlers({ cache, waiting, nominations, loop, isOurs }: PodFollower)
       waiting.remove(pod);
       for (const { change, pod: other } of changes) loop.changed(change, other);
     } else if (isOurs(pod) && !pod.metadata?.deletionTimestamp && !isFinished(pod)) {
-      // If the pod is assumed and no longer waiting, we have just bound it. This version lacks the node: it is stale.
+      // If the pod is assumed and no longer waiting, we have just bound it, so this update without a node is stale.
       if (cache.isAssumed(uid) && !waiting.has(pod)) return;
       // keep the node that a previous scheduler nominated for this pod
       if (!waiting.has(pod) && pod.status?.nominatedNodeName) nominations.set(pod, pod.status.nominatedNodeName);
@@ -243,7 +243,7 @@ function followGroups(factory: InformerFactory, queue: SchedulingQueue, waiting:
 }
 
 /**
- * Returns the listers, and tolerates resources that are not served: older API servers lack some device resources, and
+ * Returns the listers. Some resources may not be served: older API servers lack some device resources, and
  * pod groups are served only if enabled.
  */
 const listersOf = (factory: InformerFactory): ClusterListers =>

@@ -204,7 +204,7 @@ export class SchedulingLoop {
     const { cache, random, nominations, preemptor } = this.#options;
     const info = podInfoOf(pod);
     const profile = this.#profileOf(pod);
-    // equivalent pods share a cached "unschedulable" result, except for pods with a nominated node
+    // reuse the cached "unschedulable" result of an equivalent pod, unless this pod has a nominated node
     const isKnown = nominations.nodeOf(pod) === undefined;
     const state = `${cache.version} ${nominations.version} ${this.#changes}`;
     const known = isKnown ? this.#refusals.find(info, state) : undefined;

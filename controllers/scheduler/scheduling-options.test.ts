@@ -66,7 +66,7 @@ for (const ignorable of [true, false]) {
     const file = await extender(t, `filterVerb: filter, ignorable: ${ignorable}`, () => void asked++);
     const { create, isBound } = await scheduledCluster(t, ['n1'], readSchedulerConfiguration(file).scheduling);
     create('a', '1');
-    await eventually('an answer', () => (ignorable ? isBound('a') : asked > 0));
+    await eventually('the scheduler has tried the pod', () => (ignorable ? isBound('a') : asked > 0));
     t.equal(isBound('a'), ignorable);
   });
 }

@@ -56,7 +56,7 @@ void t.test('a pod waits until its ResourceClaims are created from their templat
   t.end();
 });
 
-void t.test('an unschedulable pod is woken by a change that may help, after its backoff', (t) => {
+void t.test('a change that may help requeues an unschedulable pod, which still waits for its backoff', (t) => {
   const queue = new SchedulingQueue();
   queue.set(pod('a'), 0);
   t.equal(popped(queue, 0), 'a');

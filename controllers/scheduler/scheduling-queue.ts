@@ -12,22 +12,22 @@ export interface QueueOptions {
 }
 
 /**
- * True if the event may make an unschedulable pod fit. Equivalent pods share one function, so it runs once per event
- * for all of them.
+ * True if the event may make an unschedulable pod fit. Pods with the same scheduling needs share one such function, so
+ * it runs once per event for all of them.
  */
 export type QueueingHint = (event: ClusterEvent) => boolean;
 
-/** the most events to record while a pod is in flight. If more arrive, we assume that one may make it fit */
+/** the most events to record while a pod is in flight. If more arrive, the pod is retried regardless */
 const missedEventsMax = 64;
 
 /** An entry of the queue: a pod that needs a node, or a PodGroup, whose pods are scheduled together. */
 export type Waiting = Pod | PodGroup;
 
-/** Says how a change affects an object that is already in the queue. */
+/** Tells `set` when to try the object again. */
 export interface RequeueOptions {
   /** true to try the object again although its own spec has not changed */
   readonly hasNews?: boolean;
-  /** true if the object's last attempt has just failed, so that it waits for its backoff */
+  /** true if an attempt to schedule the object has just failed. A new entry then starts in the backoff queue */
   readonly hasFailed?: boolean;
 }
 

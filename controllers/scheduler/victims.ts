@@ -8,7 +8,7 @@ import { priorityOf } from './cache/node-pods.ts';
 import { groupKeyOf } from './cache/pod-groups.ts';
 
 export interface Victim {
-  /** one pod, or all scheduled pods of a group with the disruption mode `all` */
+  /** one pod, or all scheduled pods of a PodGroup whose disruption mode is `all` */
   readonly pods: readonly PodInfo[];
   /** the group's priority, or the pod's if it has no group */
   readonly priority: number;
@@ -53,7 +53,7 @@ export function byImportance(a: Victim, b: Victim): number {
   return sinceA === sinceB ? 0 : sinceA - sinceB;
 }
 
-/** Counts each victim's budget violations, assuming that all victims are evicted. Pass the most important first. */
+/** Counts the PodDisruptionBudget violations of each victim if all are evicted. Sort `victims` by `byImportance`. */
 export function budgetViolations(
   victims: readonly Victim[],
   budgets: readonly PodDisruptionBudget[],

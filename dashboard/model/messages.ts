@@ -36,7 +36,7 @@ export interface Welcome {
   readonly server: string;
   readonly version: string;
   readonly isReadOnly: boolean;
-  /** true if the cluster runs on this machine and Kuorum started it */
+  /** true if Kuorum started the cluster on this machine, so that the dashboard can show its replicas */
   readonly hasReplicas: boolean;
   /** the namespace of the kubeconfig's context */
   readonly namespace: string;

@@ -12,7 +12,7 @@ const listOf = (ids: string, isReady: boolean): ProblemList => ({
 });
 
 const cases = [
-  ['the first list', undefined, listOf('ab', false), 'ab'],
+  ['the first list is shown in its own order', undefined, listOf('ab', false), 'ab'],
   ['while objects still load, new problems come last', listOf('b', false), listOf('abc', false), 'bac'],
   ['the end of loading does not reorder the list', listOf('ba', false), listOf('abc', true), 'bac'],
   ['the order stays if no problem is new', listOf('ba', true), listOf('ab', true), 'ba'],

@@ -22,9 +22,9 @@ export interface ProblemList {
 }
 
 /**
- * Returns the problems of a new list in the order in which the page shows them. During the initial load, new problems
- * come last, so that entries do not move while the user reads. After that, the list is reordered only when a problem
- * appears or is resolved.
+ * Orders the problems of a new list for display. `shown` is the list now on the page. During the initial load, new
+ * problems come last, so that entries do not move while the user reads. After that, the list is reordered only when a
+ * problem appears or is resolved.
  */
 export function orderShown(shown: ProblemList | undefined, { problems }: ProblemList): readonly Problem[] {
   if (shown === undefined) return problems;

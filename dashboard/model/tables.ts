@@ -3,7 +3,7 @@ export interface TableRequest {
   readonly kind: string;
   /** '' for all namespaces */
   readonly namespace: string;
-  /** RFC 3339; '' for now */
+  /** the time at which to show the list, in RFC 3339; '' means the present */
   readonly at: string;
   /** words that a row must contain, or a label selector such as `app=web` */
   readonly filter: string;

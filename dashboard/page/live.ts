@@ -24,7 +24,7 @@ const exchanges = new Map<number, Exchange>();
 let socket: WebSocket | undefined;
 let lastId = 0;
 let key = '';
-/** true once the proxy has admitted this connection */
+/** true once the proxy has accepted this connection's credential */
 let isAdmitted = false;
 
 function send(message: FromPage): void {
@@ -76,8 +76,8 @@ function connect(secret: string): void {
 }
 
 /**
- * Connects with the first credential available: the secret in the link, this tab's key from before a reload, or the key
- * of another tab.
+ * Connects with the first credential available: the secret in the login URL, the session key that this tab saved before
+ * a reload, or the session key of another tab.
  */
 export async function begin(): Promise<void> {
   keepForReload(() => key);

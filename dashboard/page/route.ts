@@ -1,7 +1,7 @@
 import { replicaKind } from '../../diagnosis/model/replica-problems.ts';
 import { computed, signal } from '@preact/signals';
 
-/** The URL's fragment, such as `#/list/pods?in=shop`. `in` is the namespace, and `at` a moment in the past. */
+/** The URL's fragment, such as `#/list/pods?in=shop`. `in` is the namespace, and `at` the past time to show. */
 export interface Route {
   readonly view: string;
   readonly parts: readonly string[];

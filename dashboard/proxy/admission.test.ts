@@ -17,10 +17,10 @@ const cases = [
     isAllowed: false,
   },
   { name: 'a script of another site', headers: { host, 'sec-fetch-site': 'cross-site' }, isAllowed: false },
-  { name: 'another port of this machine', headers: { host, 'sec-fetch-site': 'same-site' }, isAllowed: false },
-  { name: 'a name that resolves to this machine', headers: { host: 'attacker.example:9100' }, isAllowed: false },
+  { name: 'a page on another local port', headers: { host, 'sec-fetch-site': 'same-site' }, isAllowed: false },
+  { name: 'a foreign name for this machine', headers: { host: 'attacker.example:9100' }, isAllowed: false },
   { name: 'localhost', headers: { host: 'localhost:9100' }, isAllowed: false },
-  { name: 'another port', headers: { host: '127.0.0.1:9101' }, isAllowed: false },
+  { name: 'a Host with another port', headers: { host: '127.0.0.1:9101' }, isAllowed: false },
   { name: 'no Host', headers: {}, isAllowed: false },
 ];
 

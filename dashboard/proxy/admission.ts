@@ -19,7 +19,7 @@ export function fileRefusal(headers: IncomingHttpHeaders, port: number): string 
   return isOwn || isLink ? undefined : 'other sites cannot use the dashboard';
 }
 
-/** Returns why a WebSocket is refused. Browsers let any page open one, but always send that page's origin. */
+/** Returns why a WebSocket is refused. Any page may open one, so check the origin, which browsers always send. */
 export function socketRefusal(headers: IncomingHttpHeaders, port: number): string | undefined {
   if (headers.host !== hostOf(port)) return `open the dashboard at ${originOf(port)}`;
   return headers.origin === originOf(port) ? undefined : 'other sites cannot use the dashboard';
@@ -31,8 +31,8 @@ const newSecret = (): string => randomBytes(secretBytes).toString('base64url');
 const digest = (secret: string): Buffer => createHash('sha256').update(secret).digest();
 
 /**
- * Login links work once. The browser tab exchanges the link for a key, with which it can reconnect later. Links and
- * keys are kept only in memory, so they stop working when this process exits.
+ * Manages login links. A link works once: the browser tab exchanges it for a key, with which the tab can reconnect.
+ * Links and keys are kept only in memory, so they stop working when this process exits.
  */
 export class Admission {
   #link: Buffer | undefined;

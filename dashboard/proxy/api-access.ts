@@ -40,7 +40,7 @@ export class ApiAccess {
     await Promise.all([this.client.close(), this.transport.close()]);
   }
 
-  /** All kinds that can be listed, in the order of their names. */
+  /** Returns all kinds that support the `list` verb, sorted by name. */
   kinds(maxAgeMs = kindsMaxAgeMs): Promise<readonly KindInfo[]> {
     const nowMs = systemClock.monotonicMs();
     if (this.#kinds === undefined || nowMs - this.#kindsAtMs >= maxAgeMs) {

@@ -100,7 +100,7 @@ export class DashboardServer {
     return `${originOf(this.#port)}/#${linkPrefix}${this.#admission.newLink()}`;
   }
 
-  /** Tells all tabs that the dashboard is exiting, so that they discard their data. */
+  /** Stops the server. First tells all tabs that the dashboard is exiting, so that they discard their data. */
   async close(): Promise<void> {
     for (const tab of this.#tabs) tab.close(endedCode, 'the dashboard has ended');
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));

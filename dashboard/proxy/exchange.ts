@@ -2,11 +2,11 @@ import type { InputOf, TopicName, ValueOf } from '../model/messages.ts';
 
 /** A handler's view of one request from the browser page, and of the stream of values sent in response. */
 export interface Exchange<T extends TopicName> {
-  /** aborts when the page ends the exchange or goes away */
+  /** aborts when the page cancels the request or disconnects */
   readonly signal: AbortSignal;
-  /** Resolves when the connection has room for more, so awaiting it applies backpressure when the page reads slowly. */
+  /** Sends a value. Resolves when the send buffer has room again, so awaiting it applies backpressure. */
   readonly send: (value: ValueOf<T>) => Promise<void>;
-  /** calls `listener` with each new input of the page; replaces an earlier listener */
+  /** calls `listener` whenever the page sends further input for this request; replaces an earlier listener */
   readonly onMore: (listener: (input: InputOf<T>) => void) => void;
 }
 

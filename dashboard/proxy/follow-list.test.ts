@@ -61,7 +61,7 @@ void t.test('followList rejects if the server refuses the list', async (t) => {
   await t.rejects(follow(), { code: 403 });
 });
 
-void t.test('TableList drops deleted rows if its first list restarts', async (t) => {
+void t.test('TableList drops the rows read so far if its initial list request restarts', async (t) => {
   const list = new TableList(() => {});
   for (const uid of ['deleted', 'kept']) {
     list.begin();

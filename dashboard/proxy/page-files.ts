@@ -14,7 +14,7 @@ const types: Readonly<Record<string, string>> = {
 export interface PageFile {
   readonly type: string;
   readonly content: Buffer;
-  /** true if each response with this file gets a new nonce for styles */
+  /** true if the server inserts a new CSP nonce for styles each time it sends this file */
   readonly hasNonce: boolean;
   /** returns the gzipped content, which the first call computes and caches */
   gzipped(): Promise<Buffer>;

@@ -5,7 +5,7 @@ import type { Handler } from './exchange.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
 
 const quietMsMin = 300;
-/** The pause after a read is this many times as long as the read, which limits CPU use. */
+/** To limit CPU use, we pause after each call of `read` for this many times the call's duration. */
 const quietFactor = 10;
 /** Caps the pause. On a busy machine even a cheap read is slow, and would otherwise cause a long pause. */
 const quietMsMax = 3000;

@@ -53,7 +53,7 @@ function fieldLines(record: ClusterRecord, { of, root, field = '' }: EvidenceReq
 }
 
 /**
- * Collects the evidence for a problem: the faulty field, events, the last log lines, and why each node refuses the pod.
+ * Collects the evidence for a problem: the faulty field, events, the last log lines, and why the pod fits no node.
  */
 export const showEvidence =
   (api: ApiAccess, record: ClusterRecord, knows: HasAllObjects): Handler<'evidence'> =>

@@ -20,7 +20,7 @@ import { yamlOf } from './yaml-lines.ts';
 const relativesMax = 100;
 const depthMax = 3;
 const quietMsMin = 200;
-/** To limit CPU use, we pause after each view for the time that building and sending it took, times this factor. */
+/** To limit CPU use, the pause after a view is this many times as long as it took to build and send the view. */
 const quietFactor = 10;
 
 const relativeOf = ({ link, brief, createdMs }: Recorded, depth: number): Relative => ({
@@ -30,7 +30,7 @@ const relativeOf = ({ link, brief, createdMs }: Recorded, depth: number): Relati
   depth,
 });
 
-/** Hides old ReplicaSets without pods, which exist only for rollbacks. */
+/** False for an old ReplicaSet that has no pods and exists only for rollbacks. */
 const isWorthShowing = ({ link, brief }: Recorded): boolean => link.kind !== 'replicasets.apps' || brief.text !== '0/0';
 
 interface Below {

@@ -10,7 +10,7 @@ import type { ReplicaSource } from './show-replicas.ts';
 
 const brokenMax = 20;
 const problemsMax = 200;
-/** Problems are rechecked this often even if nothing changes, because some begin only when a timeout expires. */
+/** Recheck this often even if no object changes, because some states count as a problem only after a timeout. */
 const recheckMs = 5000;
 
 const momentOf = (at: string): number => (at === '' ? Infinity : Date.parse(at));

@@ -24,7 +24,7 @@ export function rememberReplicas(source: ReplicaSource): KnownReplicas {
   };
 }
 
-/** Sends the state of the replicas each second while the view is open. */
+/** While the view is open, reads the state of the replicas each second, and sends it if it has changed. */
 export const showReplicas =
   (source: KnownReplicas | undefined): Handler<'replicas'> =>
   async (_input, { signal, send }) => {

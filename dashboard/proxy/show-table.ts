@@ -10,8 +10,8 @@ import { TableList } from './table-list.ts';
 import type { TableSource } from './table-list.ts';
 
 /**
- * The shortest pause between two updates of the page; changes during a pause are batched. A pause also lasts at least
- * `quietFactor` times as long as the last sorting and sending took, so a long table is sent less often.
+ * The shortest pause between two updates of the page; changes during a pause are batched. The pause is also at least
+ * `quietFactor` times the time taken to sort and send the last update, so a long table is sent less often.
  */
 const quietMsMin = 100;
 const quietFactor = 8;
@@ -19,7 +19,7 @@ const windowRowsMax = 1000;
 
 /**
  * Identifies the list that a request needs from the API server.
- * The request's other fields only choose which of its rows the page shows.
+ * The request's other fields only choose which rows of that list the page shows.
  */
 const listIdOf = ({ kind, namespace, at, filter }: TableRequest): string =>
   JSON.stringify([kind, namespace, at, isSelector(filter) ? filter : '']);

@@ -5,7 +5,7 @@ import { ApiError } from '../../client/types.ts';
 import type { FromPage, FromProxy, TopicName, Welcome } from '../model/messages.ts';
 import type { Handler, Handlers } from './exchange.ts';
 
-/** The maximum number of open exchanges (a request with its responses) per browser tab. A view needs about five. */
+/** The maximum number of open exchanges (a request with its responses) per browser tab. One screen uses about five. */
 const exchangesMax = 64;
 /** If more bytes than this are buffered for the page, handlers wait until it has read them. */
 const unreadBytesMax = 1024 * 1024;

@@ -7,7 +7,7 @@ const linesBefore = 3;
 const linesMax = 14;
 
 /**
- * Returns the YAML without managedFields. It is safe to edit and send back, because the server keeps the stored
+ * Returns the YAML without managedFields. The user can safely edit and save it, because the server keeps the stored
  * managedFields if an update omits them.
  */
 export function yamlOf({ apiVersion, kind, metadata = {}, ...rest }: AnyObject): string {

@@ -62,7 +62,7 @@ function nodeBrief(object: AnyObject): Brief {
   return good(object.spec?.['unschedulable'] === true ? 'Ready, cordoned' : 'Ready');
 }
 
-/** Conditions that indicate a healthy object, in order of precedence. */
+/** Conditions that are True on a healthy object. Only the first of these that an object has is checked. */
 const healthyConditions = [
   'Ready',
   'Available',

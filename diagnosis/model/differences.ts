@@ -110,7 +110,7 @@ function owns(fields: object | undefined, steps: readonly Step[]): boolean {
   return here !== undefined;
 }
 
-/** Returns the program that last set a field. Kubernetes records programs, such as `kubectl-edit`, but never people. */
+/** Returns the field manager that last set a field. A manager is a program, such as `kubectl-edit`, not a user. */
 function managerOf(object: AnyObject, steps: readonly Step[]): string | undefined {
   const owners = ((object.metadata?.managedFields ?? []) as readonly Owner[]).filter(({ fieldsV1 }) =>
     owns(fieldsV1, steps),

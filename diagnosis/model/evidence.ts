@@ -54,12 +54,12 @@ export function fieldInTemplate(owner: AnyObject | undefined, field: string | un
   return 'jobTemplate' in owner.spec ? `spec.jobTemplate.spec.template.${field}` : undefined;
 }
 
-/** Adds a mistake's explanation and advice to the cause. Mistakes are found in the container's log and settings. */
+/** Extends the cause with a `Mistake`: a user's error that was recognized in the container's log or settings. */
 export function withMistake(cause: Cause, mistake: Mistake | undefined): Cause {
   if (mistake === undefined) return cause;
   if (cause.isAdviceFinal === true) return { ...cause, why: `${mistake.why} ${cause.why}`, isVague: false };
-  // the mistake's advice replaces the cause's if the cause is vague, or if the cause has no log and the mistake names a
-  // field. Other causes, such as a failed probe, keep their advice, because the mistake may be unrelated
+  // use only the mistake's advice if the cause is vague, or if the cause refers to no log and the mistake names a
+  // field. Other causes, such as a failed probe, also keep their own advice, because the mistake may be unrelated
   const isReplaced = cause.isVague === true || (cause.log === undefined && mistake.field !== undefined);
   const both = isGuess(mistake.advice) ? [cause.advice, mistake.advice] : [mistake.advice, cause.advice];
   return {

@@ -187,7 +187,7 @@ void t.test('a problem ends as soon as the missing object appears, but remains i
   t.equal(await count(nowMs - 1000), 1);
 });
 
-void t.test('an object that the user may not list does not count as missing', async (t) => {
+void t.test('a referenced object is not reported as missing if the user may not list its kind', async (t) => {
   const record = recordOf([
     objectOf('networking.k8s.io/v1/Ingress', 'web', { spec: { tls: [{ secretName: 'keys' }] } }),
   ]);

@@ -16,7 +16,7 @@ export interface Broken {
 
 export interface Problem {
   readonly id: string;
-  /** the top owner of the first broken object */
+  /** the top-level owner (such as a Deployment) of the first object in `broken` */
   readonly subject: ObjectLink;
   readonly cause: Cause;
   /**
@@ -41,7 +41,7 @@ export const isFault = ({ cause }: { readonly cause: Cause }): boolean => cause.
 
 /** Returns a function that maps a broken object to the object with the root cause, which may be the same object. */
 function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
-  // known causes before symptoms, and then the worst first
+  // sort root causes before symptoms, and each of these groups by severity, the worst first
   const faults = all
     .filter(isFault)
     .sort((a, b) => Number(isSymptom(a)) - Number(isSymptom(b)) || rankOf(a) - rankOf(b));
@@ -61,7 +61,7 @@ function originFinder(all: readonly Broken[]): (broken: Broken) => Broken {
   };
   const origins = new Map<Broken, Broken>();
   return (start) => {
-    // follow the chain of causes from `start`. All objects in the chain get the same origin, even if it is a cycle
+    // follow the chain of causes from `start`. All its objects get the same root cause, even if the chain is a cycle
     const path = new Set<Broken>();
     let last = start;
     for (

@@ -64,7 +64,7 @@ void t.test('a rollout begins with the last change of the spec, and shows each p
 
 void t.test('a large rollout computes only the frames that it returns', (t) => {
   const pods = Array.from({ length: 500 }, (_, i) => life('pods', `web-${i}`, [i, pod('web', 'Pending')]));
-  const late = Object.defineProperty(pod('web', 'Pending'), 'status', { get: () => t.fail('read a late pod') });
+  const late = Object.defineProperty(pod('web', 'Pending'), 'status', { get: () => t.fail('read an unshown pod') });
   const workload = life('deployments.apps', 'web', [0, web('web:1')]);
   t.equal(rolloutOf(workload, [], [...pods, life('pods', 'late', [500, late])], beganMs).frames.length, 400);
   t.end();

@@ -67,7 +67,7 @@ function lastSpecChange(
 const groupOf = ({ metadata }: AnyObject): string =>
   metadata?.ownerReferences?.find(({ controller }) => controller)?.name ?? '';
 
-/** What a frame shows of one pod or one owner of pods. */
+/** What a frame shows of a pod, or of a pod's owner such as a ReplicaSet. */
 interface Shown {
   readonly group: string;
   readonly wanted?: number;

@@ -60,7 +60,7 @@ void t.test('versionAt finds each version of the last hour', (t) => {
   t.end();
 });
 
-void t.test('a write to managedFields alone is not recorded as a change, and older versions stay readable', (t) => {
+void t.test('a write that changes only managedFields is not recorded, and older versions stay readable', (t) => {
   const { record, at } = recordAt();
   const kind = 'deployments.apps';
   record.putListed(kind, [deployment('web', 1)]);

@@ -81,14 +81,14 @@ function joinPast(object: Recorded, past: Recorded): void {
   if (last !== undefined) last.newer = oldest;
   for (let change = last; change !== undefined; change = change.older) {
     change.object = object;
-    // the clocks of the two records may differ, so keep the changes in order
+    // the two histories may come from different clocks, so cap the time to keep the changes in order
     change.atMs = Math.min(change.atMs, oldest?.atMs ?? Infinity);
   }
 }
 
 /**
- * The cluster's objects, with their versions of the last hour. An older version is rebuilt by going back from the
- * newest one, so the oldest changes can be dropped at any time.
+ * The cluster's objects, with their versions of the last hour. Each version is stored as a delta to the next newer one,
+ * so the oldest changes can be dropped at any time.
  */
 export class ClusterRecord {
   readonly events = new EventNotes();
@@ -127,7 +127,7 @@ export class ClusterRecord {
     return this.#objects;
   }
 
-  /** Calls `listener` after each change. The listener should do no more than note that something changed. */
+  /** Calls `listener` after each change. The listener should be cheap, for example only set a flag. */
   listen(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -178,7 +178,7 @@ export class ClusterRecord {
     return JSON.parse(text) as AnyObject;
   }
 
-  /** Returns the object's versions, the oldest first. The first one may date from before the record's start. */
+  /** Returns the object's versions, the oldest first. The first one may be older than the recorded history. */
   lifeOf(object: Recorded): Version[] {
     const versions: Version[] = [];
     let text = unpack(object.newest);
@@ -329,8 +329,8 @@ export class ClusterRecord {
       this.#note(known, 'changed', packWithDictionary(old, text), isIntended(differences), atMs);
       return;
     }
-    // A heartbeat is not recorded as a change, but it replaces the newest version. That version is the compression
-    // dictionary for the last change's `before`, so compress `before` again.
+    // A heartbeat-only update is not recorded as a change, but it replaces the newest version. That version is the
+    // compression dictionary for the last change's `before`, so compress `before` again.
     const last = known.lastChange;
     if (last?.before !== undefined) last.before = packWithDictionary(unpackWithDictionary(last.before, old), text);
   }

@@ -15,7 +15,7 @@ const hidden = (value: unknown): string => {
 const hideAll = (data: unknown): Record<string, string> =>
   Object.fromEntries(Object.entries(data ?? {}).map(([key, value]) => [key, hidden(value)]));
 
-/** Replaces the values of a Secret by their length and a digest, which still shows that a value has changed. */
+/** Replaces the values of a Secret with their length and a digest, so that changes remain visible. */
 export function hideSecrets(object: AnyObject): AnyObject {
   if (object.kind !== 'Secret' || object.apiVersion !== 'v1') return object;
   const { data, stringData: _, ...rest } = object as AnyObject & { data?: unknown; stringData?: unknown };

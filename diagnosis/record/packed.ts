@@ -3,7 +3,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 /**
  * Compressed data, kept in a string with one byte per character, which V8 stores most compactly.
  *
- * An older version is compressed with the newer one as zlib's dictionary, so it is about as small as their difference:
+ * An object's older version is compressed with the next as zlib's dictionary, so it is about the size of their diff:
  *
  *   newest version      deflate(v3)                  1,100 bytes
  *   the one before it   deflate(v2, dictionary v3)      60 bytes

@@ -57,7 +57,7 @@ const pod = (name: string, namespace: string, container: object = {}, metadata: 
   spec: { containers: [{ name: 'c', image: 'app', ...container }] },
 });
 
-/** Creates a namespace and waits for its service account, which pods need and a busy machine creates late. */
+/** Creates a namespace and waits for its service account. Pods need it, and on a busy machine it appears late. */
 async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
   await kubectl(`create namespace ${name}`);
   await eventually(`${name} has an account`, async () => (await kubectl(`get sa default -n ${name}`)).code === 0);
@@ -65,12 +65,12 @@ async function createNamespace(kubectl: Kubectl, name: string): Promise<void> {
 
 void t.test('admission plugins check and modify the requests of kubectl', { skip }, async (t) => {
   const kubectl = await start(t);
-  // A new quota's usage is recomputed after two seconds, which misses objects that are admitted but not stored yet.
-  // Create the second subtest's quota now, so that this happens before that subtest creates pods.
+  // The controller recounts a new quota's usage after two seconds, and misses objects that are admitted but not stored.
+  // Create the second subtest's quota now, so that the recount is over before that subtest creates pods.
   await createNamespace(kubectl, 'many');
   await kubectl('create quota five -n many --hard=pods=5');
 
-  await t.test('a ResourceQuota counts objects, refuses excess ones and releases deleted ones', async (t) => {
+  await t.test('a ResourceQuota counts objects, refuses excess ones and stops counting deleted ones', async (t) => {
     await createNamespace(kubectl, 'q');
     await kubectl('create quota small -n q --hard=pods=1,requests.cpu=500m,count/configmaps=3,services.nodeports=1');
     const used = async (name: string): Promise<string> => {

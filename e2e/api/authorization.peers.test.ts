@@ -1,6 +1,6 @@
 /**
  * Compares our authorization with that of the real kube-apiserver.
- * KUORUM_REWRITE=1 records its verdicts for the first few seeds. Tests that run without kube-apiserver use them.
+ * KUORUM_REWRITE=1 records kube-apiserver's verdicts for the first few seeds, for tests that run without it.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

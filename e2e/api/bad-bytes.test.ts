@@ -95,9 +95,9 @@ async function garbage(t: Test, ports: readonly number[], client: WireClient): P
       Buffer.from('POST /v3/kv/put HTTP/1.1\r\n'),
     ];
     caller.socket.write(Buffer.concat([starts[i % starts.length] ?? preface, bytes]));
-    if (i % 100 === 0) await answers(t, client, `during garbage ${i}`);
+    if (i % 100 === 0) await answers(t, client, `after ${i + 1} connections with random bytes`);
   }
-  await answers(t, client, 'after garbage');
+  await answers(t, client, 'after all random bytes were sent');
   for (const caller of callers) await caller.hangUp();
 }
 
@@ -122,7 +122,7 @@ void t.test('a member without TLS survives invalid input', async (t) => {
       const caller = new Caller(port);
       // a DATA frame of 16 MiB minus one byte, on stream 1
       caller.socket.write(Buffer.concat([preface, emptySettings, Buffer.from([0xff, 0xff, 0xff, 0, 0, 0, 0, 0, 1])]));
-      // Node.js' HTTP/2 server reports the error, and waits for the client to disconnect
+      // grpc-js uses Node's HTTP/2 server, which only sends GOAWAY and leaves it to the client to disconnect
       const isTold = port === clientPort && grpcServerFrom(process.env) === 'grpc-js';
       await eventually(
         'the connection is closed',
@@ -211,7 +211,7 @@ void t.test('a member with mutual TLS survives invalid input', async (t) => {
     ] as const) {
       t.not(await greet(port, expired, ours.ca), '', `${name}: an expired certificate`);
       t.not(await greet(port, foreign, ours.ca), '', `${name}: a certificate of another CA`);
-      t.not(await greet(port, {}, ours.ca), '', `${name}: none`);
+      t.not(await greet(port, {}, ours.ca), '', `${name}: no certificate`);
     }
     await answers(t, client, 'after the refused clients');
   });

@@ -103,7 +103,7 @@ void t.test('@kubernetes/client-node manages custom resources', async (t) => {
   };
   t.match(listed.items, [{ kind: /^CronTab$/, apiVersion: `${group}/v1`, spec: { image: 'x' } }]);
   const events: string[] = [];
-  // list and watch on the same server. The watched server may reject a resourceVersion from the other one as too old,
+  // list and watch on the same server. A server may reject the other server's resourceVersion as too old,
   // if its own watch cache for this kind started later
   const here = (await config.makeApiClient(CustomObjectsApi).listNamespacedCustomObject(place)) as typeof listed;
   const { resourceVersion } = here.metadata;

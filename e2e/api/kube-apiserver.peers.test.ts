@@ -188,7 +188,7 @@ void t.test('the real kube-apiserver works on a store of three members', { skip 
   });
 
   await t.test(
-    'a list from the watch cache sees earlier writes, by requesting watch progress from the store',
+    'a list from the watch cache sees earlier writes, because the store answers watch progress requests',
     async (t) => {
       for (let i = 0; i < 10; i++) {
         const body = { metadata: { labels: { seen: `v${i}` } } };
@@ -288,13 +288,13 @@ void t.test('the real kube-apiserver works on a store of three members', { skip 
 
   await t.test('writes continue after kill -9 of the store’s leader, and none is lost', async (t) => {
     const writer = countingWriter(apiserver.kubeconfig, 'counter');
-    await eventually('it writes', () => writer.acknowledged.length >= 10, waitMsMax);
+    await eventually('ten writes succeed', () => writer.acknowledged.length >= 10, waitMsMax);
     const place = await view.leader();
     const before = writer.acknowledged.length;
     const killedMs = performance.now();
     store.members[place]?.kill('SIGKILL');
     await eventually(
-      'it writes again',
+      'a write succeeds after the kill',
       () => writer.acknowledged.some(({ startedMs }) => startedMs > killedMs),
       waitMsMax,
     );

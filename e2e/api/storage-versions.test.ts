@@ -1,6 +1,5 @@
 /**
- * With the feature StorageVersionAPI, each API server reports its storage versions. Its reports are removed when it
- * stops.
+ * With the feature StorageVersionAPI, each API server reports its storage versions, until it stops.
  */
 import t, { type Test } from 'tap';
 import type { Feature } from '../../api/schema/features.ts';

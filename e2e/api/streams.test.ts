@@ -106,7 +106,7 @@ const attached = (node: OneNode, env: Readonly<Record<string, string>>): Promise
 /** only catches hangs; busy machines are slow */
 const endMsMax = 180_000;
 
-/** Runs kubectl and writes `hello` to its stdin. Keeps stdin open until the answer, as kubectl detaches at EOF. */
+/** Runs kubectl and writes `hello` to its stdin. Closes stdin only after the reply, as kubectl detaches at EOF. */
 async function typed(
   { kubeconfig }: OneNode,
   args: readonly string[],

@@ -138,11 +138,11 @@ await t.test('HTTP/1.1: a large request that arrives during a large answer gets 
 await t.test('HTTP/1.1: pipelined watches end when their connection closes', async () => {
   const socket = connect({ ...place, port: api.server.port, ca: api.ca.cert });
   socket.write(`${head('GET', `${configMaps}?watch=1`)}\r\n`.repeat(20));
-  await eventually('all are open', async () => (await openRequests()) === 20);
+  await eventually('all 20 watches are open', async () => (await openRequests()) === 20);
   socket.destroy();
   await eventually('no request is open', async () => (await openRequests()) === 0);
 });
 
 await t.test('the heap retains none of the finished requests', async (t) => {
-  t.ok(heldRequests() <= 3, `${heldRequests()} are held`);
+  t.ok(heldRequests() <= 3, `${heldRequests()} requests are still on the heap`);
 });

@@ -169,9 +169,9 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
     const options = { commonName: 'kubernetes-admin', organizations: ['system:masters'], usages: ['client'] } as const;
     const pair = await issueCertificate(foreign, { ...options, organizations: ['system:masters'] }, 1);
     for (const [name, identity, health] of [
-      ['none', { cert: undefined, key: undefined }, 200],
+      ['no certificate', { cert: undefined, key: undefined }, 200],
       // as in kube-apiserver, a bad certificate is not treated as an anonymous request
-      ['from another CA', pair, 401],
+      ['a certificate from another CA', pair, 401],
     ] as const) {
       const stranger = RestClient.of(cluster.kubeconfig, identity);
       const answer = await stranger.request('GET', path);
@@ -195,12 +195,12 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
       ],
       ['an unknown replica number', ['pause', '7'], /unknown component "7"/],
       ['an unknown log', ['logs', 'nobody'], /no matching container has run .*"nobody" is not a component/],
-      ['pod-only flag, but a component', ['logs', 'replica-1', '-p'], /of the component replica-1, leave out/],
+      ['-p for the log of a component', ['logs', 'replica-1', '-p'], /of the component replica-1, leave out/],
       ['starting a running replica', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],
       ['an unknown output format', ['status', '-o', 'xml'], /-o xml is not supported/],
       ['an even number of replicas', ['scale', '--replicas', '2'], /--replicas must be one of 1, 3, 5, 7/],
       ['a port that is too high', ['dashboard', '--port', '70000'], /--port must be at most 65535, not 70000/],
-      ['no size', ['scale'], /name the new size/],
+      ['scale without a size', ['scale'], /name the new size/],
       ['a changed port', ['up', '--port', '7000'], /with port \d+, which cannot change to 7000/],
     ];
     for (const [name, args, message] of commandLines) refused(t, await cluster.tryRun(...args), message, name);
@@ -318,7 +318,7 @@ void t.test('a data directory in use by another process is refused', async (t) =
   t.equal(await first.stop('SIGTERM'), 0);
   const close = await listening(base + 10);
   const taken = await kuorum(flags(1));
-  refused(t, taken, new RegExp(`kuorum: .*${base + 10}`), 'its client port in use');
+  refused(t, taken, new RegExp(`kuorum: .*${base + 10}`), 'a member whose client port is in use');
   t.comment(taken.stderr);
   close();
 });

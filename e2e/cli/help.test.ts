@@ -1,4 +1,4 @@
-/** Help texts come from a small separate bundle. Other commands must still load the whole program. */
+/** A small separate bundle prints the help. Anything that is not a help request must run the whole program. */
 import t from 'tap';
 import { etcdHelp } from '../../cli/etcd/help.ts';
 import { createProgram } from '../../cli/program.ts';

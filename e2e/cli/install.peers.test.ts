@@ -20,7 +20,7 @@ const skip = skipUnlessInstalled('npm', 'git', 'kubectl', ...(isRoot ? ['setpriv
 /** The environment without the variables that npm and Kuorum's test runner set, which a user would not have. */
 const usual = Object.entries(process.env).filter(([name]) => !/^(npm_|KUORUM_|NODE_OPTIONS|TMPDIR)/i.test(name));
 
-/** The home of an ordinary user whose npm cache belongs to root, as it does after `sudo npm`. */
+/** The home directory of a non-root user. Its npm cache belongs to root, as happens after `sudo npm`. */
 class Home {
   readonly path = mkdtempSync(join(tmpdir(), 'kuorum-install-'));
   readonly #t: Test;
@@ -54,7 +54,7 @@ class Home {
     return stdout;
   }
 
-  /** Creates a Deployment with `kuorum run` in an empty folder. If the test runs as root, the network is cut off. */
+  /** Creates a Deployment with `kuorum run` in an empty folder. As root, it does so without network access. */
   async useCluster(program: string): Promise<void> {
     const ownNetwork = isRoot ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : [];
     const use =

@@ -57,7 +57,7 @@ const port = await freePortBlock(1);
 const describe = (project: string, nodesText: string, rest = `port: ${port}`): void =>
   writeFileSync(at(project, 'cluster.yaml'), `replicas: 1\nnodes: {runtime: simulated, ${nodesText}}\n${rest}\n`);
 
-void t.test('a refused start leaves nothing in the project', async (t) => {
+void t.test('if `kuorum up` refuses cluster.yaml, it leaves no files behind', async (t) => {
   mkdirSync(at('shop', 'src', 'deep'), { recursive: true });
   describe('shop', 'count: 1', `port: ${port}\nflags: {kube-apiserver: {no-such-flag: 1}}`);
   t.match(await tryIn('shop', 'up --detach'), { code: 1, stderr: /no-such-flag/ });
@@ -118,7 +118,7 @@ void t.test('commands in a copy of the project never change the original’s clu
   t.equal(readFileSync(at('copy', '.kuorum', 'node-volumes', 'kept'), 'utf8'), 'rows');
 });
 
-void t.test('deleting a project stops its cluster, and prune keeps a moved, restarted project', async (t) => {
+void t.test('deleting a project stops its cluster; prune keeps that of a moved, restarted project', async (t) => {
   rmSync(at('copy'), { recursive: true });
   renameSync(at('shop'), at('moved'));
   await eventually('the copy has stopped', async () => (await listed()).every(({ state }) => state === 'stopped'));

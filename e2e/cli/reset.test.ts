@@ -23,7 +23,7 @@ function place(name: string): string {
 // script(1) gives a command a terminal; its flags differ on systems other than Linux
 const skip = process.platform === 'linux' ? skipUnlessInstalled('script') : 'needs script(1) of Linux';
 
-void t.test('reset asks on a terminal, and deletes only after a yes', { skip }, async (t) => {
+void t.test('on a terminal, reset prompts for confirmation, and deletes only after a yes', { skip }, async (t) => {
   const dataDir = place('asked');
   const { command, args, env } = kuorumProgram(['reset', '--data-dir', dataDir]);
   const line = [command, ...args].map(shellQuote).join(' ');

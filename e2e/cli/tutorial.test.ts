@@ -1,4 +1,4 @@
-/** Runs the commands of the tutorial, and compares their output with the page. */
+/** Runs the commands of the tutorial, and compares their output with the output that the tutorial shows. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ async function playTutorial(t: Test): Promise<void> {
     NO_COLOR: '1',
   };
   const run = (command: string) => {
-    // the page shows port 6443, so substitute the test's port
+    // the tutorial uses the default port 6443, which may be taken, so pass a free port
     const own = command
       .replace('kuorum up', `$& --port ${port}`)
       .replaceAll('npx kuorum', `${process.execPath} ${program}`);

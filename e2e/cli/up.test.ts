@@ -86,7 +86,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
   const upArguments = ['up', ...size, '--port', `${cluster.port}`, '--data-dir', dataDir];
 
   await t.test(
-    '`up` prints one line per component, the kubeconfig and three commands; Ctrl-C stops every process',
+    '`up` prints each component, the kubeconfig path and three commands to try; Ctrl-C stops every process',
     async (t) => {
       t.match(await dryRun(t, upArguments, dataDir), /1\. save the settings of a new cluster\n[^]* start replica-1\n/);
       const up = new Foreground(upArguments);
@@ -95,7 +95,7 @@ void t.test('`up`, `down` and `reset` start, stop and delete a cluster', async (
       for (const component of ['replica-1', 'balancer', 'node-1'])
         t.match(up.output, new RegExp(`✓ ${component} +ready +\\d+\\.\\d\\d s\n`));
       t.match(up.output, `kubeconfig: ${kubeconfig}\n`);
-      t.equal(up.output.match(/^ {2}(kubectl|npx kuorum) .*$/gm)?.length, 3, 'three commands');
+      t.equal(up.output.match(/^ {2}(kubectl|npx kuorum) .*$/gm)?.length, 3, 'three commands to try');
       const status = await cluster.until('the cluster is healthy', converged);
       t.equal(await write(kubeconfig, 'before-ctrl-c'), 201);
 

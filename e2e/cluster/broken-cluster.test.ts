@@ -59,7 +59,7 @@ void t.test('two concurrent `up` commands start only one cluster', async (t) => 
   t.equal(runningOf(status), 'replica-1 replica-2 replica-3 front node-1 node-2');
 });
 
-void t.test('writes continue while the leader is killed or paused, and none is lost', async (t) => {
+void t.test('writes continue after the leader is killed or paused, and none is lost', async (t) => {
   const writer = countingWriter(cluster.kubeconfig, 'counter');
   t.teardown(() => Promise.allSettled([writer.stop()]));
   await cluster.run('start', (await faultLeader(cluster, 'kill', [writer])).replica);
@@ -74,7 +74,7 @@ void t.test('`up` with a lower node count stops the surplus nodes, and restarts 
   await cluster.run('kill', 'replica-3');
   await cluster.run('up', '--detach', '--nodes', '1');
   t.equal(runningOf(await cluster.status()), 'replica-1 replica-2 replica-3 front node-1');
-  if (existsSync('/proc/self/fd')) t.equal(processes().length, 5, 'the other node has ended');
+  if (existsSync('/proc/self/fd')) t.equal(processes().length, 5, 'the process of node-2 has exited');
 });
 
 async function damageLog(replicas = ['replica-2']): Promise<void> {
@@ -84,7 +84,7 @@ async function damageLog(replicas = ['replica-2']): Promise<void> {
   }
 }
 
-void t.test('`up` heals a damaged replica, and the status and an event report it', async (t) => {
+void t.test('`up` heals a damaged replica, and both `status` and an Event report that', async (t) => {
   await cluster.kubectl(['create', 'configmap', 'kept']);
   await damageLog();
   t.match(await cluster.run('up', '--detach'), /replica-2 +healed/);

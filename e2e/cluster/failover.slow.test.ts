@@ -7,8 +7,8 @@ import { failLeader } from '../../bench/workloads/kill-leader.ts';
 import { buildOnce } from '../../testing/local-cluster.ts';
 
 /**
- * The limit for the median outage is the case's `medianMs` plus the duration of this many normal writes. That raises
- * the limit on a busy machine.
+ * The median outage may last the case's `medianMs` plus the time that this many normal writes take. A busy machine,
+ * where writes are slower, thus gets a higher limit.
  */
 const extraWrites = 100;
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -34,7 +34,7 @@ async function outage(group: StoreProcesses, { fault }: (typeof cases)[number]) 
 }
 
 void t.test(
-  'a store of three accepts writes soon after its leader fails, and logs why the leader changed',
+  'a three-member store accepts writes soon after its leader fails, and logs why the leader changed',
   async (t) => {
     buildOnce();
     const group = await StoreProcesses.start('kuorum', 3);

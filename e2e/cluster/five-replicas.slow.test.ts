@@ -43,7 +43,7 @@ void t.test('five replicas tolerate two failures, and lose no data after a third
   });
 
   await t.test(
-    'after a third replica is killed, writes and reads fail with a clear error instead of hanging or being stale',
+    'after a third replica is killed, writes and reads fail clearly instead of hanging or returning stale data',
     async (t) => {
       await counting.stop();
       const [third = ''] = await running();

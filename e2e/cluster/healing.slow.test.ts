@@ -24,7 +24,7 @@ const healings = ({ replicas }: ClusterStatus): string =>
 const setAside = (): string[] =>
   readdirSync(cluster.dataDir).flatMap((name) => /^(.*)\.damaged-/.exec(name)?.[1] ?? []);
 
-void t.test('`up` heals two of five replicas', async (t) => {
+void t.test('`up` heals two damaged replicas out of five by replacing their members', async (t) => {
   await cluster.run('down');
   flipBit('replica-1');
   rmSync(join(cluster.dataDir, 'replica-4', 'raft'), { recursive: true });

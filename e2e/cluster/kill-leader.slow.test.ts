@@ -9,8 +9,8 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 const kills = 3;
 const electionTimeoutMs = 1000;
 /**
- * Scales the allowed outage with the machine's load, which slows reconnects and elections: the limit grows by the time
- * that this many writes usually take.
+ * A busy machine slows reconnects and elections. So the allowed outage is extended by the time that this many writes
+ * usually take on this machine.
  */
 const extraWrites = 30;
 const rounded = (values: readonly number[]): string => values.map((ms) => `${Math.round(ms)} ms`).join(', ');
@@ -28,7 +28,7 @@ void t.test('a cluster of three survives kill -9, pauses and a crash of all repl
     for (let kill = 1; kill <= kills; kill++) {
       const outage = await faultLeader(cluster, 'kill', writers);
       outagesMs.push(...outage.outagesMs);
-      t.comment(`measured: outage of kill ${kill}, ${outage.replica}: ${rounded(outage.outagesMs)} (two writers)`);
+      t.comment(`measured: outage after kill ${kill} (${outage.replica}): ${rounded(outage.outagesMs)} (two writers)`);
       await cluster.run('start', outage.replica);
     }
     t.comment(`measured: outage: median ${rounded([median(outagesMs)])}, worst ${rounded([Math.max(...outagesMs)])}`);
@@ -40,7 +40,7 @@ void t.test('a cluster of three survives kill -9, pauses and a crash of all repl
 
   await t.test('a paused leader is replaced, and becomes a follower when it resumes', async (t) => {
     const outage = await faultLeader(cluster, 'pause', writers);
-    t.comment(`measured: outage of the pause of ${outage.replica}: ${rounded(outage.outagesMs)}`);
+    t.comment(`measured: outage after pausing ${outage.replica}: ${rounded(outage.outagesMs)}`);
     const leaderOf = ({ replicas }: ClusterStatus) => replicas.find(({ role }) => role === 'leader');
     const isAnother = (status: ClusterStatus): boolean =>
       leaderOf(status) !== undefined && leaderOf(status)?.name !== outage.replica;

@@ -24,8 +24,8 @@ const nodeAddress = '192.168.1.11';
 const page = readFileSync('docs/guides/kubeadm-nodes.md', 'utf8');
 
 /**
- * The kubelet would set these sysctls for the whole machine. To prevent that, the test bind-mounts files with these
- * values over those in /proc/sys.
+ * The kubelet would set these sysctls for the whole machine. To prevent that, the test bind-mounts plain files over
+ * their /proc/sys entries, so that they already appear to have these values.
  */
 const sysctls = {
   'vm/overcommit_memory': 1,
@@ -121,7 +121,7 @@ else {
       const facts = '{.spec.podCIDR} {.status.nodeInfo.containerRuntimeVersion}';
       t.match(await output(`kubectl get node stock -o jsonpath='${facts}'`), /^10\.244\.\d+\.0\/24 containerd:\/\//);
       await eventually(
-        'its log arrives',
+        'the pod log is readable',
         async () => (await onNode('kubectl logs web')).stdout === 'serving\n',
         120_000,
       );

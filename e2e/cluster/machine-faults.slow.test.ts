@@ -25,7 +25,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
   for (const machine of [b, c]) await machine.ok('cat >cluster.yaml', 'nodes: {count: 0}');
   await d.ok('cat >cluster.yaml', 'nodes: {runtime: simulated}');
 
-  await step('a lone machine has no external port, except during an invitation (kubernetes#86936)', async (t) => {
+  await step('a lone machine listens only on loopback, except during an invite (kubernetes#86936)', async (t) => {
     const outside = "ss -Hltn | grep -vE '127.0.0.1|::1' | wc -l";
     t.equal(await a.ok(outside), '0');
     const line = await a.ok('kuorum invite --ttl 1s');
@@ -61,7 +61,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.equal(await filesOf(c), '');
   });
 
-  await step('the first machine keeps working when the second fails (k3s#3723, kubeadm#2275)', async (t) => {
+  await step('the first of two machines keeps working if the second fails (k3s#3723, kubeadm#2275)', async (t) => {
     b.silence();
     t.match(await write(a), /created/);
     b.reconnect();
@@ -73,7 +73,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     );
   });
 
-  await step('a worker needs no open port, and gets no CA key', async (t) => {
+  await step('a worker machine needs no open port, and gets no CA key', async (t) => {
     d.firewall('tcp dport 6445 drop');
     await joinBy(b, d);
     t.equal(await d.ok('ls "$(dirname "$(kuorum kubeconfig --path)")"/pki | grep -E "ca\\.|sa\\.|etcd"'), 'ca.crt');
@@ -97,7 +97,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.match(await write(d), /created/);
   });
 
-  await step('a changed address needs no manual step (k3s#5991, rke2#5651, kind#1689)', async (t) => {
+  await step('a change of IP address needs no manual step (k3s#5991, rke2#5651, kind#1689)', async (t) => {
     a.changeAddress('198.51.100.21');
     t.match(await d.until('kuorum status', /^a +connected +voter +198.51.100.21:[^]*survives/m), survives);
     c.silence();
@@ -121,7 +121,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     await move(41);
     t.match(await a.ok(`kuorum machine find ${b.address}`), /^Found b at \S+\nNo answer yet from c, d\./);
     await c.ok(`kuorum machine find ${b.address}`);
-    t.match(await d.ok(`kuorum machine find ${a.address}`), /All machines are connected$/, 'a tells d all addresses');
+    t.match(await d.ok(`kuorum machine find ${a.address}`), /All machines are connected$/, 'd learns the rest from a');
     for (const machine of [a, b, c]) machine.firewall();
     t.match(await c.until('kuorum status', survives), survives);
   });
@@ -184,7 +184,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.notMatch(await b.ok('kuorum status'), /^a /m);
   });
 
-  await step('one machine recovers after the loss of the majority, and keeps its workers', async (t) => {
+  await step('after quorum loss, one machine recovers the cluster, and keeps its workers', async (t) => {
     await c.powerCut();
     t.match(await b.ok('kuorum down && kuorum recover --yes && kuorum up --detach'), /This removes the machines c/);
     await write(d);

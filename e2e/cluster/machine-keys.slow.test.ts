@@ -10,7 +10,7 @@ t.setTimeout(timeout);
 /** The path is the same on all machines, but each machine has its own file there. */
 const path = '/home/keys.json';
 
-/** Writes the machine's encryption configuration, with one key for each letter. New data uses the first key. */
+/** Writes the machine's encryption configuration, with a key for each letter in `letters`. The first key encrypts. */
 function edit(machine: TestMachine, letters: string): void {
   const keys = letters.split('').map((name) => ({ name, secret: Buffer.alloc(32, name).toString('base64') }));
   const resources = [{ resources: ['secrets'], providers: [{ aescbc: { keys } }] }];

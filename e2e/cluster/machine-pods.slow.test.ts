@@ -1,6 +1,6 @@
 /**
- * Tests real containers on several machines: runs the commands of docs/guides/several-machines.md, and checks the
- * guide's other promises. The tests build on each other.
+ * Tests real containers on several machines: runs the commands of docs/guides/several-machines.md, and checks the other
+ * behaviour that the guide describes. The tests build on each other.
  */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -44,7 +44,7 @@ else {
       (await containerId(name)).startsWith('kuorum-embedded://');
     await eventually('the pod runs', () => isSimulated('web'));
     const why = /1 pod is simulated until its images can be pulled, as no registry has answered yet: busybox:1\./;
-    await eventually('status says why', async () => why.test(await cluster.run('status')));
+    await eventually('status says why the pod is simulated', async () => why.test(await cluster.run('status')));
     t.match((await cluster.status()).nodes, [{ runtime: /^kuorum:\/\//, runtimeNote: why }]);
 
     const busybox = await busyboxImage();

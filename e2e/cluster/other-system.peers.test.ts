@@ -9,7 +9,7 @@ const cases: Readonly<Record<string, { differences: string[]; needs?: string; sa
   'only crun may create namespaces': { differences: ['apparmor', 'without=runc'], needs: 'crun' },
   'there is no uidmap': { differences: ['apparmor', 'without=newuidmap'], says: /newuidmap is not installed\. Run / },
   'the kernel refuses nft': { differences: ['refusing=nft'], needs: 'iptables', says: /Services use iptables/ },
-  'the kernel refuses all rules': {
+  'the kernel refuses both nft and iptables': {
     differences: ['refusing=nft', 'refusing=iptables-restore'],
     needs: 'iptables',
     says: /NetworkPolicies have no effect/,

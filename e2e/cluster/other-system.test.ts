@@ -4,7 +4,7 @@ import { onOtherSystem, otherSystemSkipReason } from '../systems/other-system.ts
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 void t.test(
-  "an ordinary user runs a real image on a newer system with Docker, and pods cannot access the user's files",
+  "on a mock newer Linux with Docker, a non-root user runs a real image, and pods cannot access the user's files",
   { skip: otherSystemSkipReason() },
   async (t) => {
     const { isRight, output } = await onOtherSystem(['docker', 'habits', 'nft-1.0.9', 'new-mount']);

@@ -38,7 +38,7 @@ const mayBeEmpty = new RegExp(
     'volume_scheduling',
     'workqueue_.*job="apiserver"',
     '30d',
-    'rate5m', // recorded every three minutes
+    'rate5m', // its recording rule runs only every three minutes
   ].join('|'),
 );
 

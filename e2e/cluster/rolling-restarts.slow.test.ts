@@ -1,4 +1,4 @@
-/** No request fails while pods are replaced under load, via a load balancer, a NodePort or the Service's URL. */
+/** Requests to a load balancer, a NodePort or a Service's URL must not fail while pods are replaced under load. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';
@@ -103,7 +103,7 @@ else {
       { name: 'load balancer', host: balancer, port: 8090 },
       { name: 'NodePort', host: '127.0.0.1', port: nodePort },
       { name: 'NodePort of a node', host: ofNode, port: nodePort },
-      { name: 'name', host: '127.0.0.1', port: Number(named.port), authority: named.host },
+      { name: 'Service URL', host: '127.0.0.1', port: Number(named.port), authority: named.host },
     ];
     for (const way of ways) await eventually(`${way.name} answers`, async () => (await ask(way)) === undefined);
 

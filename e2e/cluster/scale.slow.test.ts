@@ -75,7 +75,7 @@ void t.test('a drain respects disruption budgets', async (t) => {
   t.equal(await cluster.kubectl(['get', 'nodes', '-o', 'name']), 'node/node-1\n');
 });
 
-void t.test('an interrupted `kuorum scale` can be finished by `up` (even after `down`) or reverted', async (t) => {
+void t.test('an interrupted `kuorum scale` can be reverted, or finished by `up` (even after `down`)', async (t) => {
   await interrupt(['--replicas', '1'], /replica-3 +removed/);
   await cluster.run('down');
   await cluster.run('up', '--detach');

@@ -20,7 +20,7 @@ import type { Maker } from '../testing/maker.ts';
 import type { RunningCluster } from './running-cluster.ts';
 
 const run = promisify(execFile);
-/** The nodes' addresses are on the loopback device, which pods reach through their gateway. */
+/** The nodes' addresses are assigned to the loopback device. Pods reach them through their default gateway. */
 const nodes = [
   { name: 'node-1', ip: '10.199.0.1' },
   { name: 'node-2', ip: '10.199.0.2' },

@@ -71,8 +71,8 @@ function ourKubelet({ name, ip, folder, endpoint, dnsIp, clusterDomain }: NodeSe
 }
 
 /**
- * Returns the real kubelet's command. That kubelet also writes to /var/lib/kubelet and /var/log, which no flag can
- * change.
+ * Returns the real kubelet's command. Whatever its flags say, that kubelet also writes to /var/lib/kubelet and
+ * /var/log.
  */
 async function realKubelet(settings: NodeSettings, identity: Identity): Promise<Command> {
   const { name, ip, endpoint, dnsIp, clusterDomain } = settings;

@@ -11,7 +11,7 @@ import { buildImages } from '../testing/image-layout.ts';
 import { findPeer } from '../../testing/peers.ts';
 import type { TestOutcome } from './report.ts';
 
-/** Maps each program of the suite from the name that `findPeer` knows to its file name in the suite's image. */
+/** The suite's programs. Each key is the name to pass to `findPeer`; its value is the file name in the image. */
 const programs = {
   'conformance-runner': 'kubeconformance',
   ginkgo: 'ginkgo',
@@ -43,7 +43,7 @@ export interface HydrophoneRun {
   readonly kubeconfig: string;
   /** the output folder, for `hydrophone.log` and the suite's `e2e.log` and `junit_01.xml` */
   readonly folder: string;
-  /** runs only tests whose names match; default: the conformance tests */
+  /** a pattern for the names of the tests to run; default: the conformance tests */
   readonly focus?: string | undefined;
   /** how many tests run in parallel; serial tests still run alone */
   readonly lanes?: number;

@@ -21,7 +21,7 @@ export const missingImagePrograms = (): string[] =>
   [...programs, ...tools, ...hostTools, 'stress'].filter((name) => findPeer(name) === undefined);
 
 const testImage = (name: string): string => `registry.k8s.io/e2e-test-images/${name}`;
-/** A stand-in for nginx, with the same folder and port. Any web server is enough for the tests. */
+/** A stand-in for nginx, with the same document root and port. Any web server is enough for the tests. */
 const web = ['sh', '-c', "trap 'exit 0' TERM QUIT; httpd -f -p 80 -h /usr/share/nginx/html & wait"];
 
 /** The image names come from test/utils/image/manifest.go, in the Kubernetes release of the conformance suite. */

@@ -1,4 +1,4 @@
-/** Says which tests need a real container, and why. */
+/** A set of tests that need real containers, and the reason. */
 export interface Obstacle {
   /** matched against the full test name, including its `[sig-…]` prefix */
   readonly tests: RegExp;

@@ -139,7 +139,7 @@ void t.test('runInLanes runs each test once, serial ones alone, and can stop bet
   t.equal(done.length, 10);
 });
 
-void t.test('summaryOf counts outcomes, lists failures, and counts the tests for each reason', async (t) => {
+void t.test('summaryOf counts outcomes, lists failures, and counts the reasons why tests did not run', async (t) => {
   const summary = summaryOf([
     { name: 'a', outcome: 'passed', commit: 'c1' },
     { name: 'b', outcome: 'failed', reason: 'timeout', commit: 'c2' },

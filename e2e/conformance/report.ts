@@ -36,9 +36,9 @@ export interface TestOutcome {
   readonly name: string;
   readonly outcome: Outcome;
   readonly seconds?: number;
-  /** set if it ran on nodes with real containers */
+  /** set if the test ran on nodes with real containers */
   readonly containers?: true;
-  /** the version of Kuorum that it ran on */
+  /** the Git commit of Kuorum that the test ran against */
   readonly commit?: string;
   /** why the test failed, was skipped, or cannot run here */
   readonly reason?: string;
@@ -132,8 +132,8 @@ export function summaryOf(outcomes: readonly TestOutcome[]): object {
 }
 
 /**
- * Merges the results of two runs. Tests that did not run in `now` keep their result from `earlier`, unless they are
- * unsupported.
+ * Merges the results of two runs. Tests that did not run in `now` keep their result from `earlier`, unless `now` marks
+ * them as unsupported.
  */
 export function mergeOutcomes(earlier: readonly TestOutcome[], now: readonly TestOutcome[]): TestOutcome[] {
   const known = new Map(earlier.map((each) => [each.name, each]));

@@ -6,9 +6,9 @@ const isLong = (name: string): boolean => /\[(Slow|Serial)\]/.test(name);
 /** Tests of these drivers skip themselves unless the cluster runs in the driver's cloud. */
 const ofCloudDriver = /\[Driver: (aws|azure-|cinder|gce|pd\.csi|vsphere|windows-)/;
 
-/** A test belongs to the first set that matches it. The names of tests contain their labels. */
+/** A test belongs to the first set that matches it. Ginkgo labels such as `[Slow]` are part of a test's name. */
 const sets: Readonly<Record<string, (name: string) => boolean>> = {
-  /** the specs that kind's own CI runs */
+  /** the tests that the CI of kind (Kubernetes in Docker) runs */
   kind: (name) => isUsual(name) && !isLong(name),
   node: (name) => name.includes('[NodeConformance]') && !name.includes('[Disruptive]'),
   'network-policy': (name) => name.includes('[Feature:NetworkPolicy]'),

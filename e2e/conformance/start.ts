@@ -3,11 +3,11 @@
  *
  *     npm run conformance                                        the tests that can pass on simulated nodes
  *     npm run conformance -- --containers --focus sig-node       the sig-node tests that need real containers
- *     npm run conformance -- --set all --left --lanes 8          the unfinished tests of the sets beyond conformance
+ *     npm run conformance -- --set all --left --lanes 8          the non-conformance test sets, resuming an earlier run
  *     npm run conformance -- --list                              prints the test names, and runs nothing
  *
  * docs/reference/conformance.md describes all options. obstacles.ts lists the tests that need real containers, and
- * sets.ts defines the sets beyond conformance.
+ * sets.ts defines the sets of other Kubernetes e2e tests, which are not part of the conformance suite.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -74,7 +74,7 @@ const endMs = systemClock.monotonicMs() + (timeoutMs ?? 0);
 const secondsLeft = (): number => Math.ceil((endMs - systemClock.monotonicMs()) / 1000);
 const logs = mkdtempSync(join(tmpdir(), 'kuorum-conformance-'));
 
-/** True if the test belongs in the result file. That is a conformance test, unless --feature or --set is given. */
+/** True if the test belongs in the result file: conformance tests by default, else those of --feature or any set. */
 const isListed = (name: string): boolean =>
   sets ? setOf(name) !== undefined : name.includes(flags.feature ? `[Feature:${flags.feature}]` : '[Conformance]');
 
@@ -123,7 +123,7 @@ const escaped = (name: string): string => name.replace(/[\\^$.*+?()[\]{}|]/g, '\
 const knownOutcomes = (): TestOutcome[] =>
   existsSync(out) ? (JSON.parse(readFileSync(out, 'utf8')) as { tests: TestOutcome[] }).tests : [];
 
-/** Returns the outcome of a test that has not run, with the reason if it needs real containers or is unsupported. */
+/** Returns the outcome for a test that has not run. It has a reason if the test needs containers or is unsupported. */
 function notRun({ name }: TestOutcome): TestOutcome {
   const reason = sets ? whyUnsupported(name) : obstacleOf(name)?.why;
   return reason === undefined
@@ -159,9 +159,9 @@ const hasOnlyLoopback = (): boolean =>
     .every((each) => each?.internal ?? true);
 
 /**
- * Runs this program again in its own network namespace, so that containers and tests cannot reach other machines, and
- * all firewall rules disappear with it. Ordinary users cannot create a network namespace, but their clusters do not
- * change this machine's network anyway.
+ * Runs this program again in a new network namespace, so that containers and tests cannot reach other machines, and no
+ * firewall rules remain afterwards. Ordinary users cannot create a network namespace, but their clusters do not change
+ * this machine's network anyway.
  */
 async function againInOwnNetwork(): Promise<number> {
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];

@@ -105,7 +105,7 @@ async function outcomes(cluster: Cluster): Promise<Record<string, Outcome>> {
       {
         replicas: scales.get(name),
         metrics: status?.currentMetrics,
-        // skip the message of FailedGetObjectMetric: kube-controller-manager before 1.37 has its words in another order
+        // skip the message of FailedGetObjectMetric: kube-controller-manager before 1.37 words it differently
         conditions: status?.conditions?.map(({ type, status: state, reason, message }) => [
           type,
           state,

@@ -76,7 +76,7 @@ void t.test('autoscalers follow the load of simulated pods', async (t) => {
     await admin
       .resource(deployments)
       .patch('web', 'merge', { metadata: { annotations: { 'kuorum.dev/load': null } } }, 'default');
-    await eventually('one pod is enough', async () => (await scaleOf()) === 1);
+    await eventually('the Deployment has one replica', async () => (await scaleOf()) === 1);
     t.pass();
   });
 
@@ -107,7 +107,7 @@ void t.test('autoscalers follow the load of simulated pods', async (t) => {
       },
     };
     await admin.resource(horizontalPodAutoscalers).create(autoscaler, 'default');
-    await eventually('it has three replicas', async () => {
+    await eventually('the Shop has three replicas', async () => {
       const { spec } = await admin.request<typeof shop>('GET', `${path}/corner`);
       return spec.replicas === 3;
     });

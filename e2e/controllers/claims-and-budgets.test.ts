@@ -49,7 +49,7 @@ void t.test('a disruption budget reads the desired replicas of a custom resource
   const spec = { maxUnavailable: '50%', selector: { matchLabels: { app: 'web' } } };
   await budgets.create({ metadata: { name: 'web' }, spec }, 'default');
   const status = async () => (await budgets.get('web', 'default')).status;
-  await eventually('counted', async () => (await status())?.expectedPods === 4);
+  await eventually('the budget expects 4 pods', async () => (await status())?.expectedPods === 4);
   t.match(await status(), { desiredHealthy: 2, currentHealthy: 0, disruptionsAllowed: 0 });
 });
 

@@ -7,7 +7,7 @@ import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts'
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
 import { startTestServer, testLog } from '../../testing/api-server.ts';
 
-/** a leader lease too long to expire on a busy machine. That is harmless, because no standby needs to take over */
+/** a long leader lease, so that it does not expire on a busy machine. No standby is waiting to take over */
 const timing = { leaseDurationMs: 120_000, renewDeadlineMs: 90_000, retryPeriodMs: 500 };
 
 /** Starts an API server and the controllers, which run as system:kube-controller-manager. No scheduler or node runs. */

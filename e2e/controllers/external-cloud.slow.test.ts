@@ -43,7 +43,7 @@ void t.test(
 
     await kubectl('create deployment web --image=kuorum.dev/hello --replicas=2');
     await kubectl('expose deployment web --type=LoadBalancer --port=80');
-    // a node that has just started can also have the taint not-ready
+    // do not compare the whole list of taints, because a new node may also have the not-ready taint
     t.ok((await taintsOf('node-1')).includes('node.cloudprovider.kubernetes.io/uninitialized'));
     await eventually('pods wait for the provider', async () =>
       (await kubectl('get events')).includes('untolerated taint'),

@@ -25,7 +25,7 @@ const deployment = (app: string, replicas: number): Deployment => ({
   spec: { replicas, selector: { matchLabels: { app } }, template: template(app, 'nginx:1') },
 });
 
-void t.test('a Deployment is spread over the nodes, rolled out, repaired and deleted', async (t) => {
+void t.test('a Deployment spreads over the nodes, rolls out, replaces a deleted pod, and is deleted', async (t) => {
   const { admin, podsOf } = await start(t, 2);
   const nodesReady = async (): Promise<boolean> => {
     const { items } = await admin.resource<Node>(nodes).list();
@@ -116,7 +116,7 @@ void t.test('an unschedulable pod reports the reason and starts when a node has 
       condition.reason === 'Unschedulable'
     );
   });
-  await eventually('the first pod has an event', async () => {
+  await eventually('there is a Scheduled event', async () => {
     const { items } = await admin.resource(events).list({ namespace: 'default' });
     return items.some(({ reason }) => reason === 'Scheduled');
   });

@@ -1,4 +1,4 @@
-/** Our controller answers ResourcePoolStatusRequests as kube-controller-manager does. */
+/** Checks that our controller answers ResourcePoolStatusRequests as kube-controller-manager does. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

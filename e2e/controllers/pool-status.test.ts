@@ -9,7 +9,7 @@ import { startControllerManager } from '../../controllers/manager/controller-man
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-void t.test('a request waits for all slices of a pool, and fails for a pool with generation 0', async (t) => {
+void t.test('a pool status request waits for all ResourceSlices, and fails for a pool with generation 0', async (t) => {
   const api = await startTestServer({
     featureGates: new Map([['DRAResourcePoolStatus', true]]),
     runtimeConfig: new Map([['resource.k8s.io/v1alpha3', true]]),

@@ -12,7 +12,7 @@ const run = promisify(execFile);
 const timeout = 1_800_000;
 const skip = ociMissing() ?? skipUnlessInstalled('crictl', 'critest', 'effective-uid');
 
-/** These tests cannot pass with locally built images. */
+/** These critest cases cannot pass here, because the test images are built locally. */
 const expectedFailures = [
   // this test pulls by the digest of the upstream image, but our local build has a different digest
   'public image with digest should be pulled and removed [Conformance]',

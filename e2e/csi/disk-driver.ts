@@ -105,7 +105,7 @@ const sockets = [endpoint, `/var/lib/kubelet/plugins_registry/${name}-reg.sock`]
 for (const socket of sockets) await rm(socket, { force: true });
 const server = await serveGrpc({ urls: sockets.map((socket) => `unix://${socket}`), methods });
 async function stop(): Promise<void> {
-  // detach all loop devices; for one that is still in use, the kernel waits until it is closed
+  // detach all loop devices; the kernel defers detaching a device that is still in use
   for (const file of await readdir(folder)) {
     const device = file.endsWith('.disk') ? await deviceOf(file.slice(0, -'.disk'.length)) : '';
     if (device !== '') await run('losetup', '-d', device);

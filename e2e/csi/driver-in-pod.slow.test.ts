@@ -1,4 +1,4 @@
-/** A CSI driver in a pod mounts real disks for the kubelet, like the drivers that users install. */
+/** Tests the kubelet with a CSI driver that runs in a pod and mounts real disks, as production drivers do. */
 import { readFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -107,7 +107,7 @@ else {
       const spec = { attachRequired: false };
       await apply({ apiVersion: 'storage.k8s.io/v1', kind: 'CSIDriver', metadata: { name: driver }, spec }, driverPod);
       await apply(...disk('files', 'Filesystem'), ...disk('raw', 'Block'), app);
-      await eventually('runs', async () => (await read('pod app', '.status.phase')) === 'Running', timeoutMs);
+      await eventually('app runs', async () => (await read('pod app', '.status.phase')) === 'Running', timeoutMs);
       const run = (command: string): Promise<string> =>
         cluster.kubectl(['exec', 'app', '--', 'busybox', 'sh', '-c', command]);
       t.equal(

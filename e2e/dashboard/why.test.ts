@@ -160,7 +160,7 @@ void t.test('kuorum why names the problems of a cluster', async (t) => {
   t.match(await why('-n', 'none'), { code: 2, stderr: /found no Namespace none/ });
 });
 
-void t.test('a failed kuorum run prints the problems of its cluster', async (t) => {
+void t.test('`kuorum run` prints the problems of its cluster if the command fails', async (t) => {
   const folder = t.testdir({ 'typo.json': JSON.stringify(service('typo', 'wbe', 80)) });
   const outcome = await kuorum(
     ['run', '--apply', `${folder}/typo.json`, '--record', `${folder}/run.tgz`, '--', 'false'],

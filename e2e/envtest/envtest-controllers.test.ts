@@ -1,4 +1,4 @@
-/** Runs the etcd, kube-apiserver and kubectl stand-ins from `kuorum envtest --controllers` as envtest would. */
+/** Imitates envtest: runs the etcd, kube-apiserver and kubectl that `kuorum envtest --controllers` provides. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Real etcd restores our backups, and we restore those of real etcd, with the commands that users run. */
+/** Checks that real etcd can restore our backups, and we can restore etcd's. Uses the same commands as a user. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -173,7 +173,7 @@ void t.test("no flag in a real etcd's --help is reported as an unknown option", 
     await t.test(name, { skip: skipUnlessInstalled(name) }, async (t) => {
       const { stdout, stderr } = await execute(findPeer(name)!, ['--help']);
       const flags = [...new Set(`${stdout}${stderr}`.match(/^ +--[a-z0-9-]+/gm)?.map((flag) => flag.trim()))];
-      t.ok(flags.length >= 80, `it has ${flags.length}`);
+      t.ok(flags.length >= 80, `its help lists ${flags.length} flags`);
       const unknown = flags.filter((flag) => {
         try {
           readSettings([`${flag}=`, '--help=false'], {});
@@ -257,7 +257,7 @@ client-transport-security:
         ...args,
       );
     const first = run();
-    await eventually('it answers', async () => (await etcdctl('put', 'k', 'kept')).code === 0);
+    await eventually('the member accepts a put', async () => (await etcdctl('put', 'k', 'kept')).code === 0);
     t.match((await etcdctl('member', 'list')).stdout, /, started, filed, http:/);
     t.equal(await shown(client, {}), 'kuorum');
     t.ok(

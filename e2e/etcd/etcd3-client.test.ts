@@ -102,7 +102,7 @@ void t.test('etcd3 works with a store of three members', async (t) => {
     t.match(await within(loss, 'the loss is reported'), { message: /is expired or revoked/ });
   });
 
-  await t.test('locks: one client holds the lock, and another is refused and gets it later', async (t) => {
+  await t.test('locks: a held lock cannot be acquired until it is released', async (t) => {
     const lock = etcd.lock('door');
     await lock.acquire();
     await t.rejects(etcd.lock('door').acquire(), { message: /Failed to acquire a lock on door/ });

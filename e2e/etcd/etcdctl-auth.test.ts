@@ -116,7 +116,7 @@ const whileEnabled: readonly Step[] = [
 ];
 
 /**
- * Each member checks authentication itself, and may lag behind an `auth enable` or `auth disable`.
+ * Waits until a `get` on each member matches `says`, because a member may apply `auth enable` or `disable` late.
  */
 async function untilAllSay(program: string, urls: readonly string[], says: RegExp): Promise<void> {
   for (const url of urls) {
@@ -143,7 +143,7 @@ for (const release of etcdctlReleases()) {
       await shell.play(t, beforeEnable);
       await untilAllSay(program, urls, /etcdserver: user name is empty/);
       await shell.play(t, whileEnabled);
-      await t.test('user passwd asks for the new password', async (t) => {
+      await t.test('user passwd reads the new password from stdin', async (t) => {
         const args = [
           `--endpoints=${new URL(urls[0] ?? '').host}`,
           '--user',
@@ -226,7 +226,7 @@ void t.test(
   },
 );
 
-void t.test('an invalid --auth-token is refused at the start', async (t) => {
+void t.test('a member does not start with an invalid --auth-token', async (t) => {
   for (const [option, says] of [
     ['magic', /--auth-token: auth: invalid auth options: magic is neither simple nor jwt/],
     ['jwt,sign-method=RS256', /--auth-token: auth: missing key data/],

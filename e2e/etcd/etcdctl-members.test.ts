@@ -75,7 +75,7 @@ void t.test('etcdctl adds, promotes and removes members as in its documentation'
   });
   t.match(await run('member', 'add', 'm2', `--peer-urls=${peer(2)}`), {
     code: 1,
-    // within the same second, the duplicate gets the same id as the first m2, so either error is possible
+    // if both adds happen in the same second, they compute the same member id, so either error is possible
     stderr: /etcdserver: (Peer URLs already exists|member ID already exist)/,
   });
 

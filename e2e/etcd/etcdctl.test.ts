@@ -20,7 +20,7 @@ function connection(cluster: LocalCluster): Record<string, string> {
   };
 }
 
-/** Runs etcdctl until it is told to stop; `lines` is what it has printed so far. */
+/** Runs etcdctl in the background until `stop` is called. `lines` returns its output so far. */
 function background(args: readonly string[], env: Record<string, string>) {
   const child = spawn(program, args, {
     env: { ...process.env, ...etcdctlTimeouts, ...env },
@@ -180,7 +180,7 @@ void t.test("etcdctl on a cluster's store, over mutual TLS", { skip }, async (t)
     // `auth enable` takes a moment to reach every member
     const isRefused = async (): Promise<boolean> =>
       (await execute(program, ['get', 'k/a'], { env: replica })).stderr.includes('etcdserver: permission denied');
-    await eventually('a certificate alone grants no permissions', isRefused);
+    await eventually('a certificate with no etcd user is denied', isRefused);
     await cluster.until('all are healthy', ({ replicas }) => replicas.every(({ health }) => health === 'healthy'));
     t.equal(await etcdctl('auth', 'disable'), 'Authentication Disabled');
     await eventually(

@@ -106,7 +106,7 @@ for (const peer of ['etcd-3.7', 'etcd-3.6']) {
 }
 
 void t.test(
-  'answers equal those of etcd 3.4 for requests that both support',
+  'the JSON gateway answers like etcd 3.4, for the requests that 3.4 supports',
   { skip: skipUnlessInstalled('etcd') },
   async (t) => {
     const { port: ours } = await startMember(t);

@@ -81,7 +81,7 @@ async function runAndKill(t: Test, dataDir: string, snapshotCount: number): Prom
   };
   const ends = await Promise.allSettled(Array.from({ length: writers }, (_, writer) => write(client, writer, kill)));
   client.close();
-  child.kill('SIGKILL'); // in case the writers ended before the member was killed
+  child.kill('SIGKILL'); // in case all writers failed before `kill` sent the signal
   await ended;
   t.ok(written >= writers * writesEach, `${written} writes; ${String((ends[0] as PromiseRejectedResult).reason)}`);
 }

@@ -1,5 +1,5 @@
 /**
- * Makes invalid WebSocket and SPDY frames. It mixes in valid ones, which are necessary to reach interesting states.
+ * Makes invalid WebSocket and SPDY frames. It mixes in valid ones, so that connections get past the first checks.
  */
 import { deflateSync } from 'node:zlib';
 import type { Random } from '../../base/random.ts';
@@ -13,7 +13,7 @@ const bytesOf = (random: Random, length: number): Buffer => {
 const pick = <T>(random: Random, from: readonly T[]): T => from[random.below(from.length)] as T;
 const sizeOf = (random: Random): number => (random.below(8) === 0 ? pick(random, sizes) : random.below(64));
 
-/** Returns a client's frame. `claimed` is the length in its header. */
+/** Returns a client's frame. `first` is its first byte (flags and opcode), and `claimed` the length in its header. */
 export function webSocketFrame(first: number, payload: Buffer, claimed = payload.length, masked = true): Buffer {
   const mask = masked ? 0x80 : 0;
   const short = claimed < 126 ? claimed : claimed < 65_536 ? 126 : 127;

@@ -9,7 +9,7 @@ export interface HostileRuntime {
   readonly url: string;
   /** the open connections */
   readonly open: ReadonlySet<Duplex>;
-  /** Lets all connections read, so that they notice when the other side closes. */
+  /** Starts reading on all connections, because a paused socket does not notice when its peer closes. */
   resume(): void;
   close(): void;
 }
@@ -23,7 +23,7 @@ const answers: readonly string[] = [
   '',
 ];
 
-/** Starts a container runtime whose processes send invalid data. */
+/** Starts a fake streaming server of a container runtime. It answers upgrade requests with invalid HTTP or SPDY. */
 export async function startHostileRuntime(random: () => Random): Promise<HostileRuntime> {
   const open = new Set<Duplex>();
   const server = createServer();

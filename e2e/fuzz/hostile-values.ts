@@ -2,7 +2,7 @@ import type { Random } from '../../base/random.ts';
 
 export const pick = <T>(random: Random, values: readonly T[]): T => values[random.below(values.length)] as T;
 
-/** Replaced by `__proto__` in the request body. Used directly in an object literal, that would set the prototype. */
+/** A placeholder that becomes `__proto__` in the request body. In our own objects, that key would set the prototype. */
 export const protoKey = '@proto@';
 
 export const hostileNames: readonly string[] = [

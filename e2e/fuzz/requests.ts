@@ -80,7 +80,7 @@ function queryOf(random: Random): string {
 const inPath = (name: string): string =>
   encodeURIComponent(name.replaceAll('\ud800', '')).replaceAll(encodeURIComponent(protoKey), '__proto__');
 
-/** Returns `base` with the target's apiVersion and kind as defaults, and with `name` instead of a generated name. */
+/** Copies `base` and sets its name, removing `generateName`. Its apiVersion and kind default to the target's. */
 function named(target: Target, base: object, name: string): Json {
   const { group, version, kind } = target;
   const metadata = { ...(base as { metadata?: object }).metadata } as Json;

@@ -58,7 +58,7 @@ function validObjects(): Map<string, object[]> {
   return found;
 }
 
-/** A server and its fuzzer in one process, so that the fuzzer also notices prototype pollution and CPU usage. */
+/** Runs server and fuzzer in one process, so that the fuzzer can detect prototype pollution and high CPU use. */
 export class FuzzSession {
   readonly #server: TestServer;
   readonly #client: RawClient;

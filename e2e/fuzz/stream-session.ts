@@ -1,6 +1,6 @@
 /**
  * Fuzzes exec, attach and port-forward.
- * The client and the runtime send invalid data, and our API server and kubelet are between them.
+ * A fake client and a fake container runtime send invalid data to each other through our API server and kubelet.
  */
 import { connect, type TLSSocket } from 'node:tls';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';

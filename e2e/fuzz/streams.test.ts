@@ -5,7 +5,7 @@ t.setTimeout(300_000);
 const connections = 120;
 
 void t.test(
-  'API server and kubelet survive invalid data from clients and runtimes on exec, attach and port-forward',
+  'API server and kubelet survive invalid exec, attach and port-forward data from clients and runtimes',
   async (t) => {
     const session = await StreamSession.start(5);
     t.teardown(() => session.stop());

@@ -1,7 +1,7 @@
 import type { FuzzRequest } from './requests.ts';
 import type { RawAnswer } from './raw-client.ts';
 
-/** The message prefix of unexpected errors. Any other 500 is intended, and copies kube-apiserver's message. */
+/** The message prefix of unexpected errors. A 500 without it is intentional: kube-apiserver responds the same way. */
 const internalErrorPrefix = 'Internal error occurred: ';
 
 const reasonOfCode: Readonly<Record<number, readonly string[]>> = {

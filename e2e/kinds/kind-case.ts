@@ -4,10 +4,10 @@ import type { Feature, ServedMinor } from '../../api/schema/features.ts';
 export type Seen = (title: string) => Record<string, unknown>;
 
 export interface KindCase {
-  /** describes the request, and is unique in its group */
+  /** describes the request; must be unique within its KindGroup */
   readonly title: string;
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
-  /** the path, in which `{ns}` stands for the group's own namespace */
+  /** the path, in which `{ns}` stands for the namespace of the case's KindGroup */
   readonly path: string;
   readonly body?: unknown;
   /** makes the body if it depends on earlier answers */

@@ -2,7 +2,7 @@
 
 const uid = /[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}/g;
 const time = /\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d+)?Z/g;
-/** Matches addresses in either server's Service CIDR, and those allocated randomly from a CIDR that a case adds. */
+/** Matches allocated IPs: from the Service CIDR of Kuorum or kube-apiserver, or from one that a test case creates. */
 const address = /\b(10\.(0\.0|96\.\d+)\.\d+|192\.0\.2\.\d{2,3})\b(\/\d+)?/g;
 const age = /^(\d+[ysmhd])+$|^<unknown>$/;
 const texts: readonly (readonly [RegExp, string])[] = [

@@ -30,9 +30,7 @@ async function prepare(send: Send, namespace: string): Promise<void> {
   throw new Error(`no service account in ${namespace}`);
 }
 
-/**
- * Sends a request, and retries while the server's caches do not have the service account or a new CRD yet.
- */
+/** Sends a request, and retries until the server's caches have the default ServiceAccount and any new CRD. */
 async function sendSettled(
   send: Send,
   { method, contentType, accept }: KindCase,

@@ -38,7 +38,7 @@ export async function withRealServer<T>(
       folder,
       etcdServers: store.urls,
       etcdCertificates: certificates,
-      // allow privileged containers here, so that nothing but the PodSecurity plugin can refuse them
+      // with --allow-privileged, validation accepts privileged containers, so only PodSecurity can refuse them
       flags: [
         `--emulated-version=1.${minor}`,
         '--allow-privileged=true',

@@ -88,8 +88,8 @@ export function ownTypes(
 const apiType = /io\.k8s\.api\.(\w+)\.(\w+)\.\w+$/;
 
 /**
- * Stable types may have fields of unstable types, for example for disabled feature gates. Adds these unstable types to
- * `facts`, but not the rest of their packages.
+ * A field of a stable type may have an alpha or beta type, for example if the field is behind a feature gate. Adds
+ * those types to `facts`, but not the rest of their packages.
  */
 function addReferenced(facts: Record<string, TypeFact>, top: string): void {
   const waiting = Object.values(facts);

@@ -1,4 +1,4 @@
-/** Turns the Go types of Kubernetes' API modules into the facts of api/data/kubernetes-types.json. */
+/** Turns the Go types of Kubernetes' API modules into the entries ("facts") of api/data/kubernetes-types.json. */
 import { type GoField, type GoFile, type GoType } from './go-declarations.ts';
 
 export interface FieldFact {

@@ -25,7 +25,7 @@ const { startCluster } = createRequire(import.meta.url)(path) as typeof library;
 
 const apps = ['one', 'two', 'three'];
 const clustersInARow = 30;
-/** After this many clusters, one-time initialization no longer adds memory. */
+/** Heap growth is measured from this cluster on, so that one-time initialization does not count as a leak. */
 const clustersToWarmUp = 10;
 const heapBytesMax = 2 * 1024 * 1024;
 
@@ -179,8 +179,8 @@ void t.test(`${clustersInARow} clusters in a row leave nothing behind`, async (t
     if (i === clustersToWarmUp) heapBytes = heapUsed;
     else t.ok(heapUsed - heapBytes < heapBytesMax, `${heapUsed - heapBytes} bytes of heap growth`);
   }
-  t.strictSame(childrenOf(process.pid), children, 'processes');
-  t.strictSame(readdirSync(`${folder}/tmp`), [], 'folders');
+  t.strictSame(childrenOf(process.pid), children, 'no child process is left');
+  t.strictSame(readdirSync(`${folder}/tmp`), [], 'no temporary folder is left');
   await eventually('timers and sockets are gone', () =>
     Promise.resolve(process.getActiveResourcesInfo().length <= resources.length + 1),
   );

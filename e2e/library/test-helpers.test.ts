@@ -1,4 +1,4 @@
-/** The library's helpers for tests: reading, changing and waiting for objects without a client. */
+/** Tests the library's helpers that read, change and wait for objects, so that users need no Kubernetes client. */
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -30,7 +30,7 @@ const deploymentOf = (name: string, more: object = {}): object => ({
 const inShop = { namespace: 'shop' };
 const longWait = { timeoutMs: 120_000 };
 
-void t.test('tests read, change and wait for objects', async (t) => {
+void t.test('the helpers read, change and wait for objects', async (t) => {
   const cluster = await startCluster();
   t.teardown(() => cluster.stop());
   const web = deploymentOf('web');
@@ -57,7 +57,7 @@ void t.test('tests read, change and wait for objects', async (t) => {
   const noPods = async (): Promise<boolean> => (await cluster.list('pods', inShop)).length === 0;
   t.equal(await cluster.waitUntil(noPods, longWait), true);
 
-  await t.test('a timeout names the problem', async (t) => {
+  await t.test('the timeout error of waitFor says why the object is not ready', async (t) => {
     const stuck = deploymentOf('stuck', { nodeSelector: { disk: 'ssd' } });
     await cluster.apply(stuck);
     await cluster.waitUntil(async () =>
@@ -75,7 +75,7 @@ void t.test('tests read, change and wait for objects', async (t) => {
   });
 });
 
-void t.test('the library reports mistakes in tests', async (t) => {
+void t.test('the library reports wrong options and invalid objects', async (t) => {
   const warnings: string[] = [];
   const listen = ({ message }: Error): void => void warnings.push(message);
   process.on('warning', listen);

@@ -47,7 +47,7 @@ export const commands: Record<string, (typing: CommandContext) => Promise<unknow
     const lines = [`replace ${typing.replica}`, `machine remove ${other}`, 'leave', 'upgrade', 'up'];
     await changesNothing(typing, `kuorum ${lines[typing.random.below(lines.length)]} --dry-run`, false);
   },
-  'status and recover while it is stopped': async (typing) => {
+  'status and recover on a stopped machine': async (typing) => {
     const { machine } = typing;
     await machine.ok('kuorum down');
     await typing.voters.find((each) => each !== machine)!.until('kubectl get --raw /readyz', /^ok/);
@@ -56,7 +56,7 @@ export const commands: Record<string, (typing: CommandContext) => Promise<unknow
     await changesNothing(typing, 'kuorum recover --yes', true);
     await machine.ok('kuorum up --detach');
   },
-  'removals while it is stopped': async (typing) => {
+  'removing a machine while another is stopped': async (typing) => {
     const [first, second] = typing.voters.filter((each) => each !== typing.machine) as [TestMachine, TestMachine];
     const line = typing.random.below(2) === 0 ? `kuorum machine remove ${second.name}` : 'kuorum leave --yes';
     await typing.machine.ok('kuorum down');
@@ -69,7 +69,7 @@ export const commands: Record<string, (typing: CommandContext) => Promise<unknow
     const { code, stdout, stderr } = await machine.run('kuorum up --detach');
     check(code === 0, 2, `\`kuorum up\` did not resume the interrupted replace: ${stdout}${stderr}`);
   },
-  'upgrade on all at once': async ({ voters }) => {
+  'upgrade on all machines at once': async ({ voters }) => {
     // a different copy of Node.js counts as a different installation of Kuorum, so the upgrade restarts the replicas
     const folder = `node-${installations++ % 2}`;
     const stamp = 'while read -r line; do echo "$(date +%s%3N) $line"; done';

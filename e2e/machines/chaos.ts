@@ -1,6 +1,6 @@
 /**
- * Injects faults and runs commands on three machines with voting replicas, while the clients of `kuorum chaos` run on a
- * fourth. Then it checks the clients' histories. Linux namespaces on this host simulate the machines. Needs root.
+ * Injects faults and runs random `kuorum` commands on three machines with voting replicas. The clients of `kuorum
+ * chaos` run on a fourth; their histories are checked at the end. Linux namespaces simulate the machines. Needs root.
  *
  *     npm run chaos:machines -- [--minutes 30] [--seed 1] [--period 50] [--patient] [--only commands|faults]
  *

@@ -64,7 +64,7 @@ void t.test('a node on containerd runs real containers', { skip: containerdMissi
   t.equal(
     lack.test(await cluster.run('status')),
     address === undefined,
-    'status warns only if the machine has no network',
+    '`kuorum status` warns only if the machine has no network address',
   );
   const client = createKubeClient(loadKubeconfig(cluster.kubeconfig));
   t.teardown(() => client.close());

@@ -24,7 +24,7 @@ const options = { skip: ociMissing() ?? (ipv6Missing || skipUnlessInstalled('kub
 const server = `require('node:http')
   .createServer(({ socket }, response) => response.end(socket.remoteAddress)).listen(8080, '::');`;
 
-/** Addresses of the nodes' host machine, from the ranges reserved for documentation. A UDP server answers on them. */
+/** Addresses outside the cluster, from the ranges reserved for documentation. The test serves UDP on them. */
 const outside = ['203.0.113.2', '2001:db8:99::2'];
 
 /**

@@ -17,7 +17,7 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const options = { skip: ociMissing() ?? skipUnlessInstalled('kubectl'), timeout: 300_000 };
 
-/** True if the port answers with 200. Uses a new connection, because old ones still work after the port closes. */
+/** True if the port answers with 200. It always reconnects, because open connections outlive the listener. */
 const answers = (port: number, host = '127.0.0.1'): Promise<boolean> =>
   new Promise((resolve) => {
     const request = get({ host, port, agent: false, timeout: 5000 }, (response) => {
@@ -101,7 +101,7 @@ else {
     t.not(first, second, 'load balancers with the same port have addresses of their own');
     t.ok(await answers(port, first));
     t.ok(await answers(port, second));
-    t.ok(await answers(port), 'the first one answers at localhost, too');
+    t.ok(await answers(port), 'the first load balancer answers at localhost, too');
 
     const [pod = ''] = (await kubectl('get pods -o name')).split('\n');
     const fromPod = async (host: string, at: number): Promise<string> =>
@@ -122,7 +122,7 @@ else {
     await kubectl('delete service first');
     t.notOk(await answers(port, first), 'the port is already closed when the deletion of its Service completes');
     await cluster.kubectl(['patch', 'service', 'second', '-p', '{"spec":{"type":"ClusterIP"}}']);
-    await eventually('the port closes with its load balancer', async () => !(await answers(port, second)));
+    await eventually('the port closes once the type is ClusterIP', async () => !(await answers(port, second)));
     await eventually(
       'the address is removed, too',
       async () => (await kubectl('get service second -o jsonpath={.status.loadBalancer}')) === '{}',

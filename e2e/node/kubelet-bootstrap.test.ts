@@ -13,7 +13,7 @@ void t.test('a kubelet joins with bootstrap credentials, and gets a client and a
     t,
     await startOneNode(t),
   );
-  await eventually('the node is there', async () => (await node())?.status?.daemonEndpoints !== undefined);
+  await eventually('the node is registered', async () => (await node())?.status?.daemonEndpoints !== undefined);
   const { status } = (await node()) ?? {};
   t.hasStrict(status, { capacity: { pods: '7' } }, 'the configuration applies');
   t.not(status?.allocatable?.['cpu'], status?.capacity?.['cpu']);
@@ -21,7 +21,7 @@ void t.test('a kubelet joins with bootstrap credentials, and gets a client and a
 
   const port = status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
   await eventually('it asks for a serving certificate', async () => (await servingRequest()) !== undefined);
-  t.not(await issuerAt(port), 'test', 'until then it serves a self-signed certificate');
+  t.not(await issuerAt(port), 'test', 'until the approval, it serves a self-signed certificate');
   const request = await servingRequest();
   if (request) await approve(request);
   await eventually('it serves a certificate from the cluster CA', async () => (await issuerAt(port)) === 'test');

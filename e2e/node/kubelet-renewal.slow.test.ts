@@ -23,7 +23,7 @@ void t.test('a kubelet renews both of its certificates before they expire', asyn
     if (request) await approve(request);
   };
   const ofClient = async (): Promise<X509Certificate> => new X509Certificate(await readFile(clientCertificate));
-  await eventually('its port serves a certificate from the cluster CA', async () => {
+  await eventually('the kubelet serves a certificate from the cluster CA', async () => {
     await approveAll();
     return String((await certificateAt(port)).issuer.CN) === 'test';
   });
@@ -35,7 +35,7 @@ void t.test('a kubelet renews both of its certificates before they expire', asyn
   };
   await eventually('the first certificates have expired', isOver, timeoutMs);
   t.not((await ofClient()).serialNumber, first.client.serialNumber);
-  t.ok(Date.parse((await certificateAt(port)).valid_to) > systemClock.nowMs(), 'its port serves a valid certificate');
+  t.ok(Date.parse((await certificateAt(port)).valid_to) > systemClock.nowMs(), 'the serving certificate is valid');
   const renewTime = (): Promise<string> =>
     cluster.admin
       .resource(leases)

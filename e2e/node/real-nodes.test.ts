@@ -122,7 +122,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   await kuorum('kill', '--kubelet-only', 'node-1', ...at);
   t.match(one(), { pid, state: /^S$/ }, 'containers outlive the kubelet');
   await kuorum('start', 'node-1', ...at);
-  t.ok(await client.request('GET', '/api/v1/nodes/node-1/proxy/configz'), 'start waits until the kubelet answers');
+  t.ok(await client.request('GET', '/api/v1/nodes/node-1/proxy/configz'), '`kuorum start` waits for the kubelet');
   t.equal(one()?.pid, pid, 'the restarted kubelet adopts the running containers');
   t.equal((await container())?.restartCount, 0);
 
@@ -138,7 +138,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   t.match(await boundary(), { state: /^stopped$/, stopReason: /kuorum kill/ }, 'a killed router stays stopped');
   await kuorum('start', 'boundary', ...at);
   t.hasStrict(await boundary(), { state: 'running' });
-  t.equal(one()?.pid, pid, 'containers keep running meanwhile');
+  t.equal(one()?.pid, pid, 'containers survive the restarts of the router');
 
   await kuorum('kill', 'node-1', ...at);
   t.strictSame(sleeper(), [], 'killing a node kills its containers');
@@ -146,10 +146,10 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
   await eventually('the container restarts', () => runs(1));
 
   await kuorum('down', ...at);
-  t.strictSame([...sleeper(), ...processesWith(dataDir)], [], 'down leaves no process');
-  t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), dataDir, 'down leaves no mount');
+  t.strictSame([...sleeper(), ...processesWith(dataDir)], [], '`kuorum down` leaves no process');
+  t.notMatch(readFileSync('/proc/self/mountinfo', 'utf8'), dataDir, '`kuorum down` leaves no mount');
   await kuorum('reset', ...at);
-  t.notOk(existsSync(dataDir), 'reset deletes files of all users');
+  t.notOk(existsSync(dataDir), '`kuorum reset` also deletes files that container users own');
 }
 
 const missing = ociMissing();

@@ -163,7 +163,7 @@ else {
     t.strictSame(
       [...answers].filter((answer) => !answer.startsWith('Hello from pod web-')),
       [],
-      'and no request failed',
+      'no request failed during the rolling update',
     );
   });
 }

@@ -30,20 +30,20 @@ function compare(t: Test, printed: Transcripts, expected: Transcripts): void {
   for (const [name, text] of printed) t.strictSame(text, expected.get(name), name);
 }
 
-void t.test('output', { jobs: 2 }, async (t) => {
+void t.test('etcdctl prints the output that was recorded with etcd', { jobs: 2 }, async (t) => {
   for (const [version, name] of Object.entries(clients)) {
     const etcdctl = findPeer(name);
     const file = `etcdctl-${version}`;
     const skip = etcdctl === undefined && `${name} not installed`;
-    void t.test(`by etcdctl ${version} on kuorum`, { skip }, async (t) => {
+    void t.test(`etcdctl ${version} against Kuorum`, { skip }, async (t) => {
       if (process.env['KUORUM_REWRITE'] === '1')
         writeAnswers(file, await runLinesOn(server ?? '', etcdctl ?? '', version));
       compare(t, await runLinesOn('kuorum', etcdctl ?? '', version), readAnswers(file));
     });
-    // one client version is enough to verify the recorded answers
+    // also check that real etcd still gives the recorded output; one etcdctl version is enough for that
     if (version !== '3.7') continue;
     const skipReason = skip || (server === undefined && 'etcd-3.7 not installed');
-    void t.test(`by etcdctl ${version} on etcd 3.7`, { skip: skipReason }, async (t) => {
+    void t.test(`etcdctl ${version} against etcd 3.7`, { skip: skipReason }, async (t) => {
       compare(t, await runLinesOn(server ?? '', etcdctl ?? '', version), readAnswers(file));
     });
   }

@@ -38,7 +38,7 @@ export class Secured {
     return this.session.call(method, request, await this.token(user), ` as ${user}`);
   }
 
-  /** Makes the same call as u, as n, and without a user. */
+  /** Makes the same call three times: as user `u`, as user `n`, and without a user. */
   async asAll(method: string, request: object): Promise<void> {
     await this.as('u', method, request);
     await this.as('n', method, request);

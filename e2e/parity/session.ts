@@ -98,7 +98,7 @@ export class Session {
     method: string,
     request: object,
     metadata?: Readonly<Record<string, string>>,
-    /** the text to show instead of the metadata */
+    /** the text that stands for the metadata in the transcript */
     with_ = metadata === undefined ? '' : ` with ${JSON.stringify(metadata)}`,
   ): Promise<object | undefined> {
     const message = (method.startsWith('/') ? request : withBytes(request)) as object;
@@ -206,7 +206,7 @@ export class WatchSession {
     this.#stream.halfClose();
   }
 
-  /** Returns the next response. */
+  /** Waits for the next response, and adds it to the transcript. */
   async next(): Promise<Watched | undefined> {
     const answer = await this.#stream.next();
     this.#session.note(`Watch → ${this.#session.show(answer)}`);

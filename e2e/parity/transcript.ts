@@ -99,7 +99,7 @@ export class Naming {
     return [at, ...odd].join(' ');
   }
 
-  /** Returns a stable name for an id. Small ids were chosen by the case, so they are kept. */
+  /** Returns a stable name for an id. Small ids are shown unchanged, because the test case chose them. */
   #id(name: string, id: bigint): string {
     if (id === this.#identity.memberId) return 'this member';
     if (id < 1_000_000n && id > -1_000_000n) return String(id);

@@ -123,7 +123,7 @@ export class WireClient {
   }
 }
 
-/** Adds gRPC's length prefix to a message. `compressed` sets the flag, but does not compress the bytes. */
+/** Adds gRPC's length prefix to a message. `compressed` only sets the prefix's flag; the bytes stay as they are. */
 export function framed(bytes: Uint8Array, compressed = false): Buffer {
   const prefix = Buffer.alloc(5);
   prefix[0] = compressed ? 1 : 0;

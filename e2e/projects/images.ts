@@ -10,7 +10,7 @@ import { buildImages } from '../testing/image-layout.ts';
 import type { Image } from '../testing/image-layout.ts';
 import { execute } from '../../testing/local-cluster.ts';
 
-/** The folder with the projects' own files. */
+/** The folder with the manifests and other files that the public projects publish. */
 export const projectsFolder = process.env['KUORUM_PROJECTS'];
 const ingressNginx = join(projectsFolder ?? '', 'ingress-nginx');
 const source = fileURLToPath(new URL('shop', import.meta.url));

@@ -86,7 +86,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
 
   const ofNginx = ['-n', 'ingress-nginx'];
   const nginxUrls = () => urlsOf('ingress-nginx-controller', ...ofNginx);
-  await t.test('ingress-nginx serves TLS, rewrites paths and refuses a broken Ingress', needsNginx, async (t) => {
+  await t.test('ingress-nginx serves TLS, rewrites paths and refuses a duplicate Ingress', needsNginx, async (t) => {
     await apply(ingressNginx);
     const { cert, key } = await selfSigned(folder, ['secure.example'], 1);
     await cluster.kubectl(['create', 'secret', 'tls', 'secure', `--cert=${cert}`, `--key=${key}`]);
@@ -96,7 +96,7 @@ void t.test('public projects run with their published manifests', { skip }, asyn
       return (await cluster.tryKubectl(['apply', '-f', '-'], { input: hello })).code === 0;
     });
     const [url = '', secureUrl = ''] = await nginxUrls();
-    await eventually('the last Ingress works', () => answers(url, 'hello.example'));
+    await eventually('the last Ingress in hello.yaml works', () => answers(url, 'hello.example'));
     t.equal((await fetchText(`${url}/app/a`, 'secure.example')).status, 308, 'redirects to HTTPS');
     const { text } = await fetchText(`${secureUrl}/app/rewritten?b=c`, 'secure.example', readFileSync(cert, 'utf8'));
     t.match(text, /^Hello from pod hello-/);

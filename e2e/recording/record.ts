@@ -1,6 +1,6 @@
 /**
- * `npx tsx e2e/recording/record.ts`: runs the start of the tutorial on a real cluster and writes it to
- * docs/pictures/session.svg.
+ * `npx tsx e2e/recording/record.ts`: runs the tutorial's first commands on a real cluster, and saves the terminal
+ * session as docs/pictures/session.svg.
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ const dataDir = join(folder, '.kuorum');
 const env = { ...process.env, HOME: home, FORCE_COLOR: '1', KUBECONFIG: join(dataDir, 'kubeconfig') };
 const prompt = '\u001b[32m$\u001b[0m ';
 
-/** Replaces this machine's folder and port with the default ones. */
+/** Shows the temporary home folder as `~`, and the API port as the default 6443. */
 const asReaderSees = (text: string): string => text.replaceAll(home, '~').replaceAll(`:${port}`, ':6443');
 
 /** Runs a command, and returns its output lines, each with the time since the command started. */

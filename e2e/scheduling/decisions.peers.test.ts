@@ -41,7 +41,7 @@ interface Judged {
   readonly real: Verdict;
 }
 
-/** Drops the device name. It varies, because kube-scheduler filters nodes in parallel and reports the first failure. */
+/** Drops the device name from errors. It varies: kube-scheduler filters in parallel and reports the first failure. */
 const normalize = (verdict: Verdict): string =>
   JSON.stringify(verdict).replace(/cannot add device \S+/, 'cannot add a device');
 
@@ -57,8 +57,8 @@ async function judge(api: ScratchApi, peer: PeerScheduler, waiting: readonly Pod
 }
 
 /**
- * Prepares a pod for the comparison of node choices. Removes its volumes and resource claims, because a scheduler would
- * write to those objects before binding. Undefined if the pod requests devices as extended resources.
+ * Prepares a pod for comparing which node each scheduler picks. Removes its volumes and resource claims, because a
+ * scheduler would write to those objects before binding. Undefined if the pod requests devices as extended resources.
  */
 function choosingPod({ metadata, spec }: Pod): Pod | undefined {
   if (/accelerator|deviceclass/.test(JSON.stringify(spec))) return undefined;

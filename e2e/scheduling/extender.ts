@@ -14,7 +14,7 @@ interface FilterRequest {
   readonly NodeNames: readonly string[];
 }
 
-/** Only pods with this annotation pass the extender's filter. The extender then rejects their binding. */
+/** Marks the pods whose chosen node is recorded: only they pass the extender's filter. Their binding then fails. */
 export const failBindingAnnotation = 'test/choose';
 
 export interface RecordingExtender {

@@ -42,7 +42,7 @@ async function startApi(t: Test, { nodes: hosts, placed, groups, waiting }: Rand
   return api;
 }
 
-/** Removes a message's timing-dependent parts, and a phrase on ResourceClaims that kube-scheduler adds needlessly. */
+/** Removes a message's timing-dependent parts, and kube-scheduler's needless remark about ResourceClaims. */
 const normalize = (text: string): string =>
   text
     .replace('deallocation and deletion of ResourceClaims completed, ', '')

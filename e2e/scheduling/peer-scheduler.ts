@@ -12,7 +12,7 @@ import { configurationWith } from './configuration.ts';
 import { startRecordingExtender } from './extender.ts';
 import type { ScratchApi } from './scratch-api.ts';
 
-/** Our scheduler makes the same decisions as the kube-scheduler of this minor version. */
+/** The oldest kube-scheduler (1.x) to compare with. Our scheduler makes the same decisions as that version. */
 const minorMin = 37;
 
 /** Returns a reason to skip a test if kube-scheduler is missing or older than `minorMin`; otherwise false. */

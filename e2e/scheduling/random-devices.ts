@@ -16,7 +16,7 @@ const driver = 'gpu.example.com';
 const own = `device.attributes["${driver}"]`;
 const cel = (expression: string) => ({ cel: { expression } });
 
-/** Classes that all clusters share. */
+/** The DeviceClasses that every random cluster has. */
 export const deviceClasses: readonly DeviceClass[] = [
   { metadata: { name: 'gpu' }, spec: { selectors: [cel(`device.driver == "${driver}"`)] } },
   {

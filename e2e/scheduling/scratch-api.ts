@@ -18,7 +18,7 @@ interface Made {
   readonly object: KubeObject;
 }
 
-/** An API server without controllers or kubelets. Test clusters reuse it: each replaces the previous one's objects. */
+/** An API server without controllers or kubelets. Each test cluster is a set of objects that replaces the last. */
 export class ScratchApi {
   readonly folder: string;
   readonly kubeconfig: string;

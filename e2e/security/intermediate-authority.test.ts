@@ -125,7 +125,7 @@ void t.test('kubeconfig: certificate-authority may contain only an intermediate 
   await t.rejects(ask(sibling.cert));
 });
 
-void t.test('setTrustingContext: clients may resume their sessions', async (t) => {
+void t.test('setTrustingContext: clients can resume their TLS sessions', async (t) => {
   const options = { ...serving, ca: middle.cert };
   const server = createServer({ ...options, requestCert: true, rejectUnauthorized: true });
   setTrustingContext(server, options);

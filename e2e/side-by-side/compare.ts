@@ -13,8 +13,8 @@ export interface Comparison {
 
 const pollMs = 500;
 /**
- * a state that is unchanged for this long counts as settled. This leaves enough time for Jobs, and for controllers that
- * delay their work by a second
+ * a state that is unchanged for this long counts as settled. It is long enough for Jobs, and for controllers that wait
+ * a second before they act
  */
 const quietMs = 3_000;
 const timeoutMs = 60_000;

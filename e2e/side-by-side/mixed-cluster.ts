@@ -59,9 +59,7 @@ function startTheirs(name: string, flags: readonly string[], folder: string): St
   return () => component.stop();
 }
 
-/**
- * Starts a cluster from any mix of our and upstream components. Its nodes are ours, and simulate their pods.
- */
+/** Starts a cluster from any mix of our and upstream components. The nodes are always ours, with simulated pods. */
 export async function startMixedCluster(parts: Parts, nodeCount: number): Promise<MixedCluster> {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-mixed-'));
   const stops: (() => unknown)[] = [() => rmSync(folder, { recursive: true, force: true })];

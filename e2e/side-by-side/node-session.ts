@@ -56,7 +56,7 @@ async function playSession(session: ShellSession): Promise<void> {
     return names.split(' ').filter(Boolean).sort();
   };
   const answering = async (): Promise<string[]> => {
-    // send from a pod on node-1: both nodes share one proxy, which lets only pods on node-1 reach themselves (hairpin)
+    // send from node-1: both nodes share one proxy, and a pod can reach itself via a Service (hairpin) only on node-1
     const from = '$(kubectl get pods -l app=web --field-selector spec.nodeName=node-1 -o name | head -1)';
     const ask = 'for i in $(seq 20); do curl -s -m 2 http://web/hostname; echo; done';
     const { stdout } = await session.run(`kubectl exec ${from} -- sh -c '${ask}'`);

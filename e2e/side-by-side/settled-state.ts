@@ -108,7 +108,7 @@ function podStates(all: readonly Pod[]): Record<string, number> {
 const sortedObject = (entries: readonly (readonly [string, unknown])[]): State =>
   Object.fromEntries([...entries].sort(([a], [b]) => (a < b ? -1 : 1)));
 
-/** Reads the namespace. Two clusters that ran the same actions have equal states. */
+/** Reads the state of the namespace. Two clusters that ran the same actions should return equal states. */
 export async function settledState(client: KubeClient, namespace: string): Promise<State> {
   const all = async <T extends KubeObject>(ref: ResourceRef<T>): Promise<T[]> =>
     (await client.resource(ref).list({ namespace })).items;

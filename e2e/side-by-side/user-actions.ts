@@ -158,7 +158,7 @@ const makers: readonly Maker[] = [
     const body = {
       spec: { ...(imageOf(image) as { spec: object }).spec, updateStrategy: { rollingUpdate: { partition } } },
     };
-    const text = `statefulset/${name} gets ${image} from pod ${partition} on`;
+    const text = `statefulset/${name} gets ${image} with partition ${partition}`;
     return { text, run: strategic(statefulSets, name, body) };
   },
   (random) => {
@@ -220,7 +220,7 @@ const makers: readonly Maker[] = [
     const fails = random.below(3) === 0;
     const ending = template(`job-${step}`, { restartPolicy: 'Never' }) as { spec: { containers: object[] } };
     ending.spec.containers = [{ name: 'c', image: 'app:1', command: ['sh', '-c', `sleep 1; exit ${fails ? 1 : 0}`] }];
-    // run failing pods one at a time: if two fail at once, the second may either exit or be deleted
+    // run failing pods one at a time: with two, it would be a race whether the second exits or is deleted first
     const spec = { completions, parallelism: fails ? 1 : 2, backoffLimit: 0, template: ending };
     const run = (client: KubeClient): Promise<unknown> =>
       client.resource(jobs).create({ metadata: { name: `job-${step}` }, spec } as KubeObject, namespace);

@@ -31,7 +31,7 @@ const slack: Readonly<Record<Unit, number>> = {
 
 /**
  * Returns the lower quartile.
- * Garbage collections and compactions make figures rise and fall, and a leak raises their low points.
+ * Garbage collections and compactions make figures rise and fall, so a leak shows best in the low values.
  */
 const levelOf = (values: readonly number[]): number => values.toSorted((a, b) => a - b)[values.length >> 2] ?? 0;
 

@@ -120,7 +120,7 @@ export class Load {
     await eventually(`${path} is gone`, isGone, timeoutMs);
   }
 
-  /** Makes a call, with retries because replicas get killed. A failed attempt may still have taken effect. */
+  /** Sends a request, and retries because the test kills replicas. A failed attempt may still have taken effect. */
   async #call(method: string, path: string, body?: object): Promise<object> {
     const contentType = method === 'PATCH' ? 'application/merge-patch+json' : 'application/json';
     const repeatedCode = { POST: 409, DELETE: 404 }[method];

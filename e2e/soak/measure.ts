@@ -45,8 +45,8 @@ async function seriesAt(rest: RestClient, of: string, path: string): Promise<Fig
 }
 
 /**
- * Takes one sample. Of the replica processes it measures only `survivor`, because restarts hide the leaks of the
- * others.
+ * Takes one sample. The only replica process that it measures is `survivor`, which the test never kills. Restarts would
+ * hide leaks in the other replicas.
  */
 export async function measure(cluster: LocalCluster, survivor: string): Promise<Figure[]> {
   const { front, boundary, replicas, nodes } = await cluster.status();

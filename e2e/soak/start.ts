@@ -47,7 +47,7 @@ async function killLeader(cluster: LocalCluster, survivor: string): Promise<void
 
 async function soak(cluster: LocalCluster): Promise<Figure[][]> {
   const { leaders } = await cluster.until('controllers run', (status) => !!status.leaders?.['kube-controller-manager']);
-  // this replica is never killed, so its controllers also run for the whole time
+  // never kill the replica with the active controllers, so that their leaks can add up over the whole run
   const survivor = /replica-\d+/.exec(leaders?.['kube-controller-manager'] ?? '')?.[0] ?? 'replica-1';
   const load = new Load(cluster);
   const samples: Figure[][] = [];

@@ -1,4 +1,4 @@
-/** An upstream Go test suite, as `npm run peers` builds it. */
+/** A Go test suite of etcd or Kubernetes. `npm run peers` compiles it to a test binary. */
 export interface Suite {
   readonly program: string;
   /** the folder of the tests' Go package, in which they run; relative to `dirname(program)/..` */

@@ -18,7 +18,7 @@ if [ -z "${QEMU_LD_PREFIX:-}" ]; then
     ln -s usr/lib "$system.part/lib"
     mv "$system.part" "$system"
   fi
-  # qemu's default CPU uses pointer authentication, which is very slow to emulate
+  # choose an older CPU, because qemu's default one has pointer authentication, which is very slow to emulate
   QEMU_CPU=cortex-a72 QEMU_LD_PREFIX=$system exec unshare --map-root-user --mount bash "$0" "$folder"
 fi
 

@@ -19,7 +19,7 @@ cp "$root"/boot/vmlinuz-* "$folder/kernel"
 cp "$root"/boot/initrd.img-* "$folder/initrd"
 echo laptop >"$root/etc/hostname"
 echo '127.0.0.1 localhost laptop' >"$root/etc/hosts"
-# the tmpfs imitates a running Docker container, which also has mounts below /var/lib
+# the tmpfs imitates a host on which Docker runs a container: such a host has mounts below /var/lib
 printf '%s\n' '/dev/vda / ext4 rw 0 1' 'none /var/lib/misc tmpfs defaults 0 0' >"$root/etc/fstab"
 for unit in "${idle_units[@]}"; do ln -sf /dev/null "$root/etc/systemd/system/$unit"; done
 chroot "$root" useradd --create-home --shell /bin/bash user

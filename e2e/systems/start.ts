@@ -1,9 +1,9 @@
 /**
  * `npm run systems`: tests Kuorum's main flow as a non-root user on several Debian releases. Each test system has a
  * mount below /var/lib, as if Docker were running. A release is first tested in Linux namespaces on this machine: with
- * crun, with runc and with each Node.js version. Then it boots three times in QEMU with systemd and cgroup v2:
- * normally, after a power cut, and to test Kuorum as a systemd service. QEMU takes ten to thirty times as long as the
- * namespaces; `--accel kvm` speeds it up, and `--no-emulator` skips it.
+ * crun, with runc and with each Node.js version. Then it boots three times in QEMU with systemd and cgroup v2: for a
+ * normal run, after a power cut, and with Kuorum as a systemd service. The QEMU part is 10 to 30 times slower. You can
+ * speed it up with `--accel kvm`, or skip it with `--no-emulator`.
  */
 import { execFileSync } from 'node:child_process';
 import { homedir } from 'node:os';
@@ -93,8 +93,8 @@ const replica = "pgrep -f '[k]uorum replica-1'";
 const unit = 'systemctl show kuorum -p ActiveState -p NRestarts | sort | xargs';
 
 /**
- * Steps, run as root, that test Kuorum as a system-wide systemd service. The service must work although its user has
- * no login session, and although the npm package that notifies systemd is missing.
+ * Steps, run as root, that test Kuorum as a system-wide systemd service. The service must work without a login session
+ * for its user, and without the npm package that it uses to notify systemd.
  */
 const unitSession: readonly Step[] = [
   {

@@ -23,7 +23,7 @@ export function sessionOf(markdown: string): Step[] {
 
 export const tutorial = 'docs/tutorial.md';
 
-/** The commands in the README's picture: the first four steps of the tutorial. */
+/** The commands in the README's terminal recording: those of the tutorial's first four sections. */
 export const picturedSession = (): Step[] => sessionOf(readFileSync(tutorial, 'utf8').replace(/^## 5\. [^]*/m, ''));
 
 /**

@@ -14,7 +14,7 @@ async function copy(from: string, to: string, mode = 0o755): Promise<void> {
   await chmod(to, mode);
 }
 
-/** Copies a program that needs no libraries. */
+/** Copies a statically linked program. */
 export async function placeProgram(name: string, path: string, mode?: number): Promise<void> {
   const program = findPeer(name);
   if (program === undefined) throw new Error(`${name} is not installed: run npm run peers -- conformance`);

@@ -41,7 +41,7 @@ export function certificateAt(port: number): Promise<PeerCertificate> {
 }
 
 /**
- * Starts `kuorum kubelet` for the node n2 with only bootstrap credentials, and controllers that sign its certificates.
+ * Starts the controllers that sign certificates, then `kuorum kubelet` for node n2 with only bootstrap credentials.
  */
 export async function startJoiningKubelet(t: Test, cluster: OneNode, clusterSigningSeconds?: number) {
   const { admin, ca, folder, kubeconfigOf } = cluster;

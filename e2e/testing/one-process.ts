@@ -12,7 +12,7 @@ import { startKubelet } from '../../node/kubelet/kubelet.ts';
 import { startTestServer, testLog } from '../../testing/api-server.ts';
 import { newTokenKey } from '../../testing/certificates.ts';
 
-/** Starts an in-memory API server. Also starts the controllers, the scheduler and kubelets, each as its own user. */
+/** Starts an in-memory API server, and the controllers, scheduler and kubelets, each with its own API credentials. */
 export async function startOneProcess(
   test: Test,
   nodeCount: number,

@@ -20,7 +20,7 @@ const races = [
   'leaderelection.go: "error retrieving resource lock" err="context deadline exceeded"',
 ];
 
-void t.test('serverFaults reports faults of the API server', (t) => {
+void t.test('serverFaults finds the controller log lines that point to a bug in the API server', (t) => {
   for (const [fault, complaint] of Object.entries(faults))
     t.strictSame(serverFaults([complaint]), [`${fault}: ${complaint}`]);
   t.end();

@@ -9,7 +9,7 @@ const faults: readonly (readonly [fault: string, text: RegExp])[] = [
   ['missing resource or verb', /could not find the requested resource|no matches for kind|does not allow this method/],
   ['built-in role refused', /is forbidden: User "/],
   ['credentials refused', /\bUnauthorized\b|asked for the client to provide credentials/],
-  // excludes a harmless race: adding a finalizer is rejected if another controller has just deleted the object
+  // the lookahead skips a harmless race: a new finalizer is refused if another controller has just deleted the object
   ['valid object refused', / is invalid: (?!.*no new finalizers can be added)|server rejected our request/],
   ['watch ended at once', /very short watch/],
   ['unreadable watch event', /Unable to understand watch event|watch event object had type/],

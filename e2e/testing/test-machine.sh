@@ -25,5 +25,5 @@ mount --rbind . /home
 # hide cgroup v1: crun refuses a hybrid of v1 and v2, and an ordinary user cannot use v1 anyway
 [ ! -d /sys/fs/cgroup/unified ] || mount --bind /sys/fs/cgroup/unified /sys/fs/cgroup
 echo ready
-# no exec: this shell is init, and must reap the processes that have exited
+# do not `exec` cat: this shell is init, and must reap the processes that have exited
 cat >/dev/null && exit

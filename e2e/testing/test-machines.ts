@@ -1,6 +1,6 @@
 /**
- * Machines for tests: each has its own network, mount and PID namespaces, a folder and an ordinary user.
- * A virtual network switch in another namespace connects them, and nothing else is reachable from there. Needs root.
+ * Machines for tests: each has its own namespaces (network, mount, PID), folder and non-root user. A virtual switch in
+ * another namespace connects them to each other, and to nothing else. Creating them needs root.
  */
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';

@@ -66,7 +66,7 @@ async function attempt(ask: () => Promise<RestAnswer>): Promise<RestAnswer | und
 }
 
 /**
- * Increments a counter in one object with optimistic concurrency, and records a unique mark with each
+ * Increments a counter in one object with optimistic concurrency, and adds a unique mark to the object with each
  * increment. After an unknown outcome, the writer retries only if the mark is missing. So a lost or repeated increment
  * is a bug in the cluster.
  */
@@ -119,7 +119,7 @@ export function countingWriter(kubeconfig: string, name: string, periodMs = 60):
         ...(new Set(marks).size === marks.length ? [] : [`${name}: an increment happened twice: ${marks.join(' ')}`]),
         ...(Number(object.data?.['count']) === marks.length
           ? []
-          : [`${name}: counts ${object.data?.['count']}, has ${marks.length} marks`]),
+          : [`${name}: the counter is ${object.data?.['count']} after ${marks.length} increments`]),
       ];
     },
   };

@@ -23,7 +23,7 @@ const cases: Readonly<Record<string, readonly [condition: Condition<never>, why:
   'a false condition': ['Available', 'Available is False (Few: not enough pods)'],
   'a condition that should be false': ['Available=false', undefined],
   'an absent condition': ['Ready', 'it has no condition Ready, only Progressing, Available, Old'],
-  'a condition of an earlier generation': ['Old', 'Old is True, but for generation 1, and the object has 2'],
+  'a condition of an earlier generation': ['Old', 'Old is True for generation 1, but the object is at generation 2'],
   'a partial object that matches': [{ spec: { template: { spec: { containers: [{ name: 'log' }] } } } }, undefined],
   'an absent field': [{ metadata: { deletionTimestamp: null } }, undefined],
   'fields that differ': [
@@ -39,14 +39,14 @@ const cases: Readonly<Record<string, readonly [condition: Condition<never>, why:
 };
 
 for (const [name, [condition, why]] of Object.entries(cases)) {
-  void t.test(`missing() describes the unmet condition: ${name}`, async (t) => {
+  void t.test(`missing() says what is unmet, if anything, for ${name}`, async (t) => {
     const found = await missing(deployment, condition);
     if (why instanceof RegExp) t.match(found, why);
     else t.equal(found, why);
   });
 }
 
-void t.test('waitFor and waitUntil time out if the function never settles', async (t) => {
+void t.test('waitFor and waitUntil time out if the condition function never settles', async (t) => {
   const kit = new TestKit(({ call }) => Promise.resolve(call === 'observe' ? { object: deployment } : ''));
   const never = () => new Promise<boolean>(() => {});
   await Promise.all([

@@ -38,7 +38,7 @@ function missesCondition(object: Conditioned, wanted: string): string | undefine
   const generation = object.metadata?.generation ?? 0;
   const observed = found.observedGeneration ?? observedGeneration ?? generation;
   if (observed >= generation) return undefined;
-  return `${conditionText(found)}, but for generation ${observed}, and the object has ${generation}`;
+  return `${conditionText(found)} for generation ${observed}, but the object is at generation ${generation}`;
 }
 
 async function missesFunction(object: unknown, check: (object: never) => unknown): Promise<string | undefined> {

@@ -7,7 +7,7 @@ export interface ObservedState {
   readonly object?: KubeObject | undefined;
   /** changes whenever the object changes; `absent` if it does not exist, `unknown` if the API cannot answer */
   readonly version: string;
-  /** why there is no object */
+  /** if `object` is undefined, the reason */
   readonly absence?: string;
 }
 

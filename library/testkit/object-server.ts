@@ -31,7 +31,7 @@ const describe = ({ ref, name, namespace }: FoundTarget): string =>
   `${ref.kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
 /**
- * Reads and writes API objects on behalf of a test in another process. Keeps no state but a resource name cache.
+ * Reads and writes API objects on behalf of a test in another process. Its only state is a resource name cache.
  */
 export class ObjectServer implements ObjectCalls {
   readonly #client: KubeClient;

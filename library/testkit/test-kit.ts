@@ -33,7 +33,7 @@ function inTime<T>(result: T | Promise<T>, deadline: number): Promise<T> {
 }
 
 /**
- * Reduces an object to the fields that the cluster's process needs. This also drops a user's functions and proxies.
+ * Keeps only the fields that identify an object. Functions and proxies cannot be sent to the cluster's process.
  */
 const named = (target: Target): Target => {
   if (typeof target === 'string') return target;

@@ -10,7 +10,7 @@ const cluster: ObjectHelpers = new TestKit((request) =>
   Promise.resolve(JSON.stringify(request).includes('"list"') ? [sent()] : sent()),
 );
 
-void t.test('a result can be assigned to the type of a client library, and to Stored', async (t) => {
+void t.test('a result is assignable both to a client library’s type T and to Stored<T>', async (t) => {
   const plain: V1Deployment = await cluster.get<V1Deployment>('deployment/web');
   const inferred: V1Deployment = await cluster.get('deployment/web');
   const stored: Stored<V1Deployment> = await cluster.get<V1Deployment>('deployment/web');
@@ -29,7 +29,7 @@ void t.test('generic wrappers can return T or Stored<T>', async (t) => {
   t.strictSame([await plain('deployment/web'), await stored('deployment/web')], [sent(), sent()]);
 });
 
-void t.test('a plain or a Stored value can be assigned to a field of a result, but unknown fields fail', async (t) => {
+void t.test('a result’s fields accept both T and Stored<T> values, and unknown fields do not compile', async (t) => {
   const found = await cluster.get<V1Deployment>('deployment/web');
   const plain: V1ObjectMeta = { creationTimestamp: new Date(time) };
   const stored: Stored<V1ObjectMeta> = { creationTimestamp: time };

@@ -65,8 +65,8 @@ export interface ListOptions {
 
 export interface WaitOptions extends TargetOptions {
   /**
-   * 30,000 by default. Set a longer timeout in your test runner. Otherwise the runner ends the test first, and you miss
-   * the error that explains why the wait failed
+   * 30,000 by default. Your test runner's timeout should be longer. Otherwise the runner ends the test first, and you
+   * miss the error that explains why the wait failed
    */
   readonly timeoutMs?: number;
 }

@@ -30,7 +30,7 @@ export interface ContainerFacts {
   readonly config: ContainerConfig;
   readonly imageRef: string;
   readonly imageId: string;
-  /** the image name to show to users; set if `config` refers to the image only by its id */
+  /** the image name to show to users; present if `config` refers to the image only by its id */
   readonly imageName?: string;
   readonly createdAtMs: number;
   readonly state: number;

@@ -4,7 +4,7 @@ import type { CallContext, Method, ServerStream } from '../../wire/grpc/server.t
 import { criMethods } from './codec.ts';
 import type { ContainerEvent, CriMethodName, CriMethods } from './types.ts';
 
-/** The maximum number of queued events per subscriber. Beyond that, its stream is closed and it must relist. */
+/** The maximum number of queued events per subscriber. A subscriber with more is disconnected, and must relist. */
 const eventsQueuedMax = 10_000;
 
 export type CriHandlers = {

@@ -168,7 +168,7 @@ export interface Mount {
   recursiveReadOnly?: boolean;
   uidMappings?: IdMapping[];
   gidMappings?: IdMapping[];
-  /** the image of an image volume, whose `hostPath` is empty. With `imageSubPath`, only that folder is mounted */
+  /** set for an image volume, in which case `hostPath` is empty. With `imageSubPath`, only that folder is mounted */
   image?: ImageSpec;
   imageSubPath?: string;
 }
@@ -269,7 +269,7 @@ export interface Image {
   size: number;
   /** the uid that the process runs as */
   uid?: Int64Value | null;
-  /** the user's name, if there is no uid */
+  /** the name of the user that the process runs as, if the image gives no uid */
   username?: string;
   pinned?: boolean;
 }

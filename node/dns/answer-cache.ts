@@ -25,7 +25,7 @@ export class AnswerCache {
 
   /**
    * Returns the cached answer to the same question, with this query's id. `revision` grows with each change of a
-   * Service or an endpoint, and answers from another revision are not used.
+   * Service or an endpoint, and answers that were cached at an earlier revision are not used.
    */
   find(query: Buffer, revision: number): Buffer | undefined {
     if (revision !== this.#revision) return undefined;

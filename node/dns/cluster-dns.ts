@@ -16,8 +16,8 @@ export interface ClusterDnsOptions {
   /** answers queries for names outside the cluster */
   readonly outside: AnswerQuery;
   /**
-   * the addresses at which pods reach this machine's shared ports. Names such as `host.docker.internal` resolve to
-   * them. If absent, queries for those names go to `outside`
+   * the addresses at which pods reach this machine's `network.sharedPorts`. Names such as `host.docker.internal`
+   * resolve to them. If absent, queries for those names go to `outside`
    */
   readonly machineAddresses?: readonly string[];
 }

@@ -21,7 +21,7 @@ export interface NameSource {
 export type NameRecord = StringAnswer | SoaAnswer | SrvAnswer | TxtAnswer;
 
 /**
- * The result of a lookup: all records of the name, or [] if only its subdomains have records. `missing` means that the
+ * The result of a lookup: all records of the name, or [] if it has none but names below it do. `missing` means that the
  * name does not exist, and `outside` that it is not a cluster name.
  */
 export type FoundName = readonly NameRecord[] | 'missing' | 'outside';
@@ -113,7 +113,7 @@ function portRecords(
   const targets = readyEndpoints.flatMap(({ host, ports }) =>
     (ports ?? []).flatMap((port) => (port.port !== undefined && matches(port) ? [{ host, port: port.port }] : [])),
   );
-  // as in CoreDNS, a pod with two addresses counts twice when the weight is divided
+  // as in CoreDNS, the weight is divided before duplicates are removed, so a pod with two addresses counts twice
   const records = targets.map(({ host, port }) => srv(asked, `${host}.${own}`, port, targets.length));
   return [...new Map(records.map((record) => [`${record.data.target} ${record.data.port}`, record])).values()];
 }
@@ -215,7 +215,7 @@ const machineNames = ['host.kuorum.internal', 'host.docker.internal'];
 
 /**
  * Resolves the names by which pods reach this machine.
- * Returns `missing` for such a name followed by a search domain, so that the query never goes to an external resolver.
+ * Returns `missing` if a search domain was appended to such a name, so that the query is not forwarded upstream.
  */
 export function findMachine(name: string, addresses: readonly string[]): FoundName | undefined {
   const lower = name.toLowerCase();
@@ -223,7 +223,7 @@ export function findMachine(name: string, addresses: readonly string[]): FoundNa
   return machineNames.some((each) => lower.startsWith(`${each}.`)) ? 'missing' : undefined;
 }
 
-/** The maximum number of SRV targets whose addresses are added to an answer. More would not fit. */
+/** The maximum number of SRV targets whose addresses are added to an answer. More would make it too large. */
 const targetsMax = 32;
 
 /**

@@ -47,7 +47,7 @@ export function emptyAnswer(query: Buffer): Buffer {
   return answer;
 }
 
-/** Returns SERVFAIL, so that the client need not wait for its time-out. */
+/** Returns a SERVFAIL answer to `query`. Without an answer, the client would wait until it times out. */
 export function failureOf(query: Buffer): Buffer {
   const answer = emptyAnswer(query);
   answer[3] = 0x80 | codeServerFailure; // recursion is available

@@ -37,7 +37,7 @@ const answerOf = (count: number): Buffer =>
   });
 
 void t.test('withShortNames compresses a message without changing its records', (t) => {
-  const long = answerOf(400); // compression pointers can only point into the first 16 KiB
+  const long = answerOf(400); // longer than the 16 KiB that compression pointers can address
   const short = withShortNames(long);
   t.ok(short.length < long.length * 0.7, `${long.length} → ${short.length} bytes`);
   t.strictSame({ ...decode(short) }, { ...decode(long) });

@@ -1,6 +1,6 @@
 /**
- * Shortens DNS messages (RFC 1035): a repeated name becomes a pointer, and an answer that is too long loses
- * whole records.
+ * Shortens DNS messages (RFC 1035): a repeated name becomes a pointer, and an answer that is too long is cut between
+ * records.
  *
  *     web.shop.svc.cluster.local A 10.244.1.5      a pointer to the question's name: 2 bytes instead of 28
  *     db-0.[web.shop.svc.cluster.local]            5 bytes and a pointer

@@ -32,7 +32,7 @@ function shared<T>(value: T): T {
 }
 
 /**
- * Fields of Services that are dropped to save memory. They affect neither DNS names nor the Service ports opened on
+ * Fields of Services that are dropped to save memory. They are needed neither for DNS nor for opening Service ports on
  * this machine.
  */
 const unused: ReadonlySet<string> = new Set([

@@ -7,7 +7,7 @@ import type { KubeClient, KubeObject } from '../../client/types.ts';
 import { KnownNames } from './known-names.ts';
 
 const count = 5000;
-/** KnownNames stores identical parts of its objects only once. Without that, it would use 10.9 MB. */
+/** KnownNames stays below this limit by deduplicating identical parts of objects. Otherwise it would use 10.9 MB. */
 const usedMbMax = 8.5;
 
 const metadata = (i: number): object => ({

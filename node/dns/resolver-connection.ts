@@ -13,7 +13,7 @@ interface Pending {
   readonly settle: (answer: Buffer) => void;
 }
 
-/** Sends DNS queries to a nameserver over one unix socket. It replaces their ids, so that the ids do not collide. */
+/** Sends DNS queries to a nameserver over one unix socket. Gives each a new id, as clients' ids may collide. */
 export class ResolverConnection {
   readonly #path: string;
   readonly #clock: Clock;

@@ -62,7 +62,7 @@ function slimmed(pod: Pod): Pod {
 }
 const isSlim = ({ spec }: Pod): boolean => spec?.containers.length === 0;
 
-/** Simulates the pods of many nodes. */
+/** Simulates the pods of a fleet: many simulated nodes that share one process. */
 export class FleetPods {
   readonly #options: FleetPodsOptions;
   readonly #informer: Informer<Pod>;

@@ -7,7 +7,7 @@ import type { KubeletServerOptions, ServedNode } from '../kubelet/server/kubelet
 
 export interface FleetServerOptions extends Omit<KubeletServerOptions, 'nodeAt' | 'port'> {
   readonly names: readonly string[];
-  /** returns undefined if the node must not answer now */
+  /** looks up a node by name; undefined if its kubelet API must not respond at the moment */
   readonly nodeNamed: (name: string) => ServedNode | undefined;
 }
 
@@ -45,7 +45,7 @@ export class FleetServer {
     return this.#ports.get(name) ?? 0;
   }
 
-  /** Opens the ports. If the machine hits a limit, the nodes without a port still work, except for `kubectl logs`. */
+  /** Opens the ports. If an OS limit is hit, the remaining nodes get none: they work, but `kubectl logs` fails. */
   async listen(): Promise<void> {
     this.#server.followCertificate();
     for (const name of this.#names) {

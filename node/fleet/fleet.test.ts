@@ -51,7 +51,7 @@ void t.test('a fleet runs the pods of its nodes, except those of a halted node',
   create('a', 'node-3');
   create('b', 'node-3');
   create('stranger', 'elsewhere');
-  await eventually('both run', () => ['a', 'b'].every((name) => get(name)?.status?.phase === 'Running'));
+  await eventually('pods a and b run', () => ['a', 'b'].every((name) => get(name)?.status?.phase === 'Running'));
   const addresses = new Set(['a', 'b'].map((name) => get(name)?.status?.podIP));
   t.strictSame(addresses, new Set(['10.9.3.2', '10.9.3.3']));
 
@@ -59,12 +59,12 @@ void t.test('a fleet runs the pods of its nodes, except those of a halted node',
   fleet.look();
   create('late', 'node-3');
   create('other', 'node-4');
-  await eventually('another node continues', () => get('other')?.status?.phase === 'Running');
+  await eventually('a node that is not halted still starts pods', () => get('other')?.status?.phase === 'Running');
   t.equal(get('late')?.status?.phase, undefined, 'a halted node does not start its pod');
   halted.clear();
   fleet.look();
   await eventually('the late pod runs once its node resumes', () => get('late')?.status?.phase === 'Running');
-  t.equal(get('stranger')?.status?.phase, undefined, 'pods of other nodes are left alone');
+  t.equal(get('stranger')?.status?.phase, undefined, 'pods of nodes outside the fleet are left alone');
 
   await client.resource(pods).delete('a', 'x');
   await eventually('a deleted pod is removed', () => get('a') === undefined);
@@ -84,7 +84,7 @@ const endings: Readonly<Record<string, [spec: Partial<PodSpec>, phase: string, r
   'at its deadline': [{ activeDeadlineSeconds: 1 }, 'Failed', 'DeadlineExceeded'],
   'before its deadline': [{ activeDeadlineSeconds: 1, containers: [exiting('c', 0)] }, 'Succeeded'],
   'if only a sidecar is left': [{ initContainers: [sidecar], containers: [exiting('c', 0)] }, 'Succeeded'],
-  'if an init container fails beside a sidecar': [{ initContainers: [sidecar, exiting('i', 1)] }, 'Failed'],
+  'if an init container fails while a sidecar runs': [{ initContainers: [sidecar, exiting('i', 1)] }, 'Failed'],
 };
 for (const [name, [spec, phase, reason]] of Object.entries(endings)) {
   void t.test(`a fleet pod ends ${name}, and all its containers stop`, async (t) => {

@@ -28,7 +28,7 @@ const withInit = podOf({ initContainers: [shell('i', 'sleep 4')], containers: [{
 const cases: { name: string; pod: Pod; atS: number; phase: string; state: object; restarts: number; nextS?: number }[] =
   [
     {
-      name: 'a server',
+      name: 'a container that never exits',
       pod: podOf({ containers: [{ name: 'c', image: 'nginx' }] }),
       atS: 9,
       phase: 'Running',
@@ -64,7 +64,7 @@ const cases: { name: string; pod: Pod; atS: number; phase: string; state: object
       nextS: 45,
     },
     {
-      name: 'a failed program that runs once',
+      name: 'a failed container with restartPolicy Never',
       pod: podOf(job),
       atS: 60,
       phase: 'Failed',
@@ -82,7 +82,7 @@ const cases: { name: string; pod: Pod; atS: number; phase: string; state: object
     },
     { name: 'after the init container', pod: withInit, atS: 5, phase: 'Running', state: { running: {} }, restarts: 0 },
     {
-      name: 'an image pull that the annotation makes fail',
+      name: 'a simulated image pull failure',
       pod: podOf({ containers: [{ name: 'c' }] }, { 'kuorum.dev/simulate': 'pull=fail' }),
       atS: 5,
       phase: 'Pending',

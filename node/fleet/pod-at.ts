@@ -24,7 +24,7 @@ export interface PodMoment {
   readonly waiting: ReadonlyMap<string, Waiting>;
   /** the time of the pod's next state change; undefined if there is none */
   readonly nextMs: number | undefined;
-  /** when the pod finished: all main containers ended, or an init container failed, and they will not restart */
+  /** the time when the pod finished, i.e. all main containers ended for good, or an init container failed for good */
   readonly doneMs?: number | undefined;
 }
 

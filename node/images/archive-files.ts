@@ -89,7 +89,7 @@ class FolderFiles extends Files {
 
 /**
  * Unpacks all entries of a tar archive into a single file, and remembers the offset of each.
- * Entry names never become paths on disk, so no entry can escape to another folder, or needs a file of its own.
+ * Entry names never become paths on disk, so path traversal is impossible, and no file is created per entry.
  */
 class UnpackedFiles extends Files {
   readonly #file: string;

@@ -7,7 +7,7 @@ import { systemClock } from '../../base/clock.ts';
 import { ImageError } from './image-error.ts';
 import { ZstdFrames } from './zstd-frames.ts';
 
-/** Chunks are large, because on a busy machine each chunk adds a delay until the CPU is free. */
+/** Chunks are large, because on a busy machine each chunk must wait for a free CPU. */
 const chunkSize = 1024 * 1024;
 
 type Compression = 'gzip' | 'zstd' | 'none';

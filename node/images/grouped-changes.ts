@@ -9,7 +9,7 @@ interface Change {
 /**
  * Batches a process's concurrent changes to the image store, to take the store's lease (a lock) once per batch.
  * Otherwise a hundred containers that start together would wait for the lease one by one. A change may return items to
- * delete. `takeAway` receives the items of the whole batch, and returns deletions that run after the lease is released.
+ * delete. `takeAway` gets the whole batch's items, and returns delete functions to run after the lease is released.
  */
 export class GroupedChanges {
   readonly #lease: string;
@@ -56,7 +56,7 @@ export class GroupedChanges {
         }
         return found.size === 0 ? [] : this.#takeAway(found);
       });
-      // the next group need not wait for the deletions
+      // the next batch need not wait for the deletions
       void this.#delete(deletions, deleting);
     } catch (error) {
       for (const { reject } of group.length > 0 ? group : this.#waiting.splice(0)) reject(error);

@@ -36,7 +36,7 @@ async function setup(t: Test, hosts: Readonly<Record<string, string>> = {}): Pro
 const blobRequests = ({ requests }: TestRegistry, digest: string): string[] =>
   requests.filter((line) => line.includes(`/blobs/${digest}`));
 
-void t.test('pull chooses this machine’s image from an index, and downloads only missing layers', async (t) => {
+void t.test('pull picks this platform’s image from an index, and downloads only missing layers', async (t) => {
   const { registry, store, root } = await setup(t);
   const image = makeImage([['base'], ['app']], { config: { Cmd: ['app'] } });
   const other = makeImage([['other']], { platform: { os: 'linux', architecture: 's390x' } });
@@ -264,7 +264,7 @@ void t.test('plain HTTP is used only for this machine and for configured registr
   ]);
 });
 
-void t.test('a pull records that a registry answered, even if the image was not found', async (t) => {
+void t.test('a pull records when a registry last answered, even if the image was not found', async (t) => {
   const { registry, store, root } = await setup(t);
   const folder = join(root, 'store');
   registry.intercept = (_request, response) => {
@@ -324,7 +324,7 @@ void t.test('other processes see the progress of a pull', async (t) => {
   const pull = store.pull(`${registry.host}/app:two`);
   const expected = [{ name: `${registry.host}/app:two`, receivedBytes: 50_000, totalBytes: layer.length }];
   const seen = async (): Promise<string> => JSON.stringify(await pullsUnderWay(join(root, 'store')));
-  await eventually('half of the new layer is here', async () => (await seen()) === JSON.stringify(expected));
+  await eventually('the partial download is reported', async () => (await seen()) === JSON.stringify(expected));
   finish();
   await pull;
   t.strictSame(await pullsUnderWay(join(root, 'store')), []);

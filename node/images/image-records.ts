@@ -4,7 +4,7 @@ import { systemClock } from '../../base/clock.ts';
 import { writeWhole } from '../../base/files/write-whole.ts';
 import { digestOf, hexOf } from './digest.ts';
 
-/** A reference to an image, either from an image name or from a container that uses the image. */
+/** Records that an image has a name, or that a container uses the image. */
 export interface ImageRecord {
   readonly name: string;
   /** digest of the image's config */

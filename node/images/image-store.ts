@@ -37,7 +37,7 @@ export interface StoredImage {
   /** `docker.io/library/nginx@sha256:…` */
   readonly digests: readonly string[];
   readonly sizeBytes: number;
-  /** folders for overlayfs' lower directories, the lowest first. None occurs twice, because overlayfs refuses that */
+  /** the layers' folders (overlayfs `lowerdir`), the lowest first. None occurs twice, because overlayfs refuses that */
   readonly layers: readonly string[];
   readonly config: ImageConfig;
   /**
@@ -81,7 +81,7 @@ function asId(reference: string): string | undefined {
   return isDigest(id) ? id : undefined;
 }
 
-/** The container images of a user's nodes and clusters, in one folder that all their processes share. */
+/** Stores container images in one folder, which the processes of all of a user's nodes and clusters share. */
 export class ImageStore {
   readonly folder: string;
   readonly #platform: Platform;
@@ -89,14 +89,14 @@ export class ImageStore {
   readonly #names: ImageRecords;
   readonly #uses: ImageRecords;
   readonly #lease: string;
-  /** batches the changes to the records */
+  /** batches the changes to `#names` and `#uses` */
   readonly #changes: GroupedChanges;
   readonly #hostsFolders: readonly string[];
   readonly #holder: string | undefined;
   readonly #nodeName: string | undefined;
   readonly #pullsThrough: string | undefined;
   readonly #pulls = new Map<string, Promise<StoredImage>>();
-  /** False if the user has no subordinate ids. All files of images then belong to root inside containers. */
+  /** False if the user has no ids in /etc/subuid. In that case, containers see all image files as owned by root. */
   readonly keepsOwnership: boolean;
 
   private constructor(folder: string, rights: UnpackRights, options: ImageStoreOptions) {

@@ -27,7 +27,7 @@ const parts = ['blobs', 'layers', 'leases', 'names', 'uses', 'incoming'];
 
 /**
  * Creates a store's folders and makes them private, so that other users cannot read private images or run set-uid
- * programs in them. If the user chose the store's path, that folder itself keeps its mode: it may hold other things.
+ * programs in them. If the user chose the path, the top folder keeps its mode, as it may hold other files.
  */
 export async function makeStoreFolders(store: string): Promise<void> {
   const own = [...(store.endsWith('/kuorum/images') ? [store] : []), ...parts.map((name) => join(store, name))];

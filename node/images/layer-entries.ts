@@ -31,7 +31,7 @@ const noAttributes: ReadonlyMap<string, string> = new Map();
 const fileBytesMin = 4096;
 /** The maximum number of symbolic links in a path, as in Linux. */
 export const linksMax = 40;
-/** The maximum number of hard links to lower layers, because copying each linked file takes one child process. */
+/** Limits the number of hard links to lower layers, because each linked file is copied by its own child process. */
 const lowerLinksMax = 10_000;
 const pathBytesMax = 4096;
 
@@ -97,8 +97,8 @@ export class LayerEntries {
   }
 
   /**
-   * The hard links to files of lower layers, which the output archive omits. It skips links whose parent folder a later
-   * entry has replaced.
+   * The hard links to files of lower layers. These links are not in the output archive. A link is not listed if a later
+   * entry has replaced its parent folder.
    */
   get lowerLinks(): LowerLink[] {
     return [...this.#lowerLinks]

@@ -17,7 +17,7 @@ import { unpackLayer } from './unpack.ts';
 
 const run = promisify(execFile);
 
-/** Makes a folder and its subfolders writable, because ordinary users cannot delete their files otherwise. */
+/** Makes a folder and its subfolders writable, because only root can delete files in a read-only folder. */
 async function makeWritable(folder: string): Promise<void> {
   await chmod(folder, 0o700);
   for (const entry of await readdir(folder, { withFileTypes: true })) {
@@ -166,7 +166,7 @@ export class LayerStore {
     const files = join(temporary, 'files');
     try {
       await mkdir(files, { recursive: true });
-      // set the mode regardless of the umask. The layer's entry for its root folder may change it later
+      // set the mode regardless of the umask. If the layer's archive has an entry for `/`, that overrides this mode
       await chmod(files, 0o755);
       const { sizeBytes, lowerLinks, undeclared } = await fill(files);
       await writeFile(join(temporary, 'layer.json'), JSON.stringify({ sizeBytes, lowerLinks }));

@@ -41,13 +41,13 @@ void t.test('if images share a layer, its hard links resolve to each image’s o
     t.equal(await readFile(join(own, 'replaced'), 'utf8'), 'own');
   }
   await store.prune();
-  t.equal((await store.resolve('two:1'))?.layers.length, 4, 'prune keeps the layer with the copied files');
+  t.equal((await store.resolve('two:1'))?.layers.length, 4, 'prune keeps the layer of copied link targets');
   for (const name of ['one', 'two']) await store.remove(`${name}:1`);
   const left = (await store.list()).map(({ layers }) => layers.length);
   t.equal(
     (await readdir(join(root, 'store', 'layers'))).length,
     left.reduce((sum, count) => sum + count, 0),
-    'the copies are removed with their images',
+    'copied link targets are removed with their images',
   );
 });
 

@@ -19,7 +19,7 @@ import type { LayerRules, LowerLink } from './layer-entries.ts';
 
 const run = promisify(execFile);
 
-/** Returns, for each layer, the id of the `copies` layer above it, even if no such layer is needed. */
+/** Returns, for each layer, the id that a `copies` layer above it would have, whether or not it needs one. */
 export function copiesIdsOf(diffIds: readonly string[]): string[] {
   let below = '';
   return diffIds.map((diffId) => (below = digestOf(Buffer.from(`copies ${below} ${diffId}`))));
@@ -75,8 +75,8 @@ async function findInLayers(original: string, layers: readonly string[]): Promis
 }
 
 /**
- * Copies the target of each hard link to the link's path in the empty `folder`. `lower` has the folders of the layers
- * below the one with the links, lowest first.
+ * Copies the target of each hard link to the link's path in the empty `folder`. The targets are looked up in `lower`:
+ * the folders of the lower layers, from the bottom up.
  */
 export async function copyOriginals(
   links: readonly LowerLink[],

@@ -10,7 +10,7 @@ function chosen(architecture: string, ...variants: string[]): string | undefined
   return choosePlatform(index, { os: 'linux', architecture }, 'app')[0]?.digest;
 }
 
-void t.test('choosePlatform chooses the variant that runs on every CPU of the architecture', (t) => {
+void t.test('choosePlatform prefers the variant that runs on the most CPUs of the architecture', (t) => {
   t.equal(chosen('amd64', 'v4', 'v1', 'v2'), 'v1');
   t.equal(chosen('amd64', 'v3', ''), '');
   t.equal(chosen('amd64', 'v3', 'v2'), 'v2');

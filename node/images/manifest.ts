@@ -19,7 +19,7 @@ export interface Platform {
 
 export interface Manifest {
   readonly config: Descriptor;
-  /** lowest first */
+  /** the base layer first */
   readonly layers: readonly Descriptor[];
 }
 
@@ -39,7 +39,7 @@ export interface ImageConfig {
 export interface ImageDescription {
   readonly platform: Platform;
   readonly config: ImageConfig;
-  /** digests of the uncompressed layers, lowest first */
+  /** digests of the uncompressed layers, the base layer first */
   readonly diffIds: readonly string[];
 }
 
@@ -107,7 +107,7 @@ export function choosePlatform(manifests: readonly Descriptor[], wanted: Platfor
   const exact = images.filter(({ platform }) => platform !== undefined && isSame(platform, wanted));
   const variant = ({ platform }: Descriptor): number => Number(platform?.variant?.slice(1) ?? 0) || 0;
   // prefer the lowest variant on amd64, because those above v1 need instructions that this CPU may lack.
-  // Elsewhere prefer the highest, up to v8, which every 64-bit ARM CPU supports
+  // On other architectures, prefer the highest, up to v8, which every 64-bit ARM CPU supports
   const direction = wanted.architecture === 'amd64' ? 1 : -1;
   exact.sort((a, b) => direction * (variant(a) - variant(b)));
   const suitable = [

@@ -126,7 +126,7 @@ export function withRecords(header: TarHeader, records: ReadonlyMap<string, stri
   return {
     ...header,
     path,
-    // before POSIX, a final slash in the name marked a folder
+    // pre-POSIX archives mark a folder with a trailing slash in its name
     type: header.type === '0' && path.endsWith('/') ? '5' : header.type,
     linkPath: records.get('linkpath') ?? header.linkPath,
     uid: numberOf('uid'),

@@ -17,7 +17,7 @@ export interface TarVisitor {
   content(part: Buffer): void;
 }
 
-/** Reads a tar archive in chunks of any length. */
+/** A streaming tar parser. It accepts the archive in chunks of any length. */
 export class TarParser {
   readonly #visitor: TarVisitor;
   /** an incomplete header block, or the content of an extension header */

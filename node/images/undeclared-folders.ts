@@ -1,6 +1,6 @@
 /**
  * A layer may have `tmp/x` but no entry for `tmp/`. As in containerd, such a folder keeps the mode and owner that it
- * has in lower layers. Those layers can differ between the images that share this layer. So we only save a list of
+ * has in lower layers. But images that share this layer may have different lower layers. So we only save a list of
  * these folders, and the runtime sets their mode and owner in each container's root file system.
  */
 import { readFile, writeFile } from 'node:fs/promises';

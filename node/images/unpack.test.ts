@@ -96,7 +96,7 @@ void t.test(
     const bomb = Buffer.concat([Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 7 << 3]), runs]);
     const source = await decompressed(Readable.from([bomb]));
     t.equal(((await source[Symbol.asyncIterator]().next()).value as Buffer).length, 128 * 1024);
-    t.ok(source.destroyed || source.readableLength < 100, 'no more is decompressed than is read');
+    t.ok(source.destroyed || source.readableLength < 100, 'decompression does not run ahead of the reader');
     source.destroy();
     // a frame that demands a decompression window of 1 TB
     const greedy = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 30 << 3, 1, 0, 0, ...Buffer.alloc(30)]);
@@ -144,7 +144,7 @@ void t.test('whiteouts hide the files of a lower layer, wherever they come in th
     upper,
   );
   const gone = await lstat(join(upper, 'gone'));
-  t.ok(gone.isCharacterDevice() && gone.rdev === 0, 'a whiteout of overlayfs');
+  t.ok(gone.isCharacterDevice() && gone.rdev === 0, 'the file becomes an overlayfs whiteout');
   if (!works) {
     t.comment('overlayfs cannot be mounted here');
     return;
@@ -180,7 +180,7 @@ void t.test('unpackLayer follows links within a layer, and creates missing folde
   t.strictSame(await Promise.all(modes), [0o755, 0o755, 0o755, 0o750]);
 });
 
-void t.test('unpackLayer skips devices, which only the host’s root can create', async (t) => {
+void t.test('unpackLayer skips device files when it lacks the host’s root privileges', async (t) => {
   const folder = t.testdir();
   const device = { path: 'null', type: '3', deviceMajor: 1, deviceMinor: 3 };
   await unpack(tarOf(device, hardLinkTo('same', 'null'), { path: 'file' }), folder, { overlayAttributes: 'user' });
@@ -211,7 +211,7 @@ void t.test('unpackLayer never writes outside its folder', async (t) => {
   for (const [name, entries] of Object.entries(cases)) {
     const folder = await folderIn(root, name);
     const result = await unpack(tarOf(...entries), folder).catch((error: { code: string }) => error.code);
-    t.ok(result === 'invalid' || typeof result === 'object', `${name}: unpacked inside, or refused`);
+    t.ok(result === 'invalid' || typeof result === 'object', `${name}: unpacked safely, or refused`);
     t.strictSame(await readdir(outside), ['victim'], name);
     t.equal(await readFile(join(outside, 'victim'), 'utf8'), 'untouched', name);
     t.equal((await lstat(outside)).mode, mode, name);

@@ -49,7 +49,7 @@ for (const seed of [1, 2, 3, 4]) {
     server.store.create(configMaps, 'default', { metadata: { name: 'late' } });
     time.pass(40 * minuteMs);
     await eventually('the mount is tried again', () => phase('mounts') === 'Running');
-    await eventually('the program ends', () => phase('sleeps') === 'Succeeded');
+    await eventually('the container of the pod "sleeps" exits', () => phase('sleeps') === 'Succeeded');
     await eventually('the deadline is enforced', () => get('limited')?.status?.reason === 'DeadlineExceeded');
     await eventually('the grace period ends', () => get('stubborn') === undefined);
   });
@@ -63,7 +63,7 @@ void t.test('a pod that succeeded in time stays Succeeded after its deadline', a
   node.create('slow', spec, simulate('exit=0 after=600m'));
   await eventually('one pod has ended', () => node.phase('quick') === 'Succeeded' && node.phase('slow') === 'Running');
   await node.restart(async () => time.pass(120 * minuteMs));
-  await eventually('the other pod has failed', () => node.phase('slow') === 'Failed');
+  await eventually('the slow pod has missed its deadline', () => node.phase('slow') === 'Failed');
   await node.restart();
   t.equal(node.phase('quick'), 'Succeeded');
 });

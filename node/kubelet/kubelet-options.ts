@@ -25,15 +25,15 @@ export interface KubeletOptions {
    */
   readonly podNetwork?: 'own' | 'current';
   /**
-   * For `oci`: a Unix time in ms. Pods with missing images are simulated, unless a registry has answered a pull since
-   * this time. If this option is absent, pods wait for their images, as in Kubernetes.
+   * For `oci`: simulates pods whose images are missing while the machine is offline, meaning that no registry has
+   * answered a pull since this Unix time in ms. If this option is absent, pods wait for their images, as in Kubernetes.
    */
   readonly simulatesOfflineSinceMs?: number;
   /** for `oci`: this node's options for the shared image store */
   readonly images?: Pick<ImageStoreOptions, 'holder' | 'pullsThrough'>;
-  /** tells users why containers are simulated here */
+  /** a message for users that says why this node simulates containers */
   readonly simulationNote?: string;
-  /** for `oci`: how long containers may take to end when the kubelet stops. If absent, they keep running */
+  /** for `oci`: the grace period for stopping containers when the kubelet stops. If absent, they keep running */
   readonly podsEndWithinMs?: number;
   /** the folder for pods' volumes and logs, and the embedded runtime's state */
   readonly dataDir: string;
@@ -60,7 +60,7 @@ export interface KubeletOptions {
   readonly adaptPod?: (pod: Pod) => Pod;
   /** the settings of the kubelet's HTTPS server; absent if it has none */
   readonly server?: KubeletServerSettings;
-  /** resolves when no Service sends new connections to a deleted pod. If absent, the kubelet does not wait for that */
+  /** resolves once Services stop routing new connections to this deleted pod. If absent, the kubelet does not wait */
   readonly untilUnused?: (pod: Pod) => Promise<void>;
   readonly clusterDns?: readonly string[];
   readonly clusterDomain?: string;

@@ -183,9 +183,9 @@ void t.test('the simulate annotation controls the results of probes and image pu
   create('up', { containers: [container([], probed)] });
   create('down', { containers: [container([], probed)] }, { 'kuorum.dev/simulate': 'ready=false' });
   create('nopull', {}, { 'kuorum.dev/simulate': 'pull=fail' });
-  await eventually('up is ready', () => condition('up', 'Ready') === 'True');
-  await eventually('down runs', () => phase('down') === 'Running');
-  await eventually('down was probed', () => reasons().includes('Unhealthy'));
+  await eventually('pod "up" is ready', () => condition('up', 'Ready') === 'True');
+  await eventually('pod "down" runs', () => phase('down') === 'Running');
+  await eventually('pod "down" was probed', () => reasons().includes('Unhealthy'));
   const ofDown = events().filter(({ involvedObject }) => involvedObject.name === 'down');
   const paths = new Set(ofDown.map(({ involvedObject }) => involvedObject.fieldPath));
   t.strictSame([...paths], [`spec.containers{${container([]).name}}`], 'events name the container');
@@ -303,7 +303,7 @@ void t.test('a restarted kubelet keeps a running pod’s container, and starts n
   t.equal(cluster.get('kept')?.status?.containerStatuses?.[0]?.restartCount, 0);
 });
 
-void t.test('a simulated unknown program runs forever, except in init containers, Jobs and Helm hooks', async (t) => {
+void t.test('in simulation, unknown programs exit only in init containers, Jobs and Helm hooks', async (t) => {
   const { create, phase, server, condition } = await startNode(t);
   create('has-init', { initContainers: [container(['app', 'migrate'], { name: 'migrate' })] });
   const ownerReferences = [{ apiVersion: 'batch/v1', kind: 'Job', name: 'j', uid: 'j', controller: true }];

@@ -61,7 +61,7 @@ const realPods: Readonly<Record<string, [Pod, Registry]>> = {
     {},
   ],
   'its image name is invalid': [podWith('A B'), {}],
-  'its image is under kuorum.dev/, but is not a built-in image': [podWith('kuorum.dev/other'), {}],
+  'its image name starts with kuorum.dev/, but is not built in': [podWith('kuorum.dev/other'), {}],
 };
 for (const [name, [pod, registry]] of Object.entries(realPods)) {
   void t.test(`reasonFor finds no reason to simulate a pod if ${name}`, async (t) => {

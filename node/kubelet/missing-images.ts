@@ -20,7 +20,7 @@ export interface MissingImagesOptions {
 }
 
 /**
- * How long a pod waits for a registry's first answer before it is simulated. Without a limit, a firewall that drops
+ * How long to wait for a registry's first answer before simulating the pod. Without a limit, a firewall that drops
  * packets would keep the pod waiting.
  */
 const timeoutMs = 10_000;
@@ -121,7 +121,7 @@ export class MissingImages {
   async #failureOf(pod: Pod, container: Container): Promise<string | undefined> {
     const { cri, sources, clock } = this.#options;
     const { image = '' } = container;
-    // no registry is asked for an invalid image name or a built-in image; their errors show in the pod's status
+    // invalid image names and built-in images are never pulled; any error shows in the pod's status
     if (!referencePattern.test(image) || image.startsWith(`${builtInRegistry}/`)) return undefined;
     if ((await cri.call('ImageStatus', { image: { image } })).image) return undefined;
     const known = this.#failures.get(image);

@@ -61,8 +61,8 @@ export class PodFiles {
     await writeFile(message, '');
     await chmod(message, 0o666); // every user of the container must be able to write it
     const containerPath = container.terminationMessagePath || '/dev/termination-log';
-    // some containers, such as storage drivers, mount the machine's /dev, where only root can create the mount point
-    // for the termination message
+    // some containers, such as storage drivers, mount the machine's /dev. Only root can create a mount point there, so
+    // without root such a container gets no /dev/termination-log
     const mountsDev = container.volumeMounts?.some(
       ({ name, mountPath }) =>
         resolve('/', mountPath) === '/dev' &&

@@ -78,7 +78,7 @@ void t.test(
         'ask',
         `(${script}) >${shellQuote(answer)}.new; mv ${shellQuote(answer)}.new ${shellQuote(answer)}`,
       );
-      await eventually('it has answered', () => existsSync(answer));
+      await eventually('the script has finished', () => existsSync(answer));
       return readFileSync(answer, 'utf8').trim();
     };
     t.strictSame((await ask(first, questions)).split('\n'), [

@@ -88,9 +88,7 @@ export class ClusterNamespaces {
     return init;
   }
 
-  /**
-   * Runs a shell script in the outer namespaces, unless it already runs. Resolves with its PID in our PID namespace.
-   */
+  /** Starts a script in the outer namespaces, unless it is running. Resolves with its PID as this process sees it. */
   async ensureService(name: string, program: string): Promise<number | undefined> {
     const outer = await this.#ensureOuter();
     return outer.runningOf(name) ?? outer.run(name, program);

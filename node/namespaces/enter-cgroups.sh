@@ -4,7 +4,7 @@ cluster=$1 node=$2 agents=$3 container=$4
 remove_old() { find "$1" -depth -type d -exec rmdir {} ';'; } 2>/dev/null
 enter_unified() {
   own=$(sed -n 's/^0:://p' /proc/self/cgroup)
-  # systemd puts the processes of `systemctl reload` into .control
+  # systemd runs the processes of `systemctl reload` in a child cgroup named .control
   case $own in */"$agents" | */.control | */"$container"-*) base=/sys/fs/cgroup${own%/*} ;; *) base=/sys/fs/cgroup ;; esac
   # In a container, the base cgroup may have processes, and enabling controllers in it would make it a threaded cgroup.
   # If it has processes, enable none, and mount the cgroups read-only, so that runc cannot enable any either.

@@ -9,7 +9,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { childOf } from './process-numbers.ts';
 
 export interface Launched {
-  /** the PID of a process that exits when the init process exits or fails to start */
+  /** the PID of a parent process, whose exit shows that the init process has exited or failed to start */
   readonly watcher: number;
   /** returns the init process' PID once it exists */
   readonly pid: () => number | undefined;

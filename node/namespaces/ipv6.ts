@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 
 /**
- * Returns an address with its full prefix length (/32 or /128), for `ip address`.
- * `nodad` skips IPv6 duplicate address detection, which our own network does not need.
+ * Returns an address with its full prefix length (/32 or /128), as arguments for `ip address add`. `nodad` skips IPv6
+ * duplicate address detection, which our own network does not need.
  */
 export const single = (address: string): string => (address.includes(':') ? `${address}/128 nodad` : `${address}/32`);
 

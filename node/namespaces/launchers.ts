@@ -74,7 +74,7 @@ const userNamespaceOf = (pid: number): string => {
 
 /**
  * The launcher for ordinary users.
- * Its shell waits for the id mappings of the new user namespace. Only an `exec` after that gains root's capabilities.
+ * Its shell waits for the user namespace's id mappings: only a later `exec` gives the process root's capabilities.
  */
 export const asUser = (prefix: readonly string[], map = mapIds): Launcher => ({
   name: 'unshare',
@@ -130,8 +130,8 @@ const byOciRuntime = (program: string, prefix: readonly string[]): Launcher => (
 });
 
 /**
- * True if systemd must delegate a cgroup. With cgroup v2, programs other than systemd may create cgroups only below a
- * delegated one.
+ * True on machines with systemd and cgroup v2. There we must ask systemd to delegate a cgroup to us, because other
+ * programs may create cgroups only below a delegated one.
  */
 const delegatesCgroups = (): boolean =>
   existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');

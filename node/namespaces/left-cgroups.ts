@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, readlinkSync, rmdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** Returns a cluster's cgroup name. `folder` contains the working directories of the cluster's init processes. */
+/** Returns a cluster's cgroup name. `folder` is the parent of the working directories of its init processes. */
 export const clusterCgroup = (folder: string): string =>
   `kuorum-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`;
 
@@ -32,7 +32,7 @@ function ownCgroups(root: string): string[] {
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.uid === process.getuid?.());
 }
 
-/** Returns the cgroups of running clusters. Throws if it cannot inspect what may be a cluster's init process. */
+/** Returns the cgroups of running clusters. Throws if an init process's working directory cannot be read. */
 function cgroupsInUse(): Set<string> {
   const folders = readdirSync('/proc').flatMap((pid) => {
     if (!/^\d+$/.test(pid)) return [];
@@ -66,7 +66,7 @@ function removeEmpty(path: string): void {
 export function removeLeftoverCgroups(root = machineCgroups): string[] {
   try {
     if (readlinkSync('/proc/self/ns/pid') !== machineProcesses) return [];
-    // list cgroups before processes: a new cluster starts its init process first, so its cgroups never look unused
+    // list cgroups before processes. A cluster's init process predates its cgroups, so new ones never look unused
     const paths = ownCgroups(root);
     const inUse = paths.length === 0 ? new Set<string>() : cgroupsInUse();
     const left = paths.filter((path) => !inUse.has(path.slice(path.lastIndexOf('/') + 1)));

@@ -22,7 +22,7 @@ void t.test('mountsToProtect finds the mounts that a node could write to', (t) =
   t.end();
 });
 
-void t.test('withTopFolders adds the folders that a container runtime mounts one by one', (t) => {
+void t.test('withTopFolders adds an entry for each top-level folder that is not a mount point', (t) => {
   const mounts = [
     { path: '/', options: 'rw,relatime' },
     { path: '/home', options: 'rw,nosuid' },

@@ -13,7 +13,7 @@ const unescaped = (text: string): string =>
 
 export const isBelow = (path: string, folder: string): boolean => path.startsWith(folder === '/' ? '/' : `${folder}/`);
 
-/** Returns the folders that are not inside another one. */
+/** Returns those of `folders` that are not inside another folder of the list. */
 export const outermost = (folders: readonly string[]): string[] =>
   [...new Set(folders)].filter((folder) => !folders.some((other) => isBelow(folder, other)));
 

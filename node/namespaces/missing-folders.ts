@@ -35,7 +35,7 @@ const mountPointsFor = (parent: string, copy: string): string[] =>
   });
 
 /**
- * Returns mount commands that add the `wanted` folders that this machine lacks, and writes helper files to `folder`.
+ * Returns mount commands that add those `wanted` folders that this machine lacks. Writes helper files to `folder`.
  * Run the commands from `folder` inside a mount namespace, so that the machine stays unchanged.
  *
  * Normally, an overlay mount on the parent adds the missing folder. But an overlay hides mounts below the parent, such

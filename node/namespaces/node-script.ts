@@ -75,7 +75,7 @@ function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: N
       `route add default via ${gatewayFor(address)} dev eth0 src ${address}`,
       // refuse packets to simulated pods, which would otherwise loop between the node and its gateway
       `route add unreachable ${simulated[i]} metric 4294967295`,
-      // route the range through eth0, because the rules for Services do not see packets that leave through loopback
+      // route `machineRange` through eth0, because the Service rules do not see packets that leave through loopback
       ...(machineRange !== undefined && !address.includes(':')
         ? [`route add ${machineRange} via ${gatewayFor(address)} dev eth0 src ${address} table local`]
         : []),
@@ -84,7 +84,7 @@ function linksOf({ name, addresses, podCidr, simulatedPodCidr, machineRange }: N
 }
 
 /**
- * Returns the script that creates a node in the outer namespaces.
+ * Returns the script that creates a node. The script runs in the outer namespaces, outside all nodes.
  *
  *     outer: node-1 169.254.1.1 ──────── eth0 10.95.0.2 :node-1
  */

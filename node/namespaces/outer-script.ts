@@ -7,7 +7,7 @@ import type { MachineMount } from './machine-mounts.ts';
 import { disableIcmpRateLimit } from './node-script.ts';
 
 export interface OuterNamespaces {
-  /** the folder of the init process */
+  /** the working directory of the init process */
   readonly folder: string;
   /**
    * the cluster and its nodes end when this file is deleted. The path is relative to `folder`, so that a new cluster's
@@ -18,7 +18,7 @@ export interface OuterNamespaces {
   readonly cgroup: string;
   /** folders in which nodes may write */
   readonly writable: readonly string[];
-  /** shell commands that create the folders that nodes need and this machine lacks */
+  /** shell commands that add, inside the namespaces, the folders that nodes need but this machine lacks */
   readonly addMissing: readonly string[];
   /** the namespaces end after this time */
   readonly secondsMax?: number | undefined;
@@ -56,10 +56,10 @@ export function outerScript(options: OuterNamespaces): string {
     `cd ${shellQuote(folder)}`,
     'export XTABLES_LOCKFILE="$PWD/iptables.lock"', // /run is read-only here
     'set +e',
-    // end the namespaces when the state file or `commands` disappears. An interrupted start may leave an init process
-    // whose PID was never saved. The next start ends it by recreating `folder`, which deletes `commands`
+    // end the namespaces when the state file or the FIFO `commands` disappears. An interrupted start may leave an init
+    // process whose PID was never saved. The next start recreates `folder`, which deletes the FIFO and so ends it
     `(while [ -e ${shellQuote(stateFile)} ] && [ -e commands ]; do sleep ${checkSeconds}; done`,
-    // this loop also removes the cgroups, because no other process is left to do it
+    // this subshell also removes the cgroups, because no other process is left to do it
     `kill -KILL -1; ${removeCgroups(cgroup)}; kill -TERM 1) &`,
     serve,
   ].join('\n');

@@ -14,7 +14,7 @@ export function numbersIn(text: string): ProcessNumbers {
   return { pid, parent: Number(field('PPid')), own: Number(field('NSpid').split(/\s+/).at(-1)) || pid };
 }
 
-/** Translates `own`, the PID that a child of `parent` has in its namespace, to our namespace. Undefined if it ended. */
+/** Returns our PID for the child of `parent` that has the PID `own` in its own namespace, or undefined if it exited. */
 export function childOf(parent: number, own: number): number | undefined {
   for (const name of readdirSync('/proc')) {
     if (!/^\d+$/.test(name)) continue;

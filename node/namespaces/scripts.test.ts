@@ -38,7 +38,7 @@ for (const [name, script] of Object.entries(scripts)) {
   });
 }
 
-void t.test('outerScript mounts a writable folder last if it contains the folder of the init process', (t) => {
+void t.test('outerScript mounts last the writable folder that contains its own working directory', (t) => {
   const back = scripts.outerScript.split('\n').filter((line) => line.startsWith('mount --rbind kept'));
   t.strictSame(back, ['mount --rbind kept/0 /tmp/images', `mount --rbind kept/1 '/tmp/it'\\''s my $data'`]);
   t.end();

@@ -21,7 +21,7 @@ for (const [name, [names, wanted]] of Object.entries(cases)) {
   });
 }
 
-void t.test('idMap maps the user to root, and the subordinate ids to 1 and up without a gap', (t) => {
+void t.test('idMap maps the user to root, and the subordinate ids to consecutive ids from 1', (t) => {
   const map = idMap(1001, [{ first: 100_000, count: 65_536 }]);
   t.strictSame(map, [
     [0, 1001, 1],

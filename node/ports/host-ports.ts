@@ -39,8 +39,8 @@ const onlyAddresses = ({ metadata, status }: Node): Node => {
 const idOf = ({ object, message }: PortWarning): string => `${object.metadata?.uid} ${message}`;
 
 /**
- * Makes NodePorts and pods' host ports reachable from this machine: at 127.0.0.1, and at the local address that is
- * assigned to each node.
+ * Makes NodePorts and pods' host ports reachable from this machine: at 127.0.0.1, and at each node's own loopback
+ * address (its ExternalIP).
  */
 export class HostPorts {
   readonly #options: HostPortsOptions;

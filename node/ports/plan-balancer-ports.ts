@@ -9,9 +9,9 @@ export const isNodePort = (port: number): boolean => port >= 30_000 && port <= 3
 export const ownerAtLocalhost = (service: string): string => `${service} at localhost`;
 
 /**
- * Returns the host ports to open for LoadBalancer Services with a loopback ingress address, by owner name. The
- * controllers open these ports too, but only on their own machine. This node uses the same owner names as the
- * controllers, so both can request the same port without a conflict.
+ * Returns the host ports to open for LoadBalancer Services with a loopback ingress address, keyed by the ports' owner
+ * (the Service's key, or `ownerAtLocalhost`). The controllers open these ports too, but only on their own machine. They
+ * name the same owners, so they and this node can request the same port without a conflict.
  */
 export function planBalancerPorts(services: readonly Service[]): Map<string, HostPort[]> {
   const owned = new Map<string, HostPort[]>();

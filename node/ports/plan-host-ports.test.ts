@@ -42,7 +42,7 @@ const cases: Case[] = [
     ],
   },
   {
-    name: 'a load balancer has NodePorts, too',
+    name: 'a LoadBalancer Service has NodePorts, too',
     services: [service('web', 'LoadBalancer', [port(80, 31000)])],
     listen: ['31000'],
   },
@@ -67,7 +67,7 @@ const cases: Case[] = [
     ],
   },
   {
-    name: 'too many ports',
+    name: 'a NodePort beyond the limit of open ports',
     services: [service('web', 'NodePort', [port(80, 30080)])],
     refused: { 30080: tooManyPorts },
     listen: ['30080'],

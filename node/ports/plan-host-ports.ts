@@ -25,14 +25,14 @@ export interface HostPort {
 export const portId = ({ port, protocol }: Pick<HostPort, 'port' | 'protocol'>): string =>
   protocol === 'UDP' ? `${port}/udp` : String(port);
 
-/** The address on this machine that routes to a node's NodePorts, and the node's addresses in the cluster's network. */
+/** `address` is on this machine, and routes to a node's NodePorts. `node` lists that node's InternalIPs. */
 export interface NodePortAddresses {
   readonly address: string;
   /** one address for each family */
   readonly node: readonly string[];
 }
 
-/** True for loopback addresses. Nodes with simulated pods use them, because they share this machine's network. */
+/** A node with simulated pods has a loopback address, because such a node shares this machine's network. */
 export const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
 /** Picks the node address to forward to: IPv6 for an IPv6-only Service, otherwise preferably IPv4. */

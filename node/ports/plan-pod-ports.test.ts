@@ -28,7 +28,7 @@ const cases: Readonly<Record<string, readonly [Pod[], string[]]>> = {
     [pod('a', '10.95.0.2', { ...web, protocol: 'UDP', hostIP: '10.95.0.2' })],
     ['localhost:8080/udp 10.95.0.2', '127.25.43.1:8080/udp 10.95.0.2'],
   ],
-  'ports at a node’s loopback, and those of simulated nodes, stay closed': [
+  'a host port is not opened if its hostIP is loopback, or its node is simulated': [
     [pod('a', '10.95.0.2', { ...web, hostIP: '127.0.0.1' }), pod('b', '127.0.0.1', web)],
     [],
   ],

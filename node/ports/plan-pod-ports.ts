@@ -36,7 +36,7 @@ function nodeAddressOf({ hostIP = '' }: ContainerPort, { node }: NodePortAddress
   return node.find((address) => address === hostIP || (hostIP === '::' && address.includes(':')));
 }
 
-/** `refusedAtNodes` are the ports that could not be opened at the nodes' addresses. */
+/** `refused` has the ports that could not be opened on localhost; `refusedAtNodes`, those on the nodes' addresses. */
 export function planPodPorts(
   pods: readonly Pod[],
   entrances: readonly NodePortAddresses[],

@@ -8,7 +8,7 @@ export const ownerOfNodes = 'nodes';
 
 /** Asks the balancer to open ports on this machine. Each request is a JSON line with all ports that `owner` wants. */
 export interface PortRequest {
-  /** identifies this set of ports; absent for the NodePorts at 127.0.0.1 */
+  /** a request replaces the ports of the previous one with the same owner; absent for the NodePorts at 127.0.0.1 */
   readonly owner?: string;
   readonly ports: readonly HostPort[];
 }

@@ -93,7 +93,7 @@ export function chooseBackend({ mode, run, ...options }: BackendOptions): Servic
   );
 }
 
-/** Removes the iptables rules of a proxy that ran before nft was installed. */
+/** Removes the rules of an earlier proxy that ran in iptables mode. */
 const removeOldRules = (): Promise<void> => removeIptablesRules(servicesFrame, policiesFrame);
 
 /** Removes the rules of all proxies in this network namespace. */

@@ -17,7 +17,7 @@ const leaving = { isReady: false, isLeaving: true };
 const unready = { isReady: false };
 
 const cases: Readonly<Record<string, [places: EndpointPlace[], cluster: string, local: string]>> = {
-  'ready ones': [[place('a'), place('b', { isLocal }), place('c', unready)], 'a,b', 'b'],
+  'only ready endpoints': [[place('a'), place('b', { isLocal }), place('c', unready)], 'a,b', 'b'],
   'no terminating endpoints while others are ready': [[place('a', leaving), place('b')], 'b', ''],
   'terminating endpoints if none is ready': [[place('a', leaving), place('b', unready)], 'a', ''],
   'a terminating local endpoint, only for the Local policy': [

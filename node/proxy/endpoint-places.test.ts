@@ -11,20 +11,20 @@ const slice = (addresses: readonly string[], more: object = {}, conditions = {})
 });
 
 const cases: Readonly<Record<string, [slices: EndpointSlice[], places: string]>> = {
-  'endpoints that match the port’s name': [
+  'only endpoints that match the port’s name': [
     [slice(['10.0.0.2']), slice(['10.0.0.3'], { ports: [{ name: 'admin', port: 1 }] })],
     '10.0.0.2:8080',
   ],
-  'endpoints that match the port’s protocol': [
+  'no endpoints with another protocol': [
     [slice(['10.0.0.2'], { ports: [{ name: 'http', port: 1, protocol: 'UDP' }] })],
     '',
   ],
-  'endpoints of the IP family': [[slice(['fd00::1'], { addressType: 'IPv6' }), slice(['10.0.0.2'])], '10.0.0.2:8080'],
+  'only IPv4 endpoints': [[slice(['fd00::1'], { addressType: 'IPv6' }), slice(['10.0.0.2'])], '10.0.0.2:8080'],
   'an endpoint that is in two slices appears once': [
     [slice(['10.0.0.2'], {}, { ready: false }), slice(['10.0.0.2', '10.0.0.1'])],
     '10.0.0.1:8080,10.0.0.2:8080',
   ],
-  'no endpoints for lists that Go encodes as null': [[slice([], { ports: null }), slice([], { endpoints: null })], ''],
+  'null ports or endpoints count as empty lists': [[slice([], { ports: null }), slice([], { endpoints: null })], ''],
 };
 
 void t.test('endpointPlaces finds the addresses and ports of a Service port in its slices', (t) => {

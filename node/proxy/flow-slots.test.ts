@@ -1,7 +1,7 @@
 import t from 'tap';
 import { slotCount, slotOwners } from './flow-slots.ts';
 
-void t.test('when an endpoint is removed, only its own slots move to other endpoints', (t) => {
+void t.test('when an endpoint is removed, only its own hash slots move to other endpoints', (t) => {
   const all = Array.from({ length: 10 }, (_, i) => `10.244.1.${i + 2}:53`);
   const before = slotOwners(all).map((index) => all[index]);
   for (const gone of all) {
@@ -15,7 +15,7 @@ void t.test('when an endpoint is removed, only its own slots move to other endpo
   t.end();
 });
 
-void t.test('each endpoint has its share of the slots', (t) => {
+void t.test('the hash slots are spread roughly evenly over the endpoints', (t) => {
   for (const count of [2, 3, 10, 50, 100, 200]) {
     const endpoints = Array.from({ length: count }, (_, i) => `10.244.${i % 7}.${i}:53`);
     const shares = new Map<number, number>();

@@ -28,7 +28,7 @@ export function hashOf(text: string): number {
   return mixed(hash);
 }
 
-/** Returns the number of slots. A new number remaps all flows, so it grows only in large steps: 256, 1024, 4096. */
+/** Returns the number of slots. Changing it remaps all flows, so it grows only in large steps: 256, 1024, 4096. */
 export function slotCount(endpoints: number): number {
   let count = slotsMin;
   while (count < endpoints * slotsEach && count < slotsMax) count *= 4;

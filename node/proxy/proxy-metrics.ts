@@ -13,7 +13,7 @@ export class ProxyMetrics {
   readonly #duration = new DurationHistogram(Array.from({ length: 15 }, (_, i) => 0.001 * 2 ** i));
   readonly #latency = new DurationHistogram([0.25, 0.5, 1, 2, 3, 4, 5, 10, 20, 30, 60, 120, 300]);
   #lastMs = 0;
-  /** when each endpoint change that is not in effect yet was triggered, according to the slice's annotation */
+  /** the trigger times, from the EndpointSlices' annotation, of the changes that are not in effect yet */
   #pending: number[] = [];
 
   changed({ metadata }: EndpointSlice): void {

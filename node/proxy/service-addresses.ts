@@ -14,7 +14,7 @@ export const isProxied = ({ metadata, spec }: Service): boolean =>
 
 /**
  * Maps each loopback IP of a load balancer to its ports, as in `127.25.43.51` → `[80, 8080]`. The first port is the
- * Service's own. The second is a fallback port, present only if this machine could not bind the first. Pods can use
+ * Service's own. The second is the port that this machine bound instead, if it could not bind the first. Pods can use
  * either port. The map is empty if the load balancer has no loopback IP.
  */
 export function machinePorts(

@@ -30,7 +30,7 @@ export interface ServiceProxyOptions {
    */
   readonly machineRange?: string;
   /**
-   * cluster IPs at which another server, such as the built-in nameserver, answers while their Service has no endpoints
+   * cluster IPs that another server, such as the built-in nameserver, serves while their Service has no endpoints
    */
   readonly answeredElsewhere?: readonly string[];
   readonly log: Log;

@@ -28,7 +28,7 @@ export class SyncLoop {
   #hasStarted = (): void => {};
   #isWanted = false;
   #running: Promise<void> | undefined;
-  /** the error of the last attempt */
+  /** the error message of the last sync; undefined if it succeeded */
   #failure: string | undefined;
 
   constructor(options: SyncLoopOptions) {

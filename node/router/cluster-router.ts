@@ -22,7 +22,7 @@ export interface ClusterRouterOptions {
   readonly apiPort: number;
   /** ports of this machine that pods reach at `apiAddresses` */
   readonly sharedPorts?: readonly number[];
-  /** the cluster IPs of the Service `kubernetes`. The router serves them for nodes without a Service proxy */
+  /** the cluster IPs of the Service `kubernetes`. The router listens on them, for nodes without a Service proxy */
   readonly apiServiceAddresses: readonly string[];
   /** the same for the Service `kube-dns` */
   readonly dnsServiceAddresses?: readonly string[];
@@ -44,8 +44,8 @@ const familyOf = (address: string): IpFamily => (address.includes(':') ? 'IPv6' 
 
 /**
  * Relays traffic between the machine and the outer network namespace, which links all nodes. This process must be in
- * that namespace. Pods get API access, DNS and outbound connections from the router, so they keep them while their
- * kubelet is down. If a part fails to start, the log names the feature that pods lose.
+ * that namespace. The router gives pods API access, DNS and outbound connections, so these keep working while a kubelet
+ * is down. If a part of the router fails to start, a warning says what pods can no longer do.
  */
 export async function startClusterRouter(options: ClusterRouterOptions): Promise<Router> {
   const { runDir, apiAddresses, apiPort, apiServiceAddresses, clusterRanges, log } = options;

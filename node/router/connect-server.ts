@@ -14,7 +14,7 @@ export interface ConnectServerOptions {
   readonly socket: string;
   /** opens a connection. Rejects with a DialError, whose text goes to the client */
   readonly dial: (target: Target) => Promise<Socket>;
-  /** true if clients may also open UDP tunnels, to addresses that this process can reach directly */
+  /** true if clients may also open UDP tunnels. Those bypass `dial`, so this process must reach the target directly */
   readonly passesUdp?: boolean;
 }
 

@@ -79,15 +79,15 @@ function readHead(socket: Socket): Promise<string> {
         return;
       }
     };
-    // the proxy has its own time limit for connecting, but it may hang
+    // the proxy has its own connect timeout; this one is for a proxy that hangs
     const cancel = systemClock.after(2 * timeoutMs, fail);
     socket.on('readable', read).on('error', fail).on('end', fail);
   });
 }
 
 /**
- * Connects through the proxy at a unix socket. With UDP, the result is a stream of datagrams. Throws a DialError with
- * the message `absent` if no process listens at the socket.
+ * Connects through the proxy at a unix socket. With UDP, the result is a stream of datagrams. If no process listens at
+ * the socket, throws a DialError whose message is the argument `absent`.
  */
 export async function dialThrough(
   path: string,

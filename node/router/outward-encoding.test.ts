@@ -6,7 +6,7 @@ const cases = [
   { name: 'the lowest port', port: 1, localPort: 61_441, remoteAddress: '192.0.2.0' },
   { name: 'the highest port', port: 65_535, localPort: 61_695, remoteAddress: '192.0.2.255' },
   {
-    name: 'the port of a listener is unchanged',
+    name: 'a connection that was not redirected keeps its port',
     port: 61_441,
     localPort: 61_441,
     remoteAddress: '10.244.1.5',
@@ -16,7 +16,7 @@ const casesV6 = [
   { name: 'port 443, as the firewall encodes it', port: 443, localPort: 61_627, remoteAddress: '2001:db8::1' },
   { name: 'the lowest port', port: 1, localPort: 61_441, remoteAddress: '2001:db8::' },
   { name: 'the highest port', port: 65_535, localPort: 61_695, remoteAddress: '2001:db8::ff' },
-  { name: 'the port of a listener', port: 61_441, localPort: 61_441, remoteAddress: 'fd00:10:244:1::5' },
+  { name: 'a port that was not redirected', port: 61_441, localPort: 61_441, remoteAddress: 'fd00:10:244:1::5' },
 ];
 for (const { name, port, ...socket } of casesV6) {
   void t.test(`originalDestination with IPv6: ${name}`, (t) => {

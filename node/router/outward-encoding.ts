@@ -1,9 +1,9 @@
 /**
  * Lets one process accept all connections from pods to addresses outside the cluster, and find their destinations.
  *
- * Every address outside the cluster is routed as local to the node, so the original destination is the socket's local
- * address. Node.js cannot read the original port (SO_ORIGINAL_DST), so the firewall puts the port's high byte into a
- * fake client address, and its low byte into the listener's port:
+ * The node's routes treat every address outside the cluster as local, so the socket's local address is the original
+ * destination. Node.js cannot read the original port (SO_ORIGINAL_DST), so the firewall puts the port's high byte into
+ * a fake client address, and its low byte into the listener's port:
  *
  *     10.244.1.5:40312 → 203.0.113.7:443    443 = 1 · 256 + 187
  *     192.0.2.1:40312  → 203.0.113.7:61627  61627 = 61440 + 187
@@ -39,7 +39,7 @@ export interface SeenSocket {
 /** Returns the original destination, or undefined if the socket is already closed. */
 export function originalDestination({ localAddress, localPort, remoteAddress }: SeenSocket): Target | undefined {
   if (localAddress === undefined || localPort === undefined || remoteAddress === undefined) return undefined;
-  // if the original port is the listener's own, the firewall changes nothing, and the client address is the real one
+  // if the original port was already a listener's port, the firewall does no NAT, and the client address is real
   const { start, base } = disguises[isIPv6(remoteAddress) ? 'IPv6' : 'IPv4'];
   if (!remoteAddress.startsWith(start)) return { host: localAddress, port: localPort };
   const high = parseInt(remoteAddress.slice(start.length) || '0', base);
@@ -97,7 +97,7 @@ table ${nftNames[family].table} kuorum-outward {
 }
 `;
 
-/** The position of the original port's low byte, for iptables' u32, which counts from the IP header. */
+/** Expressions for iptables' u32 match that read the destination port's low byte. Offsets start at the IP header. */
 const lowByte = { IPv4: '0>>22&0x3C@0&0xFF', IPv6: '40&0xFF' } as const;
 
 /**
@@ -129,8 +129,8 @@ export function iptablesRules(family: IpFamily, inside: readonly string[]): stri
 
 /**
  * Returns the input for `ip -4 -batch` or `ip -6 -batch` that routes outbound TCP connections to the local listeners.
- * The catch-all route must be in the routing table `local`, because a reply's source address must be in that table. The
- * node's routes to pods take precedence, and traffic to other nodes uses the default route of the table `main`.
+ * The catch-all route must be in the routing table `local`, because replies may use only source addresses from that
+ * table. The node's routes to pods take precedence, and traffic to other nodes uses the default route in `main`.
  */
 export const routesToListener = (inside: readonly string[]): string[] => [
   'rule add pref 1 lookup local suppress_prefixlength 0',

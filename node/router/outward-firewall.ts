@@ -41,7 +41,7 @@ const programs = {
 
 async function hasRoutes(family: IpFamily): Promise<boolean> {
   const { ipOption, unusedAddress } = programs[family];
-  // look up the route to an unused address: if that route is local, so are the routes to all external addresses
+  // our routes deliver all external addresses locally, so testing one unused address shows if they are installed
   const ended = await run('sh', ['-c', `ip ${ipOption} route get ${unusedAddress} ipproto 6 | grep -q "^local"`], '');
   return ended?.code === 0;
 }

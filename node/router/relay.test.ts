@@ -21,7 +21,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-/** A relay to a unix socket, where `serve` gets the connections. */
+/** Starts a relay from a TCP port to a unix socket. `serve` handles the connections that arrive at the socket. */
 async function start(t: Test, name: string, serve: (socket: Socket) => void) {
   const socket = join(folder, name);
   const server = createServer({ allowHalfOpen: true }, serve);
@@ -78,7 +78,7 @@ void t.test('a relay resets connections while no process listens on its socket',
   t.equal(error.code, 'ECONNRESET');
 });
 
-void t.test('startRelay names an address that is in use', async (t) => {
+void t.test('startRelay fails if an address is in use, and the error names that address', async (t) => {
   const taken = createServer().listen(0, '127.0.0.1');
   await once(taken, 'listening');
   t.teardown(() => taken.close());

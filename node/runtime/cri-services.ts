@@ -205,8 +205,8 @@ function imageMessage({ id, names, digests, sizeBytes, config, isBuiltIn, isInUs
     repoTags: [...names],
     repoDigests: [...digests],
     size: sizeBytes,
-    // pin images in use: all nodes share the image store, and a kubelet would otherwise remove an image that only other
-    // nodes use
+    // pin images that are in use: all nodes share the image store, so one kubelet's garbage collection could otherwise
+    // remove an image that another node uses
     pinned: isBuiltIn || isInUse,
     ...(isNumber && { uid: { value: Number(user) } }),
     ...(!isNumber && user !== '' && { username: user }),

@@ -172,7 +172,8 @@ export class OciContainerRuntime {
 
   /**
    * Sends an event to the subscribers.
-   * Pass `sandbox` if its record is already deleted, because the kubelet finds the pod by the sandbox's labels.
+   * The event must include the sandbox, whose labels tell the kubelet which pod it is about. So pass `sandbox` if it
+   * can no longer be looked up by its id.
    */
   emit(type: number, sandboxId: string, containerId: string, sandbox = this.sandboxes.records.get(sandboxId)): void {
     const event: ContainerEvent = {

@@ -22,7 +22,7 @@ export class ProgramError extends Error {
 }
 
 /**
- * Each program's output is truncated to this size. All programs share one pipe, and larger writes to it are not atomic.
+ * Output is truncated to this size, because all programs share one pipe, on which larger writes could interleave.
  */
 const outputBytesMax = 3500;
 

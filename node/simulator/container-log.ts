@@ -11,7 +11,7 @@ const simulationNotice = 'kuorum-embedded: this container is simulated, no proce
 /**
  * Returns the log lines of a simulated process. If it has no output, returns a notice that the container is simulated,
  * so that users do not wait for output. `command` is the container's command, or [] if the image's entry point runs.
- * `because` says why the pod is simulated, if the user did not ask for that. It makes the notice always appear first.
+ * `because` says why the pod is simulated without the user asking for it. If set, the notice always comes first.
  */
 export function loggedLines(
   { lines }: Pick<SimulatedProcess, 'lines'>,

@@ -34,7 +34,7 @@ export class ContainerTimes {
   #move(jumpMs: number, nowMs: number): void {
     for (const container of this.#containers.values()) {
       if (container.startedAtMs === 0 || container.finishedAtMs !== 0) continue;
-      // never leave a start time in the future, as happens if the clock was set back while the node was down
+      // cap the start time at now: it can lie in the future if the clock was set back while the node was down
       const byMs = Math.min(jumpMs, nowMs - container.startedAtMs);
       container.startedAtMs += byMs;
       if (container.ending) container.ending.atMs += byMs;

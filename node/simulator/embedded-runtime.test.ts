@@ -6,7 +6,7 @@ import { silentLog } from '../../base/log.ts';
 import { containerState } from '../cri/types.ts';
 import { EmbeddedRuntime } from './embedded-runtime.ts';
 
-void t.test('a container prints its last line, even if the clock ticks just as it exits', async (t) => {
+void t.test('a container logs its last line, even if time passes between two clock reads at its exit', async (t) => {
   const folder = t.testdir();
   for (let sleepMs = 1; sleepMs <= 40; sleepMs++) {
     let timeMs = 1_000_000;

@@ -48,13 +48,13 @@ export interface EmbeddedRuntimeOptions {
 }
 
 /**
- * How long a simulated program keeps running after its stdin ends. Attaching is unsupported, and a client that retries
- * with another streaming protocol should get that error again, not one about an exited container.
+ * The delay between `endInput` and the program's exit. When an attach fails as unsupported, the client retries with
+ * another protocol. The delay ensures that the retry gets the same error, not one about an exited container.
  */
 const inputEndsAfterMs = 1000;
 export const containersMax = 10_000;
 
-/** Simulates pods: it keeps their state and lets time pass, but starts no process. */
+/** A container runtime that starts no processes. It only records the state of pods, and changes it on timers. */
 export class EmbeddedRuntime {
   readonly sandboxes = new Map<string, SandboxRecord>();
   readonly containers = new Map<string, ContainerRecord>();
@@ -261,8 +261,8 @@ export class EmbeddedRuntime {
   }
 
   /**
-   * Makes a simulated program with stdin exit soon, as if it had read EOF. Users cannot type into it, so it would
-   * otherwise wait forever.
+   * If the container has `stdin: true`, makes its simulated program exit soon, as if it had read EOF. Users cannot
+   * attach to the program, so it would otherwise wait for input forever.
    */
   endInput(id: string): void {
     const container = this.container(id);
@@ -317,7 +317,7 @@ export class EmbeddedRuntime {
     this.#addresses?.release(addressesOf(sandbox).filter((address) => !used.includes(address)));
   }
 
-  /** Runs a container's events that are due, and sets a timer for the next one. */
+  /** Writes a container's log lines that are due, ends it if its exit is due, and sets a timer for the next step. */
   #schedule(container: ContainerRecord): void {
     this.#timers.get(container.id)?.();
     this.#timers.delete(container.id);

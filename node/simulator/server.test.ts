@@ -82,7 +82,7 @@ void t.test('unsupported CRI methods fail with Unimplemented', async (t) => {
   });
 });
 
-void t.test('a program that waits for input ends soon after a client attaches', async (t) => {
+void t.test('a container that waits for stdin exits soon after an Attach call, which itself fails', async (t) => {
   const { client, dataDir } = await runtimeIn(t, '10.1.2.0/29');
   const config = { ...containerConfig('c', []), stdin: true };
   const { containerId } = await start(client, sandboxConfig('a', join(dataDir, 'logs')), config);

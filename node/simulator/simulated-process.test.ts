@@ -7,15 +7,15 @@ import { withoutDelays } from './without-delays.ts';
 const cases: [name: string, argv: string[], exit: { code: number; afterMs: number } | undefined, lines?: string[]][] = [
   ['no command, so the image’s default', [], undefined],
   ['a server', ['nginx', '-g', 'daemon off;'], undefined],
-  ['true', ['/bin/true'], { code: 0, afterMs: 0 }],
-  ['false', ['false'], { code: 1, afterMs: 0 }],
+  ['the command `true`', ['/bin/true'], { code: 0, afterMs: 0 }],
+  ['the command `false`', ['false'], { code: 1, afterMs: 0 }],
   ['sleep', ['sleep', '2'], { code: 0, afterMs: 2000 }],
   ['sleep for ever', ['sleep', 'infinity'], undefined],
   ['sleep for an unknown time', ['sh', '-c', 'sleep ${DURATION:-3600}'], undefined],
   ['a script', ['sh', '-c', 'echo "a  b"; sleep 1.5; exit 3'], { code: 3, afterMs: 1500 }, ['a  b']],
   ['exit without a number', ['sh', '-c', 'false; exit'], { code: 1, afterMs: 0 }],
-  ['and', ['sh', '-ec', 'false && sleep 10'], { code: 1, afterMs: 0 }],
-  ['or', ['sh', '-c', 'false || echo no'], { code: 0, afterMs: 0 }, ['no']],
+  ['commands joined by &&', ['sh', '-ec', 'false && sleep 10'], { code: 1, afterMs: 0 }],
+  ['commands joined by ||', ['sh', '-c', 'false || echo no'], { code: 0, afterMs: 0 }, ['no']],
   ['redirection', ['sh', '-c', 'echo hi > /tmp/x && exit 4'], { code: 4, afterMs: 0 }],
   [
     'a shell keyword inside a quoted string',
@@ -24,18 +24,18 @@ const cases: [name: string, argv: string[], exit: { code: number; afterMs: numbe
     ['waiting for db'],
   ],
   [
-    'only output that goes to stdout or stderr is logged',
+    'redirected output, which is logged only if it goes to stdout or stderr',
     ['sh', '-c', 'echo a >&2; echo b 2>>/x; echo c >/dev/stderr; echo d >>/x 2>&1'],
     { code: 0, afterMs: 0 },
     ['a', 'b', 'c'],
   ],
   ['a loop', ['sh', '-c', 'while true; do sleep 1; done'], undefined],
   ['exec of a server', ['sh', '-c', 'touch x; exec httpd -f'], undefined],
-  ['a pipe is not understood', ['sh', '-c', 'yes | head'], undefined],
-  ['commands after exit are ignored', ['sh', '-c', 'exit 300; echo never'], { code: 44, afterMs: 0 }],
+  ['a pipe, which is not interpreted', ['sh', '-c', 'yes | head'], undefined],
+  ['commands after exit, which are ignored', ['sh', '-c', 'exit 300; echo never'], { code: 44, afterMs: 0 }],
 ];
 for (const [name, argv, exit, lines = []] of cases) {
-  void t.test(`simulatedProcess guesses the exit of: ${name}`, (t) => {
+  void t.test(`simulatedProcess guesses the exit and output for: ${name}`, (t) => {
     const process = simulatedProcess(argv);
     t.strictSame(process.exit, exit);
     t.strictSame(

@@ -4,8 +4,8 @@
  *     sh -c "echo hello; sleep 2; exit 3"   →  prints "hello", exits with 3 after 2 s
  *     nginx -g "daemon off;"                →  runs until it is stopped
  *
- * Init containers, Job pods and Helm hook pods run to completion. In those containers, an unknown program exits with 0
- * after a second.
+ * An unknown program runs forever, except in init containers, Job pods and Helm hook pods, where it exits with 0 after
+ * a second.
  *
  * The annotation `kuorum.dev/simulate` (or `kuorum.dev/simulate.<container>`) sets the behaviour:
  *

@@ -1,6 +1,6 @@
 import { GrpcError, grpcCode } from '../../wire/grpc/server.ts';
 
-/** The names by which users know these methods. */
+/** The kubectl command for each of these CRI methods. */
 const streamed: Readonly<Record<string, string>> = {
   Exec: 'exec',
   ExecSync: 'exec',
@@ -14,7 +14,7 @@ export function unsupported(name: string): GrpcError {
   const why =
     what === undefined
       ? `${name} is not supported by the embedded runtime`
-      : // no colon: SPDY clients try to parse the message as YAML
+      : // the message must contain no colon, because SPDY clients try to parse it as YAML
         `${what} is not supported, as the embedded runtime simulates containers and runs nothing`;
   return new GrpcError(grpcCode.unimplemented, why);
 }

@@ -51,7 +51,7 @@ void t.test('configuration changes lead to the expected configuration, or are re
     },
     { name: 'demote and remove', from: voters('1', '2'), steps: ['joint-explicit ~2 -2', 'auto'], to: '(1)' },
     {
-      name: 'auto with two changes becomes joint',
+      name: 'the auto transition with two changes enters a joint configuration',
       from: voters('1'),
       steps: ['auto +2 +3'],
       to: '(1 2 3)&&(1) auto-leave',
@@ -83,7 +83,7 @@ void t.test('configuration changes lead to the expected configuration, or are re
   t.end();
 });
 
-void t.test('a change survives encoding, and damaged bytes are refused', (t) => {
+void t.test('a ConfChange is unchanged by encoding and decoding, and damaged bytes are refused', (t) => {
   const change: ConfChange = {
     ...changeOf('joint-explicit +8e9e05c52164694d -2 ~3'),
     data: new Uint8Array([0, 255, 7]),

@@ -13,7 +13,7 @@ interface Draft {
 /**
  * Returns the configuration after `change`; throws ConfChangeError if the change is unsafe.
  *
- * One step can add or remove one voter (thesis, section 4.1), because old and new majorities then overlap. All
+ * One step can add or remove one voter (Raft thesis, section 4.1), because old and new majorities then overlap. All
  * other changes use a joint configuration (section 4.3):
  *
  *     (1 2 3)  --remove 3, add 4-->  (1 2 4)&&(1 2 3)  --leave-->  (1 2 4)

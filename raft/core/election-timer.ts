@@ -2,13 +2,13 @@ import type { RandomBelow } from './types.ts';
 
 export type CampaignReason = 'election timeout' | 'peer connection closed';
 
-/** The number of early campaigns after a closed connection, before the ordinary timeout takes over again. */
+/** How often we campaign early (before the election timeout) after the leader's connection has closed. */
 const earlyAttemptsMax = 8;
 /** The number of quick retries if the campaign after an election timeout fails. */
 const retriesAfterTimeout = 3;
 /**
  * Members start early campaigns one after another, this many countdown steps apart, so that each can collect its
- * pre-votes before the next one starts. A member's position in the order of ids is its "rank".
+ * pre-votes before the next one starts. They go by "rank": a member's position when sorted by id.
  */
 const stepsPerRank = 3;
 /** The delay between retries doubles at most this many times. */
@@ -20,9 +20,9 @@ const backoffMax = 4;
  * quick retries resolve split votes.
  *
  * If the leader's connection closes, a shorter countdown to an "early campaign" starts: a killed process closes its
- * connections at once, so there is no need to wait for the timeout. That countdown depends on the member's rank, not on
- * chance, so votes do not split as long as a pre-vote takes less than a few steps. A step is one tick, or less if the
- * driver calls `tickEarly` between ticks.
+ * connections at once, so there is no need to wait for the timeout. That countdown is not random, but depends on the
+ * member's rank, so votes do not split as long as a pre-vote takes less than a few steps. A step is one tick, or less
+ * if the driver calls `tickEarly` between ticks.
  */
 export class ElectionTimer {
   elapsed = 0;
@@ -68,7 +68,7 @@ export class ElectionTimer {
     this.retryEarly();
   }
 
-  /** Allows quick retries of the campaign that the election timeout starts. */
+  /** Called when the election timeout starts a campaign. Allows quick retries in case that campaign fails. */
   allowRetries(): void {
     this.#begin('election timeout', retriesAfterTimeout);
     this.#planAfterGrace();

@@ -14,7 +14,7 @@ export const overridesLeases = ({ context }: Message): boolean => context?.start
 
 const reasonOfContext = (context: string | undefined): string => context ?? 'election timeout';
 
-/** Campaigns, unless that would be useless or unsafe. Returns whether it did. */
+/** Starts an election campaign, unless that would be useless or unsafe. Returns true if a campaign started. */
 export function maybeCampaign(raft: Raft, reason: string, transfer = false): boolean {
   if (raft.role === 'leader' || !raft.isPromotable || hasUnappliedConfChange(raft)) return false;
   // Wait until our vote is on disk. Otherwise, on a slow disk, each campaign would be cut short by the next one.
@@ -45,7 +45,7 @@ function campaign(raft: Raft, kind: Campaign): void {
     becomePreCandidate(raft, reason);
     // A pre-vote asks about the next term without entering it.
     requestVotes(raft, 'pre-vote', raft.term + 1, reason);
-    // Count a disconnected leader as a refusal, so that we notice a lost pre-vote without a timeout and retry sooner.
+    // Count a disconnected leader as voting no. If we lose the pre-vote, we then know before the timeout and can retry.
     if (raft.closedLeader !== '') raft.tracker.recordPreVote(raft.closedLeader, false);
     countPreVote(raft, raft.id, true);
     return;
@@ -97,8 +97,8 @@ export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Messag
 
 /**
  * After its timeout, a candidate asks for pre-votes again but still counts late votes, so an election succeeds even if
- * disks are slower than the timeout. A member still cannot become leader twice in one term: becoming leader, becoming
- * follower and restarting all remove its own vote from the count.
+ * disks are slower than the timeout. Late votes cannot elect a member twice in one term: they count only while its own
+ * vote is in the tally. Restarting, or becoming leader or follower, clears that vote.
  */
 export function handleVoteResponse(raft: Raft, { from, reject }: Message): void {
   if (from === raft.id && raft.isSavingVote) {
@@ -127,7 +127,7 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
     rejectVote(raft, message);
     return;
   }
-  // A granted pre-vote names the requested term; we stay in ours.
+  // The response carries the requested term. For a pre-vote, our own term does not change.
   raft.outbox.send({ type: responseType(message), to: message.from, term: message.term });
   if (isPreVote) {
     yieldTo(raft, message.from);
@@ -140,8 +140,8 @@ export function handleVoteRequest(raft: Raft, message: Message): void {
 }
 
 /**
- * After we grant `other` a pre-vote, postpones any campaign that we planned ahead of the election timeout. If we are
- * asking for pre-votes too, the vote could split, so the member with the higher id withdraws.
+ * After we grant `other` a pre-vote, postpones any early campaign of ours (one due before the election timeout). If we
+ * are asking for pre-votes too, the vote could split, so the member with the higher id withdraws.
  */
 function yieldTo(raft: Raft, other: NodeId): void {
   raft.timer.yieldEarly();
@@ -164,7 +164,7 @@ function knownCommitted(raft: Raft): Pick<Message, 'commit' | 'commitTerm'> {
  * Vote requests and refusals carry the sender's commit index, which is valid in any term. Without that index, elections
  * could get stuck, because a member uses a new configuration only once it knows that the entry is committed:
  * - a removed member that missed its removal would keep asking for votes;
- * - a leader that removed itself may still be counted as a voter, and denies its vote as its log is longer (in the
+ * - a leader that removed itself refuses votes because its log is longer, yet others may need its vote (in the
  *   thesis, section 4.2.2, such a leader continues to lead);
  * - a learner that does not know of its promotion may have the longest log, and then no other member can be elected.
  */

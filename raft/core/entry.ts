@@ -25,7 +25,7 @@ export function totalBytes(entries: readonly Entry[]): number {
   return sum;
 }
 
-/** The longest prefix within `maxBytes`; never empty unless `entries` is. */
+/** Returns the leading entries that fit in `maxBytes`. The first entry is included even if it is too large. */
 export function limitBytes(entries: readonly Entry[], maxBytes: number): readonly Entry[] {
   let sum = 0;
   for (let i = 0; i < entries.length; i++) {

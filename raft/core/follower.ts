@@ -49,8 +49,7 @@ function maybeRestore(raft: Raft, snapshot: SnapshotMeta): boolean {
     return false;
   }
   raft.log.restore(snapshot);
-  // If the snapshot's configuration lacks this member, the snapshot predates our joining, and
-  // later entries will add us.
+  // The snapshot's configuration may lack this member, if it predates our joining. Later entries will add us.
   raft.tracker.switchTo(configurationOf(snapshot.confState), raft.log.lastIndex);
   return true;
 }

@@ -71,7 +71,7 @@ export class Inspection {
     return this.#raft.tracker.progress.get(id)?.match ?? 0;
   }
 
-  /** the term of the entry at `index`, which may be `firstIndex - 1`; undefined for other indexes outside the log */
+  /** the term of the entry at `index`; undefined unless `index` is in the range `firstIndex - 1` to `lastIndex` */
   termAt(index: LogIndex): Term | undefined {
     return this.#raft.log.termAt(index);
   }

@@ -12,8 +12,8 @@ export function appendAsLeader(raft: Raft, proposals: readonly Proposal[]): bool
   const { term } = raft;
   const entries = proposals.map(({ type, data }, i): Entry => ({ term, index: lastIndex + 1 + i, type, data }));
   const bytes = payloadBytes(entries);
-  // The limit does not apply if nothing is uncommitted, or to empty entries. Otherwise a large proposal, or a new
-  // leader's first entry, could be refused forever.
+  // Skip the limit if nothing is uncommitted, so that a proposal larger than the limit is not refused forever. Skip it
+  // for empty entries too, so that a new leader can always append its first entry.
   if (raft.uncommittedBytes > 0 && bytes > 0 && raft.uncommittedBytes + bytes > raft.config.maxUncommittedBytes) {
     return false;
   }

@@ -138,8 +138,8 @@ function hasHeardQuorum({ id: own, tracker }: Raft): boolean {
 }
 
 /**
- * Lets an idle leader send its heartbeat and check its quorum early. If it has not heard from a quorum yet, the check
- * is skipped, so this call never makes the leader step down.
+ * Lets an idle leader send its heartbeat and check its quorum before they are due. If it has not heard from a quorum
+ * yet, the check is skipped, so this call never makes the leader step down.
  */
 export function maybeHeartbeatEarly(raft: Raft): void {
   const { heartbeatTicks } = raft.config;

@@ -38,8 +38,8 @@ function adaptLeader(raft: Raft): void {
     becomeFollower(raft, raft.term, '', own ? 'leader became a learner' : 'leader removed from the configuration');
     return;
   }
-  // The new quorum may be smaller and already reached. If not, send appends, so that new members hear from the leader
-  // before the next proposal.
+  // With a smaller quorum, pending entries may be committed now. If none are, send appends anyway, so that new members
+  // hear from the leader before the next proposal.
   if (!maybeCommit(raft)) {
     for (const id of raft.tracker.progress.keys()) if (id !== raft.id) maybeSendAppend(raft, id, false);
   }

@@ -3,10 +3,10 @@ import type { UnsentMessage } from './message.ts';
 import type { Message, MessageType, NodeId } from './types.ts';
 
 /**
- * Messages that must wait for our disk write, because their receivers rely on our log or vote being durable. Besides
- * acknowledgements and votes, these include vote requests: a request describes our log, and voters rely on that
- * description. If we crashed and lost the unsynced tail after sending the request, we could win the election without
- * all committed entries (sections 5.2 and 5.4.1).
+ * Messages that must wait for our disk write, because their receivers rely on our log or vote being durable. Vote
+ * requests wait too, because voters decide by the last log entry that a request reports. If we crashed and lost the
+ * unsynced tail after sending the request, we could win the election without all committed entries (sections 5.2 and
+ * 5.4.1).
  */
 const waitsForDisk: ReadonlySet<MessageType> = new Set(['app-resp', 'vote', 'vote-resp']);
 

@@ -151,7 +151,7 @@ void t.test('5.2: a candidate wins an election only with the votes of a majority
     for (const [i, from] of voters.slice(1, 1 + granted + refused).entries()) {
       subject.node.step({ type: 'vote-resp', from, to: '1', term: 1, reject: i >= granted });
     }
-    t.equal(subject.node.status().role, role, `${granted} for, ${refused} against of ${size}`);
+    t.equal(subject.node.status().role, role, `${size} voters: ${granted} grant, ${refused} refuse`);
   }
   t.end();
 });
@@ -201,8 +201,8 @@ void t.test('5.3: an entry stored on a majority is committed and applied, and fo
 
 void t.test('5.3: a follower refuses an append that does not match its log, with a hint', (t) => {
   const cases: [name: string, index: number, logTerm: number, answer: string][] = [
-    ['fits', 2, 2, '1->2 app-resp t3 2'],
-    ['beyond the end', 5, 2, '1->2 app-resp t3 reject 5 hint 2@2'],
+    ['a matching append is accepted', 2, 2, '1->2 app-resp t3 2'],
+    ['an index beyond the end of the log', 5, 2, '1->2 app-resp t3 reject 5 hint 2@2'],
     ['a greater term at that index', 2, 3, '1->2 app-resp t3 reject 2 hint 2@2'],
     ['a smaller term at that index', 2, 1, '1->2 app-resp t3 reject 2 hint 1@1'],
   ];
@@ -254,12 +254,12 @@ void t.test('5.4.1: a candidate with an older log gets no vote', (t) => {
   ];
   for (const [log, index, logTerm, granted] of cases) {
     const [answer] = new Subject({ log }).receive('vote', '2', 9, { index, logTerm });
-    t.equal(answer?.reject !== true, granted, `${index}@${logTerm} against ${log.join()}`);
+    t.equal(answer?.reject !== true, granted, `candidate at ${index}@${logTerm}, voter's terms ${log.join()}`);
   }
   t.end();
 });
 
-void t.test('5.4.2: a leader commits by counting replicas only for entries of its own term', (t) => {
+void t.test('5.4.2: a leader commits only entries of its own term by counting replicas', (t) => {
   const cases: [acknowledged: number, commit: number][] = [
     [1, 0],
     [2, 0],
@@ -269,7 +269,7 @@ void t.test('5.4.2: a leader commits by counting replicas only for entries of it
     const subject = new Subject({ log: [1, 2] });
     subject.lead();
     subject.receive('app-resp', '2', 3, { index });
-    t.equal(subject.node.status().commit, commit, `up to ${index}`);
+    t.equal(subject.node.status().commit, commit, `a follower acknowledges index ${index}`);
   }
   t.end();
 });

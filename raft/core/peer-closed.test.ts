@@ -31,7 +31,7 @@ function ticksWithoutLeader(seed: number, size: number): number {
 
 for (const size of [3, 5]) {
   void t.test(
-    `a group of ${size} replaces a killed leader within three heartbeats, with a median of at most one`,
+    `a group of ${size} replaces a killed leader within three heartbeat intervals, and typically within one`,
     (t) => {
       const ticks = Array.from({ length: 300 }, (_, seed) => ticksWithoutLeader(seed, size)).sort((a, b) => a - b);
       const median = ticks[150]!;

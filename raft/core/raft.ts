@@ -32,7 +32,7 @@ export class Raft {
   gotAppend = false;
 
   /**
-   * On a leader: `reads` wait for a round of heartbeats, and `readsBeforeFirstCommit` for the term's first commit.
+   * On a leader: `reads` wait for a heartbeat round; `readsBeforeFirstCommit` wait for the term's first commit.
    */
   reads = new ReadOnly();
   readsBeforeFirstCommit: Message[] = [];
@@ -46,7 +46,7 @@ export class Raft {
   broadcastPending = false;
   /** with `lazyCommit`: true if the followers have not been sent the newest commit index yet */
   commitUntold = false;
-  /** the index of the last proposal that a follower forwarded; that follower waits for its commit */
+  /** the index of the last proposal that a follower forwarded; that follower waits to hear that it is committed */
   forwardedIndex: LogIndex = 0;
 
   leadTransferee: NodeId = '';
@@ -57,7 +57,7 @@ export class Raft {
   isSavingVote = false;
   /** true if we must campaign as soon as the pending configuration change is applied */
   campaignOnceApplied = false;
-  /** the former leader, if its connection to us closed; cleared once there is a leader, or at the election timeout */
+  /** the former leader, if its connection to us closed; cleared when we know a leader, or at the election timeout */
   closedLeader: NodeId = '';
   /** why we started our election campaign */
   campaignReason = '';
@@ -94,7 +94,7 @@ export class Raft {
     return this.log.termAt(this.log.committed) === this.term;
   }
 
-  /** True if we heard from a leader so recently that we should not help to elect another. */
+  /** True if we heard from a leader so recently that we should ignore vote requests. */
   get holdsLease(): boolean {
     return this.config.checkQuorum && this.leader !== '' && this.timer.withinLease;
   }

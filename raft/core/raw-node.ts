@@ -38,8 +38,8 @@ import type {
 type Acceptance = 'accepted' | 'dropped';
 
 /**
- * The consensus core as its driver sees it.
- * The same calls give the same results: time and randomness enter only through `tick` and `config.random`.
+ * The Raft core's API for the code that drives it. It is deterministic: time and randomness enter only through `tick`
+ * and `config.random`.
  */
 export class RawNode implements RawNodeApi {
   /** a live view of the core's state, for the invariant checkers */
@@ -92,7 +92,7 @@ export class RawNode implements RawNodeApi {
       return;
     }
     this.#raft.closedLeader = '';
-    // allow early election retries only with pre-vote; otherwise each one increments the term and can depose a leader
+    // retry elections early only with pre-vote; without it, each retry increments the term and can depose a leader
     if (config.preVote) timer.allowRetries();
     maybeCampaign(this.#raft, 'election timeout');
   }
@@ -206,7 +206,7 @@ export class RawNode implements RawNodeApi {
     return {
       softState: softStateChanged ? softState : undefined,
       hardState: sameHardState(hardState, before) ? undefined : hardState,
-      // A change of only the commit index needs no fsync, because a restarted member learns the index again. Committing
+      // If only the commit index changes, no fsync is needed: a restarted member learns the index again. Committing
       // a configuration change does need an fsync: by the time we restart, all members that could send us that commit
       // index may have been removed.
       mustSync:

@@ -16,7 +16,7 @@ export const maxPendingReads = 4096;
  * Reads that wait for proof that we still lead (Raft paper, section 8). Each read gets a round number, and a quorum
  * must answer a heartbeat that carries it. A response to a later round also confirms earlier rounds, so a confirmed
  * read releases all reads before it. We cannot use the request's context as the round number: a retry has the same
- * context, so late responses to the first attempt would confirm it.
+ * context, so late responses to the first attempt would wrongly confirm the retry.
  */
 export class ReadOnly {
   readonly #pending = new Map<string, { request: ReadRequest; acks: Set<NodeId> }>();

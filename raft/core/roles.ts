@@ -37,7 +37,7 @@ export function becomeFollower(raft: Raft, term: Term, leader: NodeId, reason = 
   else hearLeader(raft, leader);
 }
 
-/** Handles the arrival of a message that only the leader of the term sends. */
+/** Records contact with the term's leader. Call it for messages that only a leader sends. */
 export function hearLeader(raft: Raft, leader: NodeId): void {
   raft.timer.heardLeader();
   raft.isSavingVote = false;
@@ -46,7 +46,7 @@ export function hearLeader(raft: Raft, leader: NodeId): void {
 }
 
 /**
- * Keeps term and vote, because a pre-vote is not binding (thesis, section 9.6).
+ * Does not change the term or the vote, because a pre-vote is not binding (Raft thesis, section 9.6).
  * A candidate that becomes a pre-candidate also keeps the votes that it has received in this term.
  */
 export function becomePreCandidate(raft: Raft, reason: string): void {

@@ -43,7 +43,7 @@ export function broadcastAppend(raft: Raft): void {
   for (const id of raft.tracker.progress.keys()) if (id !== raft.id) sendAppend(raft, id);
 }
 
-/** Sends a heartbeat to each peer. The responses confirm ReadIndex `round`, by default the newest pending one. */
+/** Sends heartbeats to all peers. The responses confirm `round`, by default the newest pending ReadIndex round. */
 export function broadcastHeartbeat(raft: Raft, round: string | undefined = raft.reads.lastRound()): void {
   raft.heartbeatElapsed = 0;
   for (const [to, progress] of raft.tracker.progress) {

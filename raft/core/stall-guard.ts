@@ -1,8 +1,8 @@
 /** A leader steps down when a majority has received none of its appends for this many election timeouts. */
 const stalledTimeouts = 2;
 /**
- * After stepping down, a leader does not campaign for this many election timeouts per recent stall (counting at most
- * `doublingsMax` stalls). The pause is long so that the others can elect a leader even with slow disks.
+ * After stepping down, a leader does not campaign for this many election timeouts, multiplied by its number of recent
+ * stalls (at most `doublingsMax`). That gives the others time to elect a leader even with slow disks.
  */
 const abstainedTimeouts = 5;
 /**
@@ -30,7 +30,7 @@ export class StallGuard {
     if (++this.#ticksSinceStall > rememberedTimeouts * this.#electionTicks) this.#doublings = 0;
   }
 
-  /** how many ticks a follower may go without an append before it counts as starved */
+  /** how many ticks a follower may go without receiving an append before it counts as starved of entries */
   get starvedTicksMax(): number {
     return stalledTimeouts * this.#electionTicks * 2 ** this.#doublings;
   }

@@ -116,8 +116,8 @@ function answerLowerTerm(raft: Raft, message: Message): void {
     // A pre-candidate does not increment its term, so it needs this rejection to catch up with ours.
     rejectVote(raft, message);
   } else if (message.type === 'app' || message.type === 'heartbeat') {
-    // Tell the outdated leader our term, so that it steps down. Members that still hear from that leader ignore our
-    // vote requests, so this response may be its only way to learn our term.
+    // Tell the outdated leader our term, so that it steps down. It may not learn our term in any other way, because
+    // members that still hear from it ignore our vote requests.
     if (raft.config.preVote || raft.config.checkQuorum) {
       raft.outbox.send({ type: 'app-resp', to: message.from, term: raft.term, index: 0 });
     }

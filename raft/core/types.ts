@@ -1,5 +1,5 @@
 /**
- * The vocabulary of the consensus core. Names are those of the Raft paper and of etcd-io/raft.
+ * The types of the consensus core. Names are those of the Raft paper and of etcd-io/raft.
  *
  * The core is a synchronous state machine. Its driver calls `tick`, `step`, `propose`, `readIndex`, then takes a
  * `Ready`, does its work in the order that `Ready` documents, and reports progress with `appended`,
@@ -222,7 +222,7 @@ export type Refusal =
   | 'too-much-uncommitted'
   /** an earlier configuration change is not applied yet */
   | 'change-pending'
-  /** the change would leave no voter, or skip a joint configuration, or cannot be read */
+  /** the configuration change would leave no voter, would skip a required joint configuration, or is malformed */
   | 'unsafe-change'
   /** leadership can be handed to voters only */
   | 'not-a-voter'
@@ -268,7 +268,7 @@ export interface RawNodeApi {
   heartbeatAhead(): void;
   /**
    * Optional, for drivers that want faster failover than ticks allow. `peerClosed` or a failed campaign starts a short
-   * countdown (`isElectingEarly`), and each call advances it. At zero, the member campaigns.
+   * countdown (`isElectingEarly`), and each call of `tickEarly` advances it. At zero, the member campaigns.
    */
   tickEarly(): void;
   readonly isElectingEarly: boolean;
@@ -280,7 +280,7 @@ export interface RawNodeApi {
    * Call it after `step` for the last message from that connection. It has no effect without preVote and checkQuorum.
    */
   peerClosed(peer: NodeId): void;
-  /** 'dropped' without a leader, during a leadership transfer, or above `maxUncommittedBytes`; see `refusal` */
+  /** 'dropped' if there is no leader, during a leadership transfer, or above `maxUncommittedBytes`; see `refusal` */
   propose(data: Uint8Array): 'accepted' | 'dropped';
   /** 'dropped' in the same cases as `propose`, and also if the change is unsafe or an earlier one is not applied yet */
   proposeConfChange(change: ConfChange): 'accepted' | 'dropped';
@@ -293,7 +293,7 @@ export interface RawNodeApi {
   readonly isCommitUntold: boolean;
   /** sends the commit index with the next Ready */
   tellCommit(): void;
-  /** 'dropped' without a leader, or if too many reads wait */
+  /** 'dropped' if there is no leader, or if too many reads are pending */
   readIndex(context: string): 'accepted' | 'dropped';
   /**
    * Works even if our disk is stuck, as only the target needs a complete log. Gives up after an election timeout.

@@ -69,7 +69,7 @@ for (const { name, reason, own, happens } of cases) {
       const isExpected = (r: LeaderRecord): boolean => r.term > term && r.leader !== '' && reason.test(r.reason);
       const last = await eventually('the change is reported', () => of(node).find(isExpected));
       const { leaderChangesByReason } = node.member.status();
-      t.ok((leaderChangesByReason.get(kindOfReason(last.reason)) ?? 0) > 0, 'the change is counted by kind');
+      t.ok((leaderChangesByReason.get(kindOfReason(last.reason)) ?? 0) > 0, 'it is counted under its reason');
     }
     if (own !== undefined) {
       await eventually(

@@ -270,8 +270,8 @@ export class RaftMember implements RaftNode, TransportEvents {
   }
 
   /**
-   * Runs `action`, which calls the core, and then schedules a turn if there is work. An error from the core means a
-   * broken invariant or a lost log, so it stops the node.
+   * Runs `action`, which calls the core, and then schedules a turn if there is work. An error from the core stops the
+   * member, because it means a broken invariant or a lost log.
    */
   #enter(action: () => void): void {
     this.#attempt(action);

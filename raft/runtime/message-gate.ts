@@ -15,7 +15,7 @@ export interface MessageGateHost {
   readonly hasJustSlept: () => boolean;
 }
 
-/** Drops incoming messages for reasons that the Raft core cannot see: memory use, the state machine and real time. */
+/** Drops incoming messages for reasons outside the Raft core: memory use, a state machine veto, or a process pause. */
 export class MessageGate {
   readonly #host: MessageGateHost;
 
@@ -48,9 +48,9 @@ export class MessageGate {
   }
 
   /**
-   * A leader asks its state machine before it appends a configuration change. The core accepts no change while an
-   * earlier one is unapplied, so the state machine has seen all earlier changes, and its decision still holds when this
-   * one is applied. A follower forwards the proposal unchecked, because the leader will check it.
+   * A leader appends a configuration change only if its state machine approves. The approval still holds when the
+   * change is applied, because the core accepts no change while an earlier one is unapplied. A follower forwards the
+   * proposal unchecked, because the leader will check it.
    */
   #machineAdmits({ entries = [] }: Message): boolean {
     const { raw, machine } = this.#host;

@@ -68,7 +68,7 @@ void t.test('a slow disk delays writes, but not heartbeats or reads, so there is
   const disks = holdDisks(group, () => true);
   leader.member.propose(Buffer.from('slow'));
   await eventually('all disks are busy', () => disks.held() === 3 || undefined);
-  t.ok((await leader.member.readBarrier(30_000)) > 0, 'a read while the disk is busy');
+  t.ok((await leader.member.readBarrier(30_000)) > 0, 'a read succeeds while the disk is busy');
   await sleep(2200); // longer than any election timeout
   disks.letGo();
   await group.agreeOn('slow');
@@ -112,7 +112,7 @@ void t.test(
     release();
     await crashed;
     const again = await group.open(id);
-    t.ok(again.machine.restores === 1, 'restored before it rejoined the group');
+    t.ok(again.machine.restores === 1, 'the snapshot is restored before the member rejoins the group');
     await group.write(await group.leader(), 'after');
     await group.agreeOn('after');
     t.ok(once(again.machine.values));
@@ -147,7 +147,7 @@ void t.test('a failed restore ends the member, and the next start tries again', 
   await group.agreeOn('value 59');
 });
 
-void t.test('a member that needs a damaged snapshot does not start, and the error names the file', async (t) => {
+void t.test('a member does not start if its snapshot is damaged, and the error names the file', async (t) => {
   const { group, id } = await withLaggard(t);
   group.duringRestore = () => Promise.reject(new Error('stop here'));
   const late = await group.open(id);

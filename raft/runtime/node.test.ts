@@ -3,7 +3,7 @@ import { sleep, systemClock } from '../../base/clock.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startGroup, toyId } from './testing/toy-group.ts';
 
-void t.test('three members elect a leader, and each accepts writes', async (t) => {
+void t.test('three members elect a leader, and both leader and follower accept writes', async (t) => {
   const group = await startGroup(t, 3);
   const leader = await group.leader();
   await group.write(leader, 'through the leader');
@@ -99,7 +99,7 @@ void t.test('a follower that lags too far gets a snapshot, and needs no second o
   t.equal(new Set(late.machine.values).size, late.machine.values.length, 'each value once');
 });
 
-void t.test('readBarrier covers all earlier writes, on any member', async (t) => {
+void t.test('after readBarrier, even a follower has applied all earlier writes', async (t) => {
   const group = await startGroup(t, 3);
   const leader = await group.leader();
   for (let i = 0; i < 10; i++) {

@@ -25,8 +25,8 @@ const limits = {
 } as const;
 
 /**
- * The heartbeat interval of an idle Raft group, as a fraction of the election timeout. It applies only if the timeout
- * is too short to align heartbeats with the process's other periodic work (see `idleHeartbeatMs`).
+ * The heartbeat interval of an idle Raft group, as a fraction of the election timeout. This is a fallback for timeouts
+ * so short that heartbeats cannot be aligned with other periodic work (see `idleHeartbeatMs`).
  */
 const restingShare = 1 / 3;
 /**

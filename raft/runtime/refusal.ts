@@ -3,7 +3,7 @@ import { RaftUnavailableError } from './types.ts';
 
 type Kind = RaftUnavailableError['kind'];
 
-/** Maps each refusal of the Raft core to an error kind and a message. A refused request was never proposed. */
+/** Maps each refusal of the Raft core to an error kind and a message. A refused request never enters the log. */
 const refusals: Readonly<Record<Refusal, [kind: Kind, why: string]>> = {
   'no-leader': ['no-leader', 'there is no leader now'],
   'not-leader': ['no-leader', 'this member is not the leader, and does not forward proposals'],

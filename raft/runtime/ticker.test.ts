@@ -100,7 +100,7 @@ void t.test('an idle member ticks on the periodic beat of the process, without i
   t.end();
 });
 
-void t.test('catchUp runs the ticks that are due, as is needed before handling a message', (t) => {
+void t.test('catchUp runs the due ticks at once, so that a message is handled after them', (t) => {
   const { clock, seen, ticker } = start({ ticksAtRest: () => 8 });
   clock.pass(80);
   t.equal(seen.ticks, 0);

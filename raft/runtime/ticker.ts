@@ -1,6 +1,6 @@
 import type { Clock } from '../../base/clock.ts';
 
-/** Makes ticks short enough for random election timeouts to differ, and for a fast election after a leader dies. */
+/** Several ticks per heartbeat let randomized election timeouts differ, and speed up elections after a leader dies. */
 export const ticksPerHeartbeat = 4;
 /**
  * The timer's longest delay, as a fraction of `pauseMs`. We detect a process pause only by a late timer, so a pause
@@ -67,7 +67,7 @@ export class Ticker {
   #firesMs = Infinity;
   #cancel = (): void => {};
   readonly #stopBeat: () => void = () => {};
-  /** the next beat fires at this time at the latest */
+  /** the latest time at which the next periodic wake-up (see `beatMs`) happens */
   #nextBeatMs = Infinity;
   #wokeMs = -Infinity;
   #lateMaxMs = 0;
@@ -92,7 +92,7 @@ export class Ticker {
     this.#stopBeat();
   }
 
-  /** True for one heartbeat interval after a pause, because messages from before the pause may still arrive. */
+  /** True for one heartbeat interval after the process resumes from a pause, when stale messages may still arrive. */
   get hasJustSlept(): boolean {
     const { clock, pauseMs, tickMs } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -114,7 +114,7 @@ export class Ticker {
     if (!this.#isRunning && !this.#stopped && this.#wantedMs() < this.#timerMs) this.#rest();
   }
 
-  /** A timer that fires up to this much too early counts as on time, because a second timer would cost a wake-up. */
+  /** A timer that fires at most this early counts as on time, as waiting for the rest would cost another wake-up. */
   get #earlyMs(): number {
     return this.#options.tickMs / 4;
   }
@@ -138,7 +138,7 @@ export class Ticker {
   #rest(): void {
     if (this.#stopped) return;
     this.#timerMs = this.#options.isBusy() ? this.#dueMs : this.#wantedMs();
-    // Node.js wakes up even for a cleared timer. So we keep a timer that is too early, and set a new one when it fires.
+    // Node.js wakes up even for a cleared timer. So if the pending timer is too early, let it fire, then set a new one.
     if (this.#timerMs < this.#firesMs) this.#setTimer();
   }
 

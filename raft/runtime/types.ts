@@ -11,8 +11,8 @@ export interface StateMachine {
   readonly durableIndex: LogIndex;
   /**
    * Applies entries that are committed and on this member's disk, in log order. Must be synchronous and deterministic.
-   * `data` is the proposal. Empty entries of new leaders are left out, and no batch is empty. For backpressure, `apply`
-   * may return a promise: no further entry is applied until that promise settles.
+   * `data` holds the proposed bytes. New leaders' empty entries are left out, and no batch is empty. For backpressure,
+   * `apply` may return a promise: no further entry is applied until that promise settles.
    */
   apply(entries: readonly AppliedEntry[]): void | Promise<void>;
   /**
@@ -151,7 +151,7 @@ export interface RaftNode {
   readBarrier(timeoutMs?: number): Promise<LogIndex>;
   /** resolves when `to` is the leader. If `to` is '', the leader picks its successor. `reason` is recorded */
   transferLeadership(to: NodeId, timeoutMs?: number, reason?: string): Promise<void>;
-  /** sets the peers' addresses, which the state machine learns from the contexts of configuration changes */
+  /** sets the peers' addresses. The state machine learns them from the `data` of configuration changes */
   setPeers(peers: readonly PeerAddress[]): void;
   /** how long the peer has been connected, in milliseconds; undefined if it is not */
   connectedMs(peer: NodeId): number | undefined;

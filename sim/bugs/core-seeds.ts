@@ -1,8 +1,8 @@
 /**
  * The entry point of test builds that run only the Raft core, without the store: Raft groups are driven by random
  * events (see raft/core/testing). These runs cover cases that never occur in the store: joint configurations, Raft
- * without pre-vote, and slow state machines. Each kind of Raft group runs once per seed. These runs have no clock, so
- * they report 0 ms of simulated time.
+ * without pre-vote, and slow state machines. Each seed runs every group configuration once. These runs have no clock,
+ * so they report 0 ms of simulated time.
  */
 import { InvariantViolation } from '../../raft/core/testing/invariant-violation.ts';
 import { randomGroupNames, runRandomGroup } from '../../raft/core/testing/random-group.ts';

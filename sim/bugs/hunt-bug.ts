@@ -34,7 +34,7 @@ export function checkerOf({ kind, text }: NonNullable<SeedLine['violation']>): s
   return invariant === undefined ? kind : `invariant: ${invariant}`;
 }
 
-/** Builds the simulation with the bug (undefined for none) and runs seeds until a checker finds it. */
+/** Builds the simulation with `bug` injected, if one is given, and runs seeds until a checker reports a violation. */
 export async function huntBug(bug: Bug | undefined, limits: HuntLimits): Promise<Hunt> {
   const bundle = await makeTestBuild(bug, limits.simulation ?? bug?.simulation ?? 'cluster');
   try {

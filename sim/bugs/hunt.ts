@@ -4,7 +4,7 @@
  *     npm run sim:bugs -- [--bug <name or pattern>]… [--simulation cluster|core] [--max-seeds N] [--seconds S] [--missing] [--write]
  *
  * Each bug gets its own test build, which runs seeds 1, 2, 3, … until a checker sees a violation. The build without a
- * bug must pass as many seeds as it took to find the hardest bug. --write saves the figures in bench/results and
+ * bug must pass as many seeds as it took to find the hardest bug. --write saves the results in bench/results and
  * updates the table in docs.
  */
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -9,9 +9,9 @@ import { patchedSource } from './test-build.ts';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const product = /^(raft\/(core|runtime)|store)\//;
 
-void t.test('every deliberate bug applies to the current code', (t) => {
+void t.test('the patch of every deliberate bug still applies to the current code', (t) => {
   for (const { name, edits } of allBugs) {
-    t.ok(edits.length > 0 && edits.every(({ file }) => product.test(file)), `${name} is in the product's code`);
+    t.ok(edits.length > 0 && edits.every(({ file }) => product.test(file)), `${name} edits raft/ or store/`);
     t.doesNotThrow(() => {
       for (const file of new Set(edits.map((edit) => edit.file))) {
         const before = readFileSync(join(root, file), 'utf8');

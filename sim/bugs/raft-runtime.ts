@@ -117,7 +117,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'log-cut-before-state-durable',
-    what: 'a member deletes log entries that are applied but not yet durable in the state',
+    what: 'a member deletes applied log entries before the state machine has made their effects durable',
     edits: [
       {
         file: 'raft/runtime/log/log-cutter.ts',
@@ -151,7 +151,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'snapshot-not-in-log',
-    what: 'a received snapshot replaces the state, but the log still starts before it',
+    what: 'a received snapshot replaces the state, but the log is not reset to start at the snapshot',
     etcd: 'PR 11888',
     edits: [
       {
@@ -197,7 +197,7 @@ export const runtimeBugs: readonly Bug[] = [
   },
   {
     name: 'configuration-lost-on-restart',
-    what: 'a restarted member uses the membership from its last log compaction and ignores later changes',
+    what: 'a restarted member uses the membership as of its last log compaction, and ignores later changes',
     edits: [
       {
         file: 'raft/runtime/member.ts',

@@ -12,7 +12,7 @@ export interface SeedLine {
 export type SeedOutcome = Pick<SeedLine, 'simMs' | 'violation'>;
 
 /**
- * The main function of a test build: runs seeds until one shows a violation, and prints a line of JSON for each.
+ * The main function of a bundle with an injected bug. Runs seeds until one fails, and prints a JSON line for each.
  *
  *     node <bundle> <first seed> <seeds> [simulated seconds]
  */

@@ -3,7 +3,7 @@ import type { Bug } from './bug.ts';
 const machine = 'store/etcd/state-machine/store-machine.ts';
 const mvcc = 'store/mvcc/mvcc-store.ts';
 
-/** Mistakes in revisions, compaction and leases. */
+/** Deliberate bugs in the store's handling of revisions, compaction and leases. */
 export const mvccBugs: readonly Bug[] = [
   {
     name: 'expired-lease-revoked-by-old-leader',

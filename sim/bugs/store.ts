@@ -3,7 +3,7 @@ import type { Bug } from './bug.ts';
 const machine = 'store/etcd/state-machine/store-machine.ts';
 const proposer = 'store/etcd/driver/proposer.ts';
 
-/** Mistakes in how the store applies proposals and makes its state durable. */
+/** Deliberate bugs in how the store applies proposals and makes its state durable. */
 export const storeBugs: readonly Bug[] = [
   {
     name: 'applied-index-not-atomic',

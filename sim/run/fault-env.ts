@@ -8,8 +8,8 @@ const restartAfterMs = 1000;
 const supervisedEveryMs = 500;
 
 /**
- * Applies faults to a cluster. Several faults may hit the same member or link at once. They are counted, so that the
- * member or link recovers only when the last one ends.
+ * Applies faults to a cluster. Several faults may hit the same member or link at once. The member or link recovers only
+ * when the last of these faults ends.
  */
 export class FaultEnv {
   readonly sim: Simulator;
@@ -18,7 +18,7 @@ export class FaultEnv {
   readonly clientNames: readonly string[];
   /** members with a flipped bit on their disk, never more than a minority */
   readonly rotten = new Set<Place>();
-  /** members that stay down for good, because they found their disk damaged or left the cluster */
+  /** members that stay down permanently, because they left the cluster or detected damage on their disk */
   readonly retired = new Set<Place>();
   readonly #down = new Map<Place, number>();
   readonly #paused = new Map<Place, number>();
@@ -214,7 +214,7 @@ export class FaultEnv {
     for (const member of cluster.members) {
       const { place, disk, clock } = member;
       if (member.paused) cluster.resume(place);
-      // a disk has at most one trap, so setting a new one and removing it at once clears any pending trap
+      // clear any pending `trap` callback: a disk has only one, so replace it and then remove the replacement
       disk.trap('read', 1, () => {})();
       disk.setStuck(false);
       disk.setFull(false);

@@ -47,7 +47,7 @@ const all = (ends: readonly (() => void)[]): (() => void) => {
   };
 };
 
-/** The disk operations at which power can fail. `sync` has the most weight, because acknowledgements wait for it. */
+/** The disk operations at which power can fail. `sync` is picked most often, because acknowledgements wait for it. */
 const trapped: readonly DiskOperation[] = ['sync', 'sync', 'sync', 'sync', 'name', 'write'];
 
 /** How long a member stays down if its power fails after the planned end of the fault. */
@@ -55,7 +55,7 @@ const lateRestartMs = 500;
 
 /**
  * Sets a trap that cuts the power during or right after a later disk operation, chosen by `strength`. The returned
- * function restarts the member. If the trap has not fired yet, it stays set, and the restart follows the crash.
+ * function restarts the member: at once, or after the crash if the trap has not fired yet.
  */
 function crashAtTrap(env: FaultEnv, member: SimMember, strength: number, countMax: number): () => void {
   const operation = trapped[Math.floor(strength * trapped.length)]!;
@@ -135,7 +135,7 @@ function ring(env: FaultEnv, { pick }: PlannedFault): [Endpoint, Endpoint][] {
   for (const [i, from] of members.entries()) {
     for (const [j, to] of members.entries()) {
       const apart = Math.min((i - j + members.length) % members.length, (j - i + members.length) % members.length);
-      // in a ring of three, all are neighbours, so cut one link there
+      // in a ring of three, all members are neighbours, so cut the link between the first two instead
       const cut = members.length < 4 ? i + j === 1 : apart > reach;
       if (i !== j && cut) pairs.push([from.place, to.place]);
     }
@@ -200,7 +200,7 @@ function bitFlip(match: RegExp): Fault {
   };
 }
 
-/** Flips a bit in a received snapshot as soon as the member starts to read it, because the restore deletes the file. */
+/** Flips a bit in a received snapshot as soon as the member starts to read it. After the restore, the file is gone. */
 const flipInSnapshot: Fault = (env, planned) => {
   env.onSnapshotOffered(({ disk }) =>
     disk.trap('read', 1, () => env.sim.after(lateRestartMs, bitFlip(/\.snap$/)(env, planned) ?? nothing)),

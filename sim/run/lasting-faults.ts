@@ -6,7 +6,7 @@ import { checkMembersRespond } from './liveness.ts';
 import type { LivenessParts } from './liveness.ts';
 import type { RunConfig } from './run-config.ts';
 
-/** The possible durations of one disk sync for a member of the majority. Half of the choices add no delay. */
+/** Each member that stays available gets one of these delays for its disk syncs. Half of the choices are 0. */
 const syncTimesMs = [0, 0, 0, 0, 0, 0, 30, 150, 400, 400, 1000, 2000];
 /**
  * With small WAL segments, almost every write starts a new segment and takes three syncs. A request may wait for two

@@ -25,7 +25,7 @@ export const livenessBounds = (electionMs: number): LivenessBounds => ({
   convergeMs: 10 * electionMs + 20_000,
   watchMs: 10_000,
   membershipMs: 10 * electionMs + 20_000,
-  // twice the longest TTL, because a new leader restarts the TTL of each lease
+  // allows for twice the longest TTL, because a new leader restarts the TTL of each lease
   leasesMs: 10 * electionMs + 15_000,
 });
 
@@ -81,8 +81,7 @@ function settles(parts: LivenessParts): boolean {
 }
 
 /**
- * Requests that need a quorum and change nothing: a read, a write without effect, and a request that the leader must
- * answer.
+ * Requests that need a quorum but change nothing: a read, a delete of a missing key, and a lease query for the leader.
  */
 const quorumRequests: readonly (readonly [method: string, request: object])[] = [
   ['KV/Range', { key: bytesOf('nobody') }],

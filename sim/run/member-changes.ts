@@ -41,7 +41,7 @@ export async function listMembers(env: FaultEnv, attempt: number): Promise<Membe
   }
 }
 
-/** Repeats a request until its effect is visible. Undefined if that does not happen in time. */
+/** Repeats a request until `done` accepts the member list, and returns that list; undefined if it gives up. */
 async function ask(
   env: FaultEnv,
   method: string,
@@ -70,7 +70,7 @@ async function ask(
 const withUrl = (list: MemberList, url: string): Listed | undefined =>
   list.find(({ peerURLs }) => peerURLs.includes(url));
 
-/** Adds a member as an administrator does: as a learner that starts, catches up and becomes a voter. */
+/** Adds a member the way an administrator would: adds it as a learner, starts it, and promotes it once caught up. */
 async function add(env: FaultEnv): Promise<boolean> {
   const { sim, stats } = env;
   const { cluster } = sim;

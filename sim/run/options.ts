@@ -29,9 +29,9 @@ export const usage = `Runs whole clusters in simulated time, each from one seed.
   --seeds N       the number of seeds (100)
   --from K        the first seed (1)
   --seed S        run only this seed
-  --seconds T     simulated seconds per seed, three quarters of them with faults (${defaultSeconds})
-  --members N     the number of members (drawn from the seed)
-  --clients N     the number of clients (drawn from the seed)
+  --seconds T     simulated seconds per seed, with faults for three quarters of that time (${defaultSeconds})
+  --members N     the number of members (random for each seed)
+  --clients N     the number of clients (random for each seed)
   --jobs N        the number of processes (1)
   --trace         print every step of one seed
   --shrink        look for a smaller run that fails in the same way

@@ -68,7 +68,7 @@ export class Progress {
   writeSummary(file: string): void {
     const { from, run } = this.#options;
     const cpuS = this.#cpuS();
-    // summaries are published, so the recorded command shows the summary file without its local directory
+    // summaries are published, so remove the local directory from the summary file's path in the recorded command
     const args = process.argv.slice(2).map((arg) => arg.replace(file, basename(file)));
     const summary = {
       date: this.#startedAt,

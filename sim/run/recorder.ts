@@ -84,7 +84,7 @@ export class Recorder {
     return watch;
   }
 
-  /** Records the events that a member's state machine applies. Call it at each start of the member. */
+  /** Wraps `platform` to record the events that the member's state machine applies. Call it at each member start. */
   tap(platform: MemberPlatform, place: number): MemberPlatform {
     return {
       ...platform,
@@ -119,7 +119,7 @@ export class Recorder {
     let ends = new Map<number, bigint>();
     machine.apply = (entries) => {
       const { mvcc } = machine.state;
-      // a snapshot replaces the store
+      // restoring a snapshot replaces the MvccStore, so hook the new one
       if (mvcc !== store) {
         store = mvcc;
         ends = noteLeaseEnds(mvcc);
@@ -163,7 +163,7 @@ function hashOf(events: readonly StoreEvent[]): number {
   return hash;
 }
 
-/** Hooks `leaseRevoke`. Returns a map, updated on each revocation, from the new revision to the revoked lease. */
+/** Hooks `leaseRevoke`. Returns a live map from the revision that a revocation creates to the revoked lease's id. */
 function noteLeaseEnds(store: MvccStore): Map<number, bigint> {
   const ends = new Map<number, bigint>();
   const revoke = store.leaseRevoke.bind(store);

@@ -7,7 +7,7 @@ import type { Weights } from './requests.ts';
 import { drawSchedule, faultGroups, faultNames, faultPlans, limitConcurrentOutages } from './schedule.ts';
 import type { FaultGroup, FaultName, PlannedFault } from './schedule.ts';
 
-/** The configuration of a run, drawn from the seed. shrink.ts searches for a smaller one that fails in the same way. */
+/** The configuration of a run, drawn from the seed. After a failure, shrink.ts seeks a smaller one that fails alike. */
 export interface RunConfig {
   readonly seed: number;
   readonly members: number;
@@ -44,10 +44,10 @@ export interface RunOptions {
 }
 
 export const defaultSeconds = 60;
-/** The share of a run's time in which faults happen. */
+/** The fraction of a run's time in which faults happen. */
 const safetyShare = 0.75;
 const firstFaultMs = 1500;
-/** The share of seeds whose faults are limited so that a majority stays available most of the time. */
+/** The fraction of seeds whose faults are limited so that a majority stays available most of the time. */
 const sparingShare = 0.8;
 const smallSegmentsShare = 0.7;
 

@@ -37,8 +37,8 @@ export interface RunResult {
 }
 
 /**
- * The longest history, in operations, that gets a full linearizability search. Only one seed in ten has a high limit,
- * because a search makes a run 50% slower, and revisions already determine the order of nearly all operations.
+ * Histories with more operations than this skip the full linearizability search. Only every tenth seed has a high
+ * limit, because the search makes a run 50% slower, and revisions already determine the order of nearly all operations.
  */
 const searchOperationsMax = (seed: number): number => (seed % 10 === 0 ? 2_000 : 150);
 const answerMaxUnits = 30_000_000;

@@ -1,8 +1,8 @@
 import type { Random } from '../../base/random.ts';
 
 /**
- * A planned fault with its time and its random numbers. The numbers are drawn in advance, so that the fault stays the
- * same when other faults are left out.
+ * A planned fault with its time and its random numbers. The numbers are drawn in advance, so that removing other faults
+ * from a schedule does not change this one.
  */
 export interface PlannedFault {
   /** the fault's index in the original schedule, which identifies it */

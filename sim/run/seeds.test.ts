@@ -34,7 +34,7 @@ void t.test('running a seed twice gives the same trace', async (t) => {
   }
 });
 
-void t.test('the summary of a run in two processes shows its seeds and the next seed', async (t) => {
+void t.test('the summary of a run with --jobs 2 shows which seeds ran, and the seed to continue with', async (t) => {
   const file = join(folder, 'summary.json');
   const argv = ['--from', '5', '--seeds', '3', '--seconds', '5', '--jobs', '2', '--summary'];
   t.equal((await sim(...argv, file)).code, 0);

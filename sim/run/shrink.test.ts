@@ -59,7 +59,7 @@ void t.test('a replay command repeats its run', (t) => {
     const parsed = parseOptions(command.split(' ').slice(4));
     t.equal(parsed.from, seed, command);
     t.ok(parsed.trace && parsed.seeds === 1, 'a trace of one seed');
-    t.strictSame(drawConfig(parsed.from, parsed.run), drawConfig(seed, options), 'it has the same configuration');
+    t.strictSame(drawConfig(parsed.from, parsed.run), drawConfig(seed, options), 'the configuration is the same');
   }
   t.end();
 });
@@ -87,7 +87,7 @@ void t.test('the seed decides the configuration, and every kind of fault occurs 
       seen.add(fault);
       if (atMs > untilMs || untilMs > safetyMs) t.fail(`${fault} of seed ${at} lasts from ${atMs} to ${untilMs}`);
     }
-    t.ok(safetyMs < totalMs, `seed ${at} leaves time to see that the cluster recovers`);
+    t.ok(safetyMs < totalMs, `seed ${at} has a recovery phase after its faults`);
   }
   t.strictSame(
     faultNames.filter((name) => !seen.has(name)),

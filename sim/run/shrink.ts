@@ -16,7 +16,7 @@ export interface Shrunk {
 
 /**
  * Searches for a smaller run whose first violation is of the same kind. Smaller means a shorter time, fewer faults
- * (Zeller's delta debugging) and fewer clients. A fault that remains does not necessarily cause the failure: it may
+ * (Zeller's delta debugging) and fewer clients. A fault left in the result need not cause the failure: it may
  * only affect the timing.
  */
 export function shrink(failed: RunResult, options: RunOptions, { runsMax, run }: ShrinkOptions): Shrunk {

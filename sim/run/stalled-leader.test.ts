@@ -1,5 +1,5 @@
 /**
- * A leader must step down if its appends do not reach a majority, but not if they only wait for slow disks.
+ * A leader must step down if its appends do not reach a majority, but not if slow disks merely delay them.
  */
 import t from 'tap';
 import { createSimulator } from '../simulator/simulator.ts';
@@ -50,7 +50,7 @@ void t.test('a leader whose large messages vanish is replaced, and the write is 
   }
 });
 
-void t.test('a leader that loses large messages is not re-elected repeatedly if other disks are slow', async (t) => {
+void t.test('a leader whose large messages vanish is not re-elected repeatedly if its peers sync slowly', async (t) => {
   const fault = (sim: Simulator, leader: SimMember, others: SimMember[]) => {
     loseLarge(sim, leader, others);
     for (const { disk } of others) disk.slowSyncs(3000, Infinity);

@@ -47,7 +47,7 @@ const section = (counts: Counts, prefix: string): [string, number][] =>
 const plain = (counts: Counts): [string, number][] =>
   Object.entries(counts).filter(([name]) => !/^(fault|operation|outcome) /.test(name));
 
-/** Returns the lines of a table with two columns. */
+/** Returns the lines of a table that shows two counters per line. */
 function table(title: string, rows: readonly [string, number][]): string[] {
   if (rows.length === 0) return [];
   const cells = rows.map(([name, count]) => `${name.padEnd(34)}${count.toLocaleString('en-US').padStart(14)}`);

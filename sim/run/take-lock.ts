@@ -35,8 +35,8 @@ async function lock({ parts, client, place, member, lease }: Asking, name: strin
 }
 
 /**
- * Wins an election. The Campaign response has only the revision at which the candidate joined the queue, so a Leader
- * call follows, to observe the leader at a later revision.
+ * Campaigns until it wins an election, and then calls Leader to get a revision at which it leads. The Campaign response
+ * has only the revision at which the candidate joined the queue.
  */
 async function election({ parts, client, place, member, lease }: Asking, name: string): Promise<Release> {
   const call = <Answer>(method: string, body: object): Promise<Answer> =>
@@ -55,7 +55,7 @@ const services = { lock, election } as const;
 
 /**
  * Takes a lock or wins an election through etcd's Lock or Election API, holds it for a moment, and releases it. The
- * server may create and then delete the lock's key, so the history records both writes with an unknown outcome.
+ * server itself creates and deletes the lock's key, so the history records both writes with an unknown outcome.
  */
 export async function takeLock(
   parts: WorkloadParts,

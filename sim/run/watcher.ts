@@ -18,12 +18,12 @@ interface WireWatchResponse {
   readonly events: readonly WireEvent[];
 }
 
-/** The state of a watch, which survives when the watch is resumed on a new stream. */
+/** The state of a watch. It is kept when the watch resumes on a new stream. */
 interface Subscription {
   readonly request: HistoryWatch;
   /** the history's record of this watch on its latest stream */
   record: OpenWatch | undefined;
-  /** the first revision whose events have not all arrived; 0 if unknown */
+  /** the revision to resume from: all earlier events have arrived; 0 if unknown */
   next: number;
 }
 
@@ -150,7 +150,7 @@ export class WatcherClient {
     });
   }
 
-  /** Returns a random lifetime for a stream. Some last most of a run, so that they see all faults of their member. */
+  /** Returns a random lifetime for a stream. Some last most of a run, to be open when faults hit their member. */
   #streamMs(): number {
     return streamMeanMs * (this.#random.next() < 0.25 ? 4 : 2 * this.#random.next());
   }

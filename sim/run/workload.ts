@@ -21,12 +21,12 @@ const callTimeoutMs = 10_000;
 const keepAliveTimeoutMs = 5_000;
 const pauseAfterFailureMs = 100;
 /**
- * Clients sometimes wait for the next multiple of this interval and then send simultaneously, because concurrent
- * requests reveal bugs.
+ * A client sometimes delays its request until the next multiple of this interval, so that several clients send at the
+ * same instant. Concurrent requests reveal bugs.
  */
 const meetEveryMs = 1000;
 const meetChance = 0.3;
-/** The chance that a client writes through one member while its read at another member is still in flight. */
+/** The chance that a client sends a write to one member while its read from another member is still in flight. */
 const overtakenChance = 0.06;
 const overtakenMs = 100;
 /** The pause before the first write that checks whether the cluster has recovered. */
@@ -133,7 +133,7 @@ export class WorkloadClient {
     this.#stopped = true;
   }
 
-  /** From now on, sends only writes that always succeed in a healthy cluster. */
+  /** Switches to the recovery check: from now on, sends only writes that always succeed in a healthy cluster. */
   probe(): void {
     this.#probing = true;
     this.#probes = 0;

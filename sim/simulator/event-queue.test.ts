@@ -64,7 +64,7 @@ void t.test('a paused process delays its events, and an ended process drops them
   cancelled.action = undefined;
   life.resume();
   while (queue.step(55)) continue;
-  t.strictSame(seen, ['another@20', 'a@50', 'b@50'], 'all at once, in order');
+  t.strictSame(seen, ['another@20', 'a@50', 'b@50'], 'the delayed events run in order on resume');
   life.end();
   runAll(queue);
   t.equal(seen.length, 3);

@@ -47,7 +47,7 @@ export class ProcessLifetime {
     for (const event of waiting) this.#queue.again(event, 0);
   }
 
-  /** Returns true if the event may run now. */
+  /** Returns true if the event may run now. During a pause, keeps the event for `resume`. */
   admits(event: SimEvent): boolean {
     if (!this.#alive) return false;
     if (!this.#paused) return true;

@@ -1,7 +1,7 @@
 /**
  * Runs all promise jobs and `process.nextTick` callbacks that are ready, including any that they schedule.
  *
- * A simulation takes an event from the queue and runs it. All its consequences must be complete before the next event.
+ * The simulator runs one event at a time. All promise jobs that an event causes must finish before the next event.
  * Using `await` for this would cost an event loop turn or a promise job per event. Node.js itself drains the queues
  * after each callback with `process._tickCallback`, which takes 0.2 µs. That function is undocumented, so
  * `assertDrains` checks that it works.

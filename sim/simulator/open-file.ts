@@ -80,7 +80,7 @@ export class OpenFile implements DiskFile {
     return { bytesWritten };
   }
 
-  /** Syncs all changes up to now, beginning with change number `from`. */
+  /** Makes the file's changes durable, from change number `from` up to the latest one. */
   async #sync(operation: string, from: number): Promise<void> {
     const file = this.#file;
     const mark = file.made;

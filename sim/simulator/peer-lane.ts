@@ -7,14 +7,14 @@ import type { Connection, SimPath } from './sim-path.ts';
 import { chance } from './sim-random.ts';
 import type { SimTransport } from './sim-transport.ts';
 
-// These times match the real transport's OutboundLane, except that `verdictMs` is shorter. It is how long a broken
-// connection may take to reconnect before the lane calls `onPeerClosed`.
+// These times match the real transport's OutboundLane, except for the shorter `verdictMs`: the time that the lane has
+// to reconnect after a break, before it calls `onPeerClosed`.
 const backoffMinMs = 20;
 const backoffMaxMs = 200;
 const backoffRefusedMs = 2_000;
 const acceptTimeoutMs = 2_000;
 const verdictMs = 50;
-/** The maximum number of frames that wait for a blocked path. Further messages are dropped. */
+/** The maximum number of frames that are queued while the network path is blocked. Further messages are dropped. */
 const heldMax = 2_000;
 const lateMsMax = 1_500;
 /** The interval between TCP retransmissions on a blocked path. */
@@ -28,7 +28,7 @@ interface Link {
   readonly forth: SimPath;
   readonly back: SimPath;
   readonly connection: Connection;
-  /** true once a message was too large for the path. Later ones are lost, and the keep-alive ends the connection */
+  /** true once a message was too large for the path. Later ones are lost, until a keep-alive timeout disconnects */
   isStalled?: boolean;
 }
 

@@ -35,7 +35,7 @@ export class BackendStore {
   #shared = false;
   /** how to undo each unsynced write */
   #unsynced: Undo[] = [];
-  /** the number of earlier writes, which have been removed from `#unsynced` */
+  /** the total number of writes that have been removed from the front of `#unsynced` */
   #settled = 0;
   #bytes = 0;
 

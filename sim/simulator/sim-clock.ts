@@ -37,7 +37,7 @@ export class MachineClock implements SimClockControl {
     this.#wallOffsetMs += byMs;
   }
 
-  /** Returns the clock as a process sees it. */
+  /** Returns a process's view of this clock. Its timers belong to `life`, and do not fire after the process ends. */
   of(life: ProcessLifetime): Clock {
     const queue = this.#queue;
     let turnUs = -1;
@@ -50,7 +50,7 @@ export class MachineClock implements SimClockControl {
       after: (delayMs, action) => cancellation(queue.plan(this.#globalUs(delayMs), life, action)),
       every: (periodMs, action) => {
         const event: SimEvent = queue.plan(this.#globalUs(periodMs), life, () => {
-          // like setInterval, it does not make up for periods that it missed during a pause
+          // as with setInterval, the timer skips the periods that passed while the process was paused
           queue.again(event, this.#globalUs(periodMs));
           action();
         });

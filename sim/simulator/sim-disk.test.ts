@@ -116,7 +116,7 @@ void t.test('each disk fault takes effect, and ends when it is turned off', asyn
 });
 
 void t.test(
-  'a sync reaches the disk while its process is paused, but never resolves if the process ends without resuming',
+  'a paused process’s sync still reaches the disk, but its promise never resolves if the process then ends',
   async (t) => {
     const { queue, disk, life, files, run } = machine();
     await run(files.mkdir('/d'));
@@ -173,7 +173,7 @@ function awaited(backend: Backend, run: <T>(promise: Promise<T>) => Promise<T>):
   };
 }
 
-void t.test('simulated backend: the conformance suite', async (t) => {
+void t.test('simulated backend: passes the conformance suite', async (t) => {
   const { disk, life, run } = machine();
   await runConformanceSuite(t, awaited(new BackendStore(disk).of(life), run));
 });

@@ -30,8 +30,8 @@ interface NameChange {
 /**
  * The disk of one simulated machine. It outlives the machine's processes. A power failure keeps all synced data. The
  * seed decides how much unsynced data survives: see SimFile. Syncing a directory makes the changes to its entries
- * durable, in order. Directories themselves are durable at once. The files and the store's backend share one latency
- * model and one set of faults.
+ * durable, in order. Directories themselves are durable at once. The simulated store backend uses the same latencies
+ * and faults as the files.
  */
 export class SimDisk implements SimDiskControl {
   /** true if one call can write and sync a file, as on Linux */
@@ -167,7 +167,7 @@ export class SimDisk implements SimDiskControl {
     this.#hurt = false;
   }
 
-  /** Called when the machine loses its power. Without a `fate`, each file gets a random one. */
+  /** Simulates a power failure. `fate` is what happens to unsynced data; by default, random per file. */
   lose(fate: UnsyncedFate | undefined): void {
     this.#held = [];
     for (const file of new Set([...this.#names.values(), ...this.#durableNames.values()])) {

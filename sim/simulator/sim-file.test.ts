@@ -40,7 +40,7 @@ void t.test('unsynced data is lost, kept, or torn at any byte', (t) => {
   t.end();
 });
 
-void t.test('scattered blocks survive independently, and holes read as zeros', (t) => {
+void t.test('with the fate "scattered", any subset of unsynced blocks survives, and lost ones read as zeros', (t) => {
   const outcomes = new Set<string>();
   for (let seed = 0; seed < 300; seed++) {
     const file = new SimFile();
@@ -69,7 +69,7 @@ void t.test('a sync makes durable only the writes that were made before it began
   t.end();
 });
 
-void t.test('a successful sync does not make the writes of a failed sync durable', (t) => {
+void t.test('after a failed sync, a later successful sync does not make the earlier writes durable', (t) => {
   let gone = 0;
   for (let seed = 0; seed < 40; seed++) {
     const file = new SimFile();
@@ -82,11 +82,11 @@ void t.test('a successful sync does not make the writes of a failed sync durable
     t.equal(text(file).slice(512), 'tail');
     if (!text(file).startsWith('a')) gone++;
   }
-  t.ok(gone > 5 && gone < 35, `gone in ${gone} of 40`);
+  t.ok(gone > 5 && gone < 35, `the data was lost in ${gone} of 40 runs`);
   t.end();
 });
 
-void t.test('a synced write makes earlier writes durable only if they are in the same page', (t) => {
+void t.test('syncing a single write makes earlier writes durable only if they are in the same page', (t) => {
   const make = (at: number): SimFile => {
     const file = new SimFile();
     file.write(0, b('before'));
@@ -116,7 +116,7 @@ void t.test('a synced write makes earlier writes durable only if they are in the
   t.end();
 });
 
-void t.test('an unsynced truncation may be undone, and gaps read as zeros', (t) => {
+void t.test('a power failure may undo an unsynced truncation, and holes read as zeros', (t) => {
   const make = (): SimFile => {
     const file = new SimFile();
     file.write(0, b('0123456789'));

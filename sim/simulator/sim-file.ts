@@ -164,7 +164,7 @@ function countBelow(changes: readonly Change[], number: number): number {
   return count;
 }
 
-/** Applies the changes that survive. */
+/** Applies those unsynced changes that survive a power loss or a failed sync. `fate` decides which. */
 function survive(durable: Extent, changes: readonly Change[], fate: UnsyncedFate, random: Random): void {
   if (fate === 'lost' || changes.length === 0) return;
   if (fate === 'kept') for (const change of changes) apply(durable, change);

@@ -37,7 +37,7 @@ export const smallSegmentBytes = 4 * 1024;
 /** The probability that a power loss is silent: the machine's peers get no connection reset. */
 const silentChance = 0.5;
 
-/** One machine and its process. */
+/** One simulated machine, and the process of the store member that runs on it. */
 export class ClusterMember implements SimMember {
   readonly place: Place;
   /** Derived from the member's flags at first; replaced by the id that the cluster assigns. */

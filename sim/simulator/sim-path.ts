@@ -20,7 +20,7 @@ const resetAtHealing = 0.3;
 /** HTTP/2's keep-alive closes a silent connection after this time: [minimum, largest random addition]. */
 const keepAliveMs = [5_000, 3_000] as const;
 
-/** A connection on a path. */
+/** A connection that uses a SimPath. */
 export interface Connection {
   /** called when the keep-alive times out because the peer is silent */
   expire(): void;
@@ -28,7 +28,7 @@ export interface Connection {
   reset(): void;
 }
 
-/** One direction of a link. */
+/** One direction of the network link between two endpoints. */
 export class SimPath {
   readonly from: Endpoint;
   readonly to: Endpoint;
@@ -82,7 +82,7 @@ export class SimPath {
     this.#cloggedUntilUs = 0;
   }
 
-  /** Waits for the keep-alive timeout. If `stillDead` then returns true, ends the connections that are open now. */
+  /** Starts a keep-alive timeout for the connections open now. When it expires, closes them if `stillDead()`. */
   suspect(stillDead: () => boolean): void {
     const suspects = [...this.connections];
     if (suspects.length === 0) return;
@@ -93,7 +93,7 @@ export class SimPath {
     });
   }
 
-  /** Returns the delay in microseconds of a message that is sent now, including retransmissions and clogging. */
+  /** Returns the delay in microseconds of a message sent now, including retransmissions and any stall from `clog`. */
   delayUs(): number {
     const { latencyMinMs, latencyMeanMs, loss } = this.faults;
     let ms = latencyMinMs + randomExponential(this.#random, latencyMeanMs);
@@ -105,7 +105,7 @@ export class SimPath {
 /** Delivers each message once and in order while the connection lives, like TCP. */
 export class OrderedStream {
   readonly path: SimPath;
-  /** the receiver's process; undefined for a client, which never ends */
+  /** the receiver's process; undefined for a client, because simulated clients never exit */
   readonly #life: ProcessLifetime | undefined;
   #lastUs = 0;
   #held: (() => void)[] = [];

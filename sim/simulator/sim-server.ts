@@ -9,7 +9,7 @@ export interface ServedCall {
   lost(): void;
 }
 
-/** The simulated gRPC server on which a member's process serves clients. */
+/** A simulated gRPC server, through which a member serves its clients. */
 export class SimServer implements GrpcServer {
   readonly ports: readonly number[] = [2379];
   readonly life: ProcessLifetime;

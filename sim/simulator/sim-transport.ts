@@ -22,7 +22,7 @@ interface Peer {
 /** Called with each outgoing message. Returns the message to send, or undefined to drop it. */
 export type SentObserver = (message: Message) => Message | undefined;
 
-/** All peer connections of a member's process. It behaves like `Transport`, which uses gRPC. */
+/** Simulates all peer connections of a member's process. It stands in for the real, gRPC-based `Transport`. */
 export class SimTransport implements PeerTransport {
   readonly network: SimNetwork;
   readonly place: Place;
@@ -103,8 +103,8 @@ export class SimTransport implements PeerTransport {
   }
 
   /**
-   * Copies a message, as a real network does. The array of entries must be copied, because the sender's core owns it.
-   * The entries themselves are immutable, and can be shared.
+   * Copies a message, as a real network does. The array of entries must be copied, because the sender's Raft core owns
+   * it. The entries themselves are immutable, and can be shared.
    */
   #copied(message: Message): Message {
     if (this.network.encode) return decodeMessages(encodeMessages([message]))[0]!;

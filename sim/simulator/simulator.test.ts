@@ -39,7 +39,7 @@ const read = (sim: Simulator, place: number): string | undefined => {
   return found.value === undefined ? found.error?.message : Buffer.from(found.value.kvs[0]?.value ?? []).toString();
 };
 
-void t.test('three members serve writes and a watch, and keep the writes after all lose power', async (t) => {
+void t.test('three members serve writes and a watch, and keep the writes after a power cut on all three', async (t) => {
   await inMacroTask(() => {
     const sim = started(1);
     const client = sim.client('c');

@@ -9,9 +9,9 @@ import { randomStream } from './sim-random.ts';
 import type { SimServer } from './sim-server.ts';
 import type { Place, SimClient, SimFailure, Simulator, SimulatorOptions } from './types.ts';
 
-/** About one seed in this many encodes and decodes its messages, as a real network would require. */
+/** About one run in this many, chosen by its seed, serializes its messages as a real network would require. */
 const encodeOneIn = 8;
-/** Each seed picks one of these as the longest delay of an event loop turn. With a long one, events share turns. */
+/** Each run picks one as the maximum delay of an event loop turn. A long delay puts several events into one turn. */
 const turnUsChoices = [0, 0, 300, 3_000] as const;
 
 const framesUntraced = 3;

@@ -45,7 +45,7 @@ export interface SimulatorOptions {
   readonly trace?: TraceSink;
   /** by default, the log goes into the trace if there is one */
   readonly log?: Log;
-  /** for deliberate bugs and special disks: these functions may replace parts of a member at each start */
+  /** hooks that wrap or replace parts of a member at each start, to inject a bug or a special disk */
   readonly decorate?: Decorators;
 }
 
@@ -66,11 +66,11 @@ export interface Simulator {
   readonly nowMs: number;
   readonly nowUs: number;
   /**
-   * returns a random stream for the workload or the nemesis. Each part of the simulator has its own stream, so drawing
-   * more numbers from this one changes nothing else
+   * returns a random number generator for the workload or the nemesis (the fault injector). Each part of the simulator
+   * has its own generator, so drawing more numbers from this one changes nothing else
    */
   random(name: string): Random;
-  /** runs `action` after the delay, independently of all members. Returns a function that cancels it */
+  /** runs `action` after the delay, even if members crash or pause. Returns a function that cancels it */
   after(delayMs: number, action: () => void): () => void;
   /** for workload code. The code that calls `run*` must not await it, because it resolves only during `run*` */
   sleep(delayMs: number): Promise<void>;
@@ -123,7 +123,7 @@ export interface SimMember {
   readonly error: Error | undefined;
   /** a new object for each start; undefined while the member does not run */
   readonly etcd: EtcdMember | undefined;
-  /** the current state of the Raft core; undefined if there is none */
+  /** the current state of the Raft core; undefined if the member has no core running */
   readonly view: Inspection | undefined;
   readonly starts: number;
   readonly clock: SimClockControl;
@@ -215,7 +215,7 @@ export interface SimDiskControl {
   flipBit(match?: RegExp): string | undefined;
   /** the files, for checks and tests */
   files(): readonly { readonly path: string; readonly size: number }[];
-  /** true if, since its last start, the member had a fault after which it is allowed to exit with an error */
+  /** true if the member may exit with an error, because its disk is damaged or has failed since its last start */
   readonly mayFail: boolean;
 }
 
@@ -223,7 +223,7 @@ export interface SimDiskControl {
 export type Endpoint = Place | string;
 
 export interface LinkFaults {
-  /** the shortest latency of a frame. A random, occasionally long delay with the mean `latencyMeanMs` is added */
+  /** a frame's latency is this minimum plus a random delay, which averages `latencyMeanMs` but can be long */
   readonly latencyMinMs: number;
   readonly latencyMeanMs: number;
   /**
@@ -238,7 +238,7 @@ export interface LinkFaults {
   readonly reorder: number;
   /** the chance that a message is lost for good, while its connection keeps working */
   readonly drop: number;
-  /** a larger message never arrives, nor does any later one on its connection, as with a wrong MTU */
+  /** a message above this size never arrives, nor does any later one on its connection, as with a wrong MTU */
   readonly messageBytesMax: number;
 }
 

@@ -44,14 +44,14 @@ class WalHarness {
     this.#open(life).catch((error: Error) => {
       if (!this.disk.mayFail) problem = error.message;
     });
-    // keep some runs short, so that they stop before overwriting the log tail that the previous process left
+    // stop some processes early, before they overwrite the log tail that the previous process left
     this.run(10 + this.#random.below(this.#random.below(2) === 0 ? 30 : 400));
     return problem ?? this.#problem;
   }
 
   #problem: string | undefined;
 
-  /** ends the process; if `power` is true, unsynced data is lost too */
+  /** kills the process; `power` simulates a power failure, which also loses unsynced data */
   crash(power: boolean): void {
     this.#life.end();
     this.crashes++;

@@ -10,8 +10,8 @@ const b = keyBytes;
 const noBytes = new Uint8Array(0);
 
 /**
- * User u may read r, write w, and do both with rw; root may do everything.
- * Lease 1 has the key w, lease 2 has w and x, and lease 3 has none.
+ * User `u` may read key `r`, write key `w`, and read and write key `rw`. Root may do everything.
+ * Lease 1 has the key `w`, lease 2 has `w` and `x`, and lease 3 has none.
  */
 function setUp(user = 'u'): Access {
   const store = new AuthStore();
@@ -83,9 +83,9 @@ for (const [name, op, allowed] of operations) {
   void t.test(`CVE-2026-33343: in nested transactions a user ${name}: ${allowed ? 'permitted' : 'denied'}`, (t) => {
     const access = setUp();
     const nestings: Record<string, TxnRequest> = {
-      'success of success': txn([nested(txn([op]))]),
-      'failure of success': txn([nested(txn([], [op]))]),
-      'success of failure': txn([], [nested(txn([op]))]),
+      'outer success, inner success': txn([nested(txn([op]))]),
+      'outer success, inner failure': txn([nested(txn([], [op]))]),
+      'outer failure, inner success': txn([], [nested(txn([op]))]),
       'three deep, after other operations': txn([range('r'), nested(txn([], [put('w'), nested(txn([], [op]))]))]),
     };
     for (const [place, request] of Object.entries(nestings)) check(t, place, () => access.txn(request));
@@ -93,7 +93,7 @@ for (const [name, op, allowed] of operations) {
   });
 }
 
-void t.test('CVE-2026-33343: comparisons are reads, in nested transactions too', (t) => {
+void t.test('CVE-2026-33343: a comparison needs read permission, in nested transactions too', (t) => {
   const access = setUp();
   t.doesNotThrow(() => access.txn(txn([], [], ['r'])));
   t.throws(() => access.txn(txn([], [], ['w'])), denied);

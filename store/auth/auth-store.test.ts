@@ -58,7 +58,7 @@ const cases: readonly Case[] = [
   ['adding a role twice', true, (s) => s.roleAdd('r'), 'role-exists'],
   ['deleting the role root with auth on', true, (s) => s.roleDelete('root'), 'invalid-auth-management'],
   ['deleting an unknown role', true, (s) => s.roleDelete('y'), 'role-not-found'],
-  ['granting nothing', true, (s) => s.roleGrantPermission('y', undefined), 'permission-not-given'],
+  ['a grant without a permission', true, (s) => s.roleGrantPermission('y', undefined), 'permission-not-given'],
   ['granting to an unknown role', true, (s) => s.roleGrantPermission('y', permission(0, 'a')), 'role-not-found'],
   ['granting an empty key', true, (s) => s.roleGrantPermission('y', permission(0, '')), 'invalid-auth-management'],
   [
@@ -152,7 +152,7 @@ void t.test('users have the rights of their roles, and root has all', (t) => {
   store.roleAdd('s');
   store.roleGrantPermission('s', permission(permissionType.readWrite, 'c', 'd'));
   store.userGrantRole('u', 's');
-  t.equal(ask('u', 'read', 'a', 'd'), 'done', 'the ranges of both roles together');
+  t.equal(ask('u', 'read', 'a', 'd'), 'done', 'the ranges of both roles are combined');
   t.equal(ask('u', 'write', 'c'), 'done');
   t.equal(ask('u', 'read', 'a', '', store.revision - 1), 'auth-old-revision');
   store.roleGrantPermission('s', permission(permissionType.write, 'c', 'd'));

@@ -40,7 +40,7 @@ function isRange({ key, rangeEnd }: Pick<Permission, 'key' | 'rangeEnd'>): boole
 
 /**
  * Users, roles and permissions. They are part of the replicated state, so all methods must be deterministic. Each
- * change of users or roles creates a new revision, so that requests authenticated before the change can be detected.
+ * change of users or roles raises the auth revision, so that requests authenticated before the change can be detected.
  *
  * Mutating methods first run the same checks as etcd, in the same order. If a check fails, they throw an AuthError and
  * change nothing. https://etcd.io/docs/latest/learning/design-auth-v3/
@@ -101,7 +101,7 @@ export class AuthStore {
     this.#commit();
   }
 
-  /** The callback `password` may throw. It is called only if the user needs a password. */
+  /** Adds a user. `password` returns the password hash, and may throw. It is not called if `noPassword` is set. */
   userAdd({ name, password, noPassword }: { name: string; password: () => Uint8Array; noPassword: boolean }): void {
     if (name === '') throw new AuthError('user-empty');
     if (this.#users.has(name)) throw new AuthError('user-exists');

@@ -59,7 +59,7 @@ void t.test('level: only the owner can read new folders', async (t) => {
   for (const made of [data, join(data, 'store')]) t.equal((await stat(made)).mode & 0o777, 0o700, made);
 });
 
-void t.test('image: entries survive encoding and decoding, in chunks of at most 1 MiB', async (t) => {
+void t.test('snapshot image: entries survive encoding and decoding, in chunks of at most 1 MiB', async (t) => {
   const big = { key: b('big'), value: new Uint8Array(2_500_000).fill(7) };
   const many = Array.from({ length: 5000 }, (_, i) => put(`key-${i}`, 'v'.repeat(i % 300)));
   const chunks: Uint8Array[] = [];

@@ -278,7 +278,7 @@ export class LevelBackend implements Backend {
     return read(this.#db, range);
   }
 
-  /** Reads the table files directly. After a write it uses an iterator, because new data is not in the tables yet. */
+  /** Reads the table files directly. Uses an iterator instead if there were writes, which the tables may lack. */
   async scan(visit: VisitEntry): Promise<void> {
     if (this.#isWritten) return visitEntries(this, visit);
     const tables = await holdLiveTables(this.#db);

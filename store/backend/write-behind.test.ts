@@ -107,7 +107,7 @@ void t.test('a failed write is reported once, and nothing is written after it', 
   await writer.stop();
 });
 
-void t.test('repeated writes of a key reach the backend once for each batch, with the last value', async (t) => {
+void t.test('if a key is staged repeatedly with stageLatest, a batch contains only its last value', async (t) => {
   const backend = new Gated();
   const { writer } = make(backend);
   for (const [i, value] of ['1', '2', '3'].entries()) {

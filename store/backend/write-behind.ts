@@ -5,7 +5,7 @@ import { latin1Of } from '../../base/text/latin1.ts';
 import type { Backend, WriteOp } from './backend.ts';
 
 export interface WriteBehindOptions {
-  /** returns the records that end a batch. They describe the state at `index`, the last log index in the batch */
+  /** returns extra writes to append to each batch. They describe the state at `index`, the batch's last log index */
   readonly closing: (index: number) => readonly WriteOp[];
   /** called when everything up to `index` is on disk */
   readonly onDurable: (index: number) => void;
@@ -36,15 +36,15 @@ interface Group {
 /** a batch that reaches this size accepts no more changes */
 const batchBytes = 2 * 1024 * 1024;
 const opOverheadBytes = 32;
-/** how long a batch collects changes, unless it is full or a caller waits */
+/** how long a batch collects changes; it is written sooner if it is large enough, or if a caller waits for it */
 const gatherMs = 1_000;
 const gatherBytes = 256 * 1024;
 
 const emptyGroup = (): Group => ({ ops: [], latest: new Map(), bytes: 0, index: 0, commit: 0, closed: false });
 
 /**
- * Writes changes to the backend after they are applied in memory. It writes them in order, in batches that never split
- * one log index. After a crash, unwritten changes are replayed from the Raft log, starting at the durable index.
+ * Writes changes to the backend after they are applied in memory. It writes ordered batches of whole log entries. After
+ * a crash, unwritten changes are replayed from the Raft log, starting at the durable index.
  */
 export class WriteBehind {
   readonly writeDurations = new DurationHistogram();
@@ -103,7 +103,7 @@ export class WriteBehind {
   }
 
   /**
-   * Queues the staged changes as those of `index`. If the buffer is full, returns a promise that callers must await.
+   * Queues the staged changes under log index `index`. If the buffer is full, returns a promise to await.
    */
   commit(index: number): void | Promise<void> {
     this.#committed = index;
@@ -131,7 +131,7 @@ export class WriteBehind {
     }
   }
 
-  /** Resolves when all commits are written (not synced). */
+  /** Resolves when all commits are written to the backend. Does not wait for fsync. */
   async flush(): Promise<void> {
     const until = this.#commits;
     while (this.#commitsWritten < until && this.#failed === undefined) {
@@ -166,7 +166,7 @@ export class WriteBehind {
     await this.#syncing;
   }
 
-  /** Continues after the backend was replaced by the durable state at `index`. */
+  /** Resumes after the backend was replaced. The new backend must durably hold the state at `index`. */
   restart(index: number): void {
     this.#queue = [];
     this.#queuedBytes = 0;

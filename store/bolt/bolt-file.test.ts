@@ -62,7 +62,7 @@ void t.test('the example in format.ts has seven pages, a tree of two levels and 
   t.equal(bytes.length, 7 * pageBytes);
   const kinds = Array.from({ length: 7 }, (_, page) => bytes.readUInt16LE(page * pageBytes + 8));
   t.strictSame(kinds, [0x04, 0x04, 0x10, 0x02, 0x02, 0x01, 0x02]);
-  t.equal(bytes.readBigUInt64LE(16 + 16), 6n, 'page 0 names the root');
+  t.equal(bytes.readBigUInt64LE(16 + 16), 6n, 'meta page 0 points to the root page');
   t.equal(bytes.readUInt16LE(3 * pageBytes + 10), 2, 'page 3 has two entries');
   t.strictSame(readAll(file), content);
 });

@@ -21,9 +21,9 @@ interface Place {
 const top: Place = { from: undefined, below: undefined, depth: 0 };
 
 /**
- * Reads a bbolt database and checks each page: it has the expected number, its elements lie
- * within it, keys are in order, and no page is used twice. A failed check throws BoltFileError with the offset. Reads
- * are synchronous, so use it in commands, not in a server.
+ * Reads a bbolt database and checks each page: its header has the right page id, its elements lie within it, keys are
+ * in order, and no page is used twice. A failed check throws BoltFileError with the offset. Reads are synchronous, so
+ * use this class in CLI commands, not in a server.
  */
 export class BoltFile {
   readonly #source: PageSource;

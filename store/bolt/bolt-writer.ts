@@ -6,7 +6,7 @@ import type { PageContent, PageSink } from './tree-writer.ts';
 
 export interface BoltBucket {
   readonly name: string;
-  /** entries in the order of their keys, in batches; each call must yield the same ones */
+  /** yields the entries in batches, sorted by key; each call must yield the same entries */
   entries(): AsyncIterable<readonly BoltEntry[]>;
 }
 
@@ -100,8 +100,8 @@ async function* writeTrees<T>(
 
 /**
  * Reads all entries once to compute the layout, because the meta pages at the start of the file refer to its last
- * pages. `writeBolt` then reads them again. So we can stream a database of any size, with a few pages in memory and no
- * temporary file.
+ * pages. `writeBolt` then reads the entries again. So we can stream a database of any size, with a few pages in memory
+ * and no temporary file.
  */
 export async function planBolt(unsorted: readonly BoltBucket[]): Promise<BoltPlan> {
   const buckets = [...unsorted].sort((a, b) => Buffer.compare(Buffer.from(a.name), Buffer.from(b.name)));

@@ -1,13 +1,13 @@
 /**
  * The file format of bbolt (https://github.com/etcd-io/bbolt), the database that etcd uses for its data and snapshots.
  * All numbers are little-endian. A file consists of pages of 4096 bytes. Longer content spills into `overflow` extra
- * pages. Each bucket is a B+ tree: leaf pages hold its entries, branch pages the first key of each page below.
+ * pages. Each bucket is a B+ tree: leaf pages hold its entries, and branch pages hold the first key of each child page.
  *
  *     page      | id u64 | flags u16 | count u16 | overflow u32 | elements ... | keys and values ... |      16 bytes + ...
  *     leaf      | flags u32 (1: a bucket) | pos u32 | key size u32 | value size u32 |                      an element
  *     branch    | pos u32 | key size u32 | page u64 |                                                      an element
  *     meta      | magic u32 | version u32 | page size u32 | flags u32 | root page u64 | sequence u64 |
- *               | freelist page u64 | pages in use u64 | transaction u64 | FNV-1a of all before it u64 |
+ *               | freelist page u64 | pages in use u64 | transaction u64 | FNV-1a of these fields u64 |
  *
  * `pos` is the offset from the element to its key; the value follows the key. Each bucket is an entry in the root tree.
  * The entry's value is the bucket's root page and sequence, both u64. A small bucket is stored inline: it has root page

@@ -22,7 +22,7 @@ export type PageContent =
   | { readonly flags: typeof pageFlag.leaf; readonly elements: readonly LeafElement[] }
   | { readonly flags: typeof pageFlag.branch; readonly elements: readonly BranchElement[] };
 
-/** Receives pages in the order in which they are finished; returns their numbers. */
+/** Receives each page when it is finished. `put` returns the page's number. */
 export interface PageSink {
   put(content: PageContent, bytes: number): number;
 }

@@ -31,8 +31,8 @@ function holdsFor(c: Compare, kv: KeyValue): boolean {
 }
 
 /**
- * A comparison over a range must hold for each key. For a range without keys, 0 is used as the version, revisions and
- * lease, but a comparison of values always fails, because a missing value is not an empty one.
+ * A comparison over a range must hold for each key. If the range is empty, the version, revisions and lease count as 0,
+ * but a comparison of values always fails, because a missing value is not an empty one.
  */
 export function compareHolds(c: Compare, kvs: readonly KeyValue[]): boolean {
   if (kvs.length === 0) return c.target !== compareTarget.value && holdsFor(c, absent);

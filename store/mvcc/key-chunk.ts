@@ -21,8 +21,8 @@ function commonLength(a: KeyName, b: KeyName): number {
 }
 
 /**
- * A sorted run of keys. The full names are in the records, scattered in memory. So the chunk caches each name's "head":
- * the four characters after the common prefix. A search compares heads, and reads a full name only on a tie.
+ * A sorted run of keys. Full key names are slow to read: they are in scattered records. So the chunk caches each name's
+ * "head": the four characters after the common prefix. A search compares heads, and reads a full name only on a tie.
  *
  *     prefix   /pods/a/nginx-
  *     names    …-1  …-11 …-12 …-7c4f9
@@ -38,7 +38,7 @@ export class KeyChunk {
   #count = 0;
   /** the number of keys whose newest record is not a tombstone */
   live = 0;
-  /** no name in this chunk is less than `start`, and all names in earlier chunks are less */
+  /** the chunk's lower bound: its names are >= `start`, and the names in earlier chunks are < `start` */
   start: KeyName;
 
   constructor(log: RecordLog, table: KeyTable, start: KeyName) {

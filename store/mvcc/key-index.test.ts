@@ -72,7 +72,7 @@ void t.test('looking up an old revision skips whole log segments', (t) => {
   t.end();
 });
 
-void t.test('keys are found, listed and counted like in a plain map', (t) => {
+void t.test('KeyIndex finds, lists and counts the same keys as a plain Map', (t) => {
   const random = seededRandom(7);
   const keys = new Keys();
   const model = new Map<string, boolean>();

@@ -11,7 +11,7 @@ const splitRest = 32;
 
 /**
  * All keys in order, as a list of sorted chunks. A hash table finds single keys; range reads and counts use the chunks.
- * In the record log, each record points to the key's previous record. A tombstone (version 0) ends a generation:
+ * In the record log, each record points to the key's previous record. A deletion adds a tombstone (version 0):
  *
  *     put x (rev 2), put x (3), delete x (5), put x (8):
  *     modRevision   2  3  5  8
@@ -142,7 +142,7 @@ export class KeyIndex implements PositionTracker {
     return count;
   }
 
-  /** true if all keys of a chunk are less than `end`; false if that is unknown */
+  /** true if all keys of chunk `at` are less than `end`, judging by the start of the next chunk; false if unsure */
   #isBefore(at: number, end: KeyName | undefined): boolean {
     if (end === undefined) return true;
     const next = this.#chunks[at + 1];

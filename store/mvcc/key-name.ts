@@ -1,8 +1,8 @@
 import { latin1Of } from '../../base/text/latin1.ts';
 
 /**
- * Keys are bytes. The index stores them as strings with one character per byte (latin-1), which sort
- * like the bytes and compare fast.
+ * Keys are bytes. The index stores them as strings with one character per byte (latin-1). These strings sort like the
+ * bytes, and are fast to compare.
  */
 export type KeyName = string;
 

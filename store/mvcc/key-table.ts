@@ -8,7 +8,7 @@ export type KeyId = number;
 export const noKey: KeyId = -1;
 
 const sizeMin = 16;
-/** each id gets two slots of two words each, so the table is at most half full */
+/** a slot is two 32-bit words, and there are two slots per key, so the table is at most half full */
 const wordsPerKey = 4;
 
 function hashOf(name: KeyName): number {
@@ -20,8 +20,8 @@ function hashOf(name: KeyName): number {
 }
 
 /**
- * Finds the newest record of a key by its name. The names themselves are in the records. The table uses open
- * addressing, so a million keys are just two arrays outside the JavaScript heap:
+ * A hash table from a key's name to the position of its newest record. The names are stored only in the records. It
+ * uses open addressing, so even a million keys take just two typed arrays outside the JavaScript heap:
  *
  *     put b, put a, put c; the hash of b ends in 4, those of a and c in 1:
  *

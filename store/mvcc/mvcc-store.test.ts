@@ -154,7 +154,7 @@ void t.test('txn: comparisons with each target', (t) => {
     'value not equal': [{ key, target: 3, result: 3, value: b('b') }, false],
     'lease equal': [{ key, target: 4, result: 0, lease: 7n }, true],
     'absent key: mod revision 0': [{ key: b('no'), target: 2, result: 0, modRevision: 0 }, true],
-    'absent key: create revision greater 0': [{ key: b('no'), target: 1, result: 1, createRevision: 0 }, false],
+    'absent key: create revision above 0': [{ key: b('no'), target: 1, result: 1, createRevision: 0 }, false],
     'absent key: a value comparison always fails': [{ key: b('no'), target: 3, result: 3, value: b('x') }, false],
     'range: true for every key': [{ key: zero, rangeEnd: zero, target: 2, result: 1, modRevision: 2 }, true],
     'range: false for one key': [{ key: zero, rangeEnd: zero, target: 2, result: 1, modRevision: 3 }, false],
@@ -278,7 +278,7 @@ function reload(store: MvccStore, kept: Kept): MvccStore {
   return loaded;
 }
 
-void t.test('a delete event at the compaction revision is kept for watches from there (etcd 19179)', (t) => {
+void t.test('a watch that starts at the compaction revision gets its delete event (etcd 19179)', (t) => {
   const { store, kept } = example();
   store.compact(5);
   settle(store);

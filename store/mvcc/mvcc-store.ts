@@ -61,7 +61,7 @@ export class MvccStore {
   #compactRevision = -1;
   /** the next revision to clean up after a compaction; see `compactStep` */
   #sweepNext = 1;
-  /** tombstones below the compaction revision whose key was created again; the clean-up drops them at its end */
+  /** tombstones below the compaction revision whose key was recreated later; `compactStep` drops them last */
   readonly #ended = new Set<Position>();
   /** true if the loaded records include some that a compaction has made unreadable */
   #loadedUnswept = false;
@@ -145,7 +145,7 @@ export class MvccStore {
   compact(revision: number): void {
     if (revision <= this.#compactRevision) throw new MvccError('compacted');
     if (revision > this.#revision) throw new MvccError('future-revision');
-    // go back to the previous compaction revision, because its clean-up kept the tombstones at exactly that revision
+    // start the clean-up at the previous compaction revision, because the last clean-up kept that revision's tombstones
     this.#sweepNext = Math.min(this.#sweepNext, Math.max(1, this.#compactRevision));
     this.#compactRevision = revision;
     this.#history.forgetPrevious(revision);
@@ -253,8 +253,8 @@ export class MvccStore {
   }
 
   /**
-   * Hashes all data up to `revision` (0 is the current one). Members with the same compaction revision have equal
-   * hashes.
+   * Hashes all data up to `revision` (0 is the current one). Hashes are comparable only if the compaction revisions
+   * match.
    */
   hash(revision = 0): StoreHash {
     checkRevision(this.#base, revision);
@@ -280,7 +280,7 @@ export class MvccStore {
     return result;
   }
 
-  /** Starts to load saved data into an empty store. Then call `loadRecord` for each record in order, and `endLoad`. */
+  /** Starts loading an empty store. The caller must next call `loadRecord` for each record in order, then `endLoad`. */
   beginLoad(meta: StoreMeta): void {
     assert(this.#revision === 1 && this.#index.size === 0, 'only an empty store is loaded');
     this.#compactRevision = meta.compactRevision;
@@ -322,7 +322,7 @@ export class MvccStore {
 
   /**
    * Adds the compaction revision to the history if no loaded record has it. That happens with restored data: etcd drops
-   * that revision's tombstones, and a revision that the restore bumped has no records.
+   * that revision's tombstones, and a restore that bumps the revision skips to one without records.
    */
   #bridgeCompaction(): void {
     const { firstRevision, lastRevision } = this.#history;

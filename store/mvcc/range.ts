@@ -61,7 +61,7 @@ export interface Readable {
 }
 
 /**
- * Returns the log positions of up to `limit` keys in `bounds` at the revision of `at`. `count` is the number of all
+ * Returns the RecordLog positions of up to `limit` keys in `bounds`, as of `at.revision`. `count` is the number of all
  * keys in the range if `counted` is true, otherwise the number of returned positions.
  */
 export function collect(
@@ -111,7 +111,7 @@ export function readRange({ index, log }: Readable, r: RangeRequest, at: ReadPoi
   const wanted = simple ? limit + Number(oneMore) : limitBeforeSort(r, filtered, limit);
   const { positions, count } = collect(index, bounds, at, wanted, !oneMore);
   if (backwards) positions.reverse();
-  // read only as many records as the limit needs, because requests for just the last of many keys are common
+  // in descending order, read only `limit + 1` records, because clients often ask for just the last of many keys
   const read = backwards && !filtered ? positions.slice(0, limit + 1) : positions;
   let kvs: KeyValue[] = read.map((position) => log.read(position));
   if (filtered) kvs = kvs.filter((kv) => passes(r, kv));

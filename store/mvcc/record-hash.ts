@@ -1,4 +1,4 @@
-/** FNV-1a over bytes, continued from `hash` */
+/** Hashes the bytes with FNV-1a, using `hash` as the initial value. */
 function overBytes(hash: number, bytes: Uint8Array): number {
   const { length } = bytes; // read once, or V8's mid-tier compiler calls the getter for each byte
   let h = Math.imul(hash ^ length, 0x01000193);

@@ -116,7 +116,7 @@ void t.test(
     log.settleBefore(8);
     t.strictSame([historyOf(log, 8), layout(log).sort()], ['8z', ['1/1', '1/2 settled']]);
     t.equal(shown(log.read(x.positions[0]!)), '6x');
-    t.equal(log.repackPending, false, 'a settled segment that is half live needs no repacking');
+    t.equal(log.repackPending, false, 'a segment with 50% live records needs no repacking');
     t.end();
   },
 );
@@ -198,7 +198,7 @@ class LogModel {
     return undefined;
   }
 
-  /** Finishes repacking, and counts the records in settled segments. At least a quarter of them should be live. */
+  /** Finishes repacking, and counts the records in settled (compacted) segments. At least 1/4 should be live. */
   settle(): { records: number; live: number } {
     while (this.log.repackPending) this.log.repack(7, this);
     const settled = this.log.segments.filter((segment) => segment.settled);

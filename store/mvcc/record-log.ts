@@ -106,8 +106,8 @@ export class RecordLog {
   }
 
   /**
-   * Returns the oldest record with the same key in the same segment, so that searches can skip records. That record may
-   * already be dropped, in which case it has no previous record.
+   * Returns the oldest record with the same key in the same segment, so that searches can skip the versions in between.
+   * The returned record may already be dropped, in which case it has no previous record.
    */
   leapBack(position: Position): Position {
     return (position & ~slotMask) | this.#at(position).first(position & slotMask);
@@ -260,7 +260,7 @@ export class RecordLog {
     this.#freeIds.push(segment.id);
   }
 
-  /** the index in `#history` of the last segment that starts before `revision`, whose first records it may hold */
+  /** the index in `#history` of the last segment that starts before `revision`, where that revision may begin */
   #segmentOf(revision: number): number {
     const history = this.#history;
     let low = 0;

@@ -29,9 +29,9 @@ const slackMax = 1 / 4;
  *     words     0 # 0 1 1 1 -1  │ 0 # 1 1 3 2 -1  │ 0 # 0 1 5 1 0
  *     bytes     x a             │ y b b           │ c
  *
- * The numbers are modRevision, createRevision and version. The words are sub, hash (#), the first slot with this key,
- * the key's length, the value's offset and length, and the key's previous record (-1 for none).
- * A key is stored once, before the value of its first record.
+ * `numbers` holds modRevision, createRevision and version. `words` holds the sub-revision, the hash (#), the first slot
+ * with this key, the key's length, the value's offset and length, and the key's previous record (-1 for none). A key is
+ * stored once, before the value of its first record.
  */
 export class RecordSegment {
   /** this segment's index in the RecordLog's array of segments */
@@ -40,7 +40,7 @@ export class RecordSegment {
   live = 0;
   /** true if the segment is full and older than the last compaction; it may still hold keys' current values */
   settled = false;
-  /** the number of leading slots whose records have been moved to another segment */
+  /** the records in slots 0 to `moved - 1` have been moved to another segment */
   moved = 0;
   #count = 0;
   #used = 0;

@@ -17,7 +17,7 @@ export interface KeyValue {
 
 /** A stored key-value pair. `key` and `value` are views of the store's memory and never change. */
 export interface StoredValue extends KeyValue {
-  /** the index among the changes of its revision, from 0 */
+  /** the sub-revision: the position of this change within its revision, from 0 */
   readonly sub: number;
   /** the record's hash, which contributes to the store's hash */
   readonly hash: number;
@@ -134,7 +134,7 @@ export interface Lease {
   readonly id: bigint;
   /** seconds */
   readonly ttl: number;
-  /** the number of renewals. A command to expire the lease carries this number, so it fails after a later renewal */
+  /** the number of renewals. An expiry command includes this number, and fails if the lease was renewed meanwhile */
   readonly renewals: number;
   /** the names (see key-name.ts) of the lease's keys */
   readonly keys: Set<string>;

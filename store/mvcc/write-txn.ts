@@ -35,7 +35,7 @@ export interface TxnBase extends Readable {
 }
 
 /**
- * One transaction. All its changes have the same revision (base revision + 1) and different `sub`s. Reads in
+ * One transaction. All its changes have the same revision (base revision + 1) and different sub-revisions. Reads in
  * the transaction see its earlier changes.
  */
 export class WriteTxn {

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Prints a hash of the sources, which is the package's cache key. A downloaded GitHub Action has no commit ID to use.
+# Prints a hash of the sources, as the cache key of the built package. A GitHub Action does not know its own commit ID.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 find . -type f ! -path './node_modules/*' ! -path './dist/*' ! -path './.git/*' -print0 | LC_ALL=C sort -z |

@@ -7,7 +7,7 @@ const plain = (serial: string): string => serial.toLowerCase().replace(/^0+(?=.)
 export function revokedSerials(content: Buffer): ReadonlySet<string> {
   const pem = content.toString('latin1').includes('-----BEGIN');
   const list = new x509.X509Crl(pem ? content.toString('latin1') : new Uint8Array(content));
-  // without this field, which RFC 5280 (5.1.2.5) requires, the parser would find no entries
+  // RFC 5280 (5.1.2.5) requires `nextUpdate`. Without it, the parser would find no revoked certificates
   if (list.nextUpdate === undefined) throw new Error('a certificate revocation list must have a nextUpdate field');
   return new Set(list.entries.map(({ serialNumber }) => plain(serialNumber)));
 }

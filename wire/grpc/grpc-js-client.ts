@@ -52,7 +52,7 @@ async function connect(url: string, tls: ClientTls | undefined) {
 }
 
 /**
- * A client of one gRPC server, for calls outside the hot paths. It loads @grpc/grpc-js and connects at the first call.
+ * A client of one gRPC server, for calls outside the hot paths. The first call loads @grpc/grpc-js and connects.
  * Failed calls reject with a GrpcError.
  */
 export class GrpcJsClient {

@@ -116,7 +116,7 @@ async function* single(value: unknown): AsyncIterable<unknown> {
 
 /**
  * Yields the client's messages; ends without an error when the call is cancelled. Node's default iterator would destroy
- * the stream, with unsent responses, once the client half-closes or the handler stops reading.
+ * the stream, and lose unsent responses, once the client half-closes or the handler stops reading.
  */
 async function* received(call: grpc.ServerDuplexStream<unknown, unknown>): AsyncIterable<unknown> {
   try {
@@ -157,7 +157,7 @@ function register(server: grpc.Server, method: Method): void {
   }
 }
 
-/** Serves `methods` on every URL. If it cannot listen on one, it rejects and listens on none. */
+/** Serves `methods` on every URL. If it cannot listen on one of the URLs, it closes the others and rejects. */
 export async function serveGrpcJs(options: GrpcServerOptions): Promise<GrpcServer> {
   const maxRequestBytes = options.maxRequestBytes ?? 4 * 1024 * 1024;
   const { maxConcurrentCalls = 0xffffffff, keepAliveMs = 0, keepAliveAnswerMs = 20_000 } = options.limits ?? {};

@@ -23,7 +23,7 @@ const codecs = { request: text, response: text };
 const encode = (value: string): Buffer => Buffer.from(value);
 const decode = (bytes: Buffer): string => bytes.toString();
 
-/** Both servers run the same handlers, and each test applies to both. */
+/** Each test runs on both servers, with the same handlers. `lean` is our own gRPC implementation. */
 const servers = { 'grpc-js': serveGrpcJs, lean: serveGrpc } as const;
 type Kind = keyof typeof servers;
 
@@ -314,7 +314,7 @@ each(
   },
 );
 
-each('the error for a port in use names the URL; a unix socket is served', async (t, kind) => {
+each('the error for a port in use names the URL; the server can listen on a unix socket', async (t, kind) => {
   const server = await serve(t, kind, []);
   const url = `http://127.0.0.1:${server.ports[0]}`;
   await t.rejects(servers[kind]({ urls: [url], methods: [] }), {

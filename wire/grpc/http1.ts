@@ -12,18 +12,18 @@ const headersTimeoutMs = 10_000;
 /** the time limit for receiving a whole request; responses have no time limit */
 const requestTimeoutMs = 60_000;
 
-/** Serves HTTP/1.1 on the same port as HTTP/2. The listener passes it each socket that turns out to use HTTP/1.1. */
+/** Serves HTTP/1.1 on the same port as HTTP/2. The listener detects the protocol, and calls `take` for HTTP/1.1. */
 export class Http1 {
   readonly #server: Server;
 
   constructor(handler: HttpHandler) {
     const options = { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs };
     this.#server = createServer(options, (request, response) => void serve(handler, request, response));
-    // Node.js enforces the timeouts, and tracks connections, only after the 'listening' event, so emit it
+    // we never call listen(), so emit 'listening': Node.js needs it to enforce the timeouts and track connections
     this.#server.emit('listening');
   }
 
-  /** `first` is the data that was read to detect the protocol */
+  /** Takes over a connection. `first` is the data that was already read from it to detect the protocol. */
   take(socket: Socket, first: Buffer): void {
     socket.unshift(first);
     this.#server.emit('connection', socket);

@@ -4,7 +4,7 @@ import { MessageQueue } from './frames/message-queue.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { CallContext, GrpcServer, GrpcServerOptions, Method, ServerStream } from './server.ts';
 
-/** A streaming handler must wait after it has sent this much within one turn of the event loop. */
+/** Backpressure: a streaming handler that has sent this much in one turn of the event loop waits for the next turn. */
 const turnBytesMax = 256 * 1024;
 /** A message of this size takes milliseconds to decode, so it is delivered in an event loop turn of its own. */
 const largeMessageBytes = 64 * 1024;
@@ -240,8 +240,8 @@ class InProcessCalls {
 }
 
 /**
- * Lets code in a gRPC server's process call the server's methods without a connection. Start the server through this
- * object's `serve`, which calls the function passed to the constructor and records the methods.
+ * Lets code in a gRPC server's process call the server's methods without a connection. The server must be started with
+ * `serve`, which wraps the function passed to the constructor and remembers the server's gRPC methods.
  */
 export class InProcessPort {
   readonly #serve: (options: GrpcServerOptions) => Promise<GrpcServer>;

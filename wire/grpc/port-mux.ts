@@ -107,7 +107,7 @@ export class PortMux {
     const server = createTlsServer({
       ...contextOf(tls, pem, 'server'),
       requestCert: requiresClientCert(tls),
-      rejectUnauthorized: false, // we check it below, so that we can log the reason
+      rejectUnauthorized: false, // we check client certificates below, so that we can log why one is refused
       ALPNProtocols: [...this.#protocols],
       handshakeTimeout: handshakeMs,
     });

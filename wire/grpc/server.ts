@@ -1,6 +1,6 @@
 /**
  * The interface for handlers of gRPC services. It is independent of the HTTP/2 implementation. The code that creates a
- * server chooses one, such as grpc-js-server.ts.
+ * server chooses an implementation, such as grpc-js-server.ts.
  */
 
 import type { TlsSettings } from './tls.ts';
@@ -102,8 +102,8 @@ export interface HttpAnswer {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   /**
-   * The whole body, or an iterable of chunks, which are sent with backpressure. The iterable must end when the
-   * request's signal is aborted.
+   * The whole body, or an iterable of chunks, which are sent with backpressure. The handler must end the iterable when
+   * the request's signal is aborted.
    */
   readonly body: Uint8Array | AsyncIterable<Uint8Array>;
 }

@@ -131,7 +131,7 @@ for (const [name, serve] of [
   });
 
   void t.test(
-    `${name}: a new certificate that is broken, or lacks its key, leaves the previous one in use`,
+    `${name}: if a new certificate is invalid or does not match the key, the old one stays in use`,
     async (t) => {
       const { authority, files, errors, port } = await setUp(t);
       const own = await authority.tlsFor('client');

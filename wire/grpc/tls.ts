@@ -3,7 +3,7 @@ import { sharedContext } from '../../base/crypto/client-pem.ts';
 import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { trustingContext } from '../../base/crypto/trusted-certificates.ts';
 
-/** PEM strings of one side of a connection. */
+/** The certificate, key and trusted CAs of a client or server, as PEM. */
 export interface TlsPem {
   readonly cert: string;
   readonly key: string;
@@ -17,8 +17,8 @@ export type TlsVersion = 'TLSv1.2' | 'TLSv1.3';
 
 export interface TlsSettings extends TlsPem {
   /**
-   * returns the PEM strings for each new connection. It must return the same object until they change; default: the
-   * inherited `TlsPem` fields
+   * returns the current certificates for each new connection. It must return the same object until they change. If
+   * absent, this object's own `cert`, `key` and `ca` are used
    */
   readonly current?: (() => TlsPem) | undefined;
   readonly minVersion?: TlsVersion | undefined;

@@ -126,7 +126,7 @@ export class Connection<Stream extends ServedStream, Head> {
     if (!this.#isClient && this.#writer.unwrittenBytes > unwrittenBytesMax) this.#socket.pause();
   }
 
-  /** True if the server accepts another stream from this client. */
+  /** True if the server's limit of concurrent streams allows this client to open another one. */
   get hasRoom(): boolean {
     return this.#streams.size < this.#peerStreamsMax;
   }
@@ -251,7 +251,7 @@ export class Connection<Stream extends ServedStream, Head> {
     const { initialWindowSize, headerTableSize, concurrentStreamsMax } = values;
     if (concurrentStreamsMax !== undefined) this.#peerStreamsMax = concurrentStreamsMax;
     if (headerTableSize !== undefined) this.#writer.headerTableBytes(headerTableSize);
-    // acknowledge before sending the data that the new window allows, so that the peer expects that data
+    // acknowledge first: a larger window releases queued data, which the peer expects only after the acknowledgement
     this.#writer.acknowledge(frameType.settings, noBytes);
     if (initialWindowSize !== undefined) this.#writer.windows.setInitial(initialWindowSize, this.#streams.values());
   }
@@ -345,7 +345,7 @@ export class Connection<Stream extends ServedStream, Head> {
       this.#streams.headers(open, decoded, endStream);
       return;
     }
-    // we have reset the stream, but the peer did not know that yet
+    // ignore headers that the peer sent before it saw our RST_STREAM
     if (this.#writer.hasReset(streamId) || (this.#isClient && streamId <= this.#lastStreamId)) return;
     if (streamId <= this.#lastStreamId) throw new ConnectionError(errorCode.streamClosed, 'HEADERS on a closed stream');
     this.#lastStreamId = streamId;

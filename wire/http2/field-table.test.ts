@@ -17,7 +17,7 @@ void t.test('encoded fields decode unchanged, even after the table is full', asy
   const decoder = new HpackDecoder(64 * 1024);
   const sizes: number[] = [];
   for (let i = 0; i < 200; i++) {
-    // tokens change from time to time
+    // use a new token for every second request, so that the table fills up
     const fields = request(`/api/${i}`, `${'x'.repeat(30)}${Math.floor(i / 2)}`);
     const block = table.encode(fields, true);
     t.strictSame(decoder.decode(block), fields.flat());

@@ -15,7 +15,7 @@ export class FieldTable {
   readonly #entries = new Map<string, number>();
   #bytes = 0;
 
-  /** `usesTable` allows the use of the peer's dynamic table. Once false, it must stay false. */
+  /** `usesTable` allows the use of the peer's dynamic table. After a call with false, all calls must pass false. */
   encode(fields: readonly HeaderField[], usesTable: boolean): Buffer {
     if (!usesTable) return requestBlock(fields);
     const parts: Buffer[] = [];

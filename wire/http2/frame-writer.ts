@@ -13,7 +13,7 @@ export interface ReceivingStream {
   readonly id: number;
   /** received bytes that are not yet acknowledged with a window update */
   owedBytes: number;
-  /** the bytes that the reader has not taken */
+  /** received bytes that the reader has not consumed yet */
   readonly backlogBytes: number;
 }
 
@@ -124,7 +124,7 @@ export abstract class FrameWriter<Stream extends SendingStream> {
     this.frame(frameType.windowUpdate, 0, streamId, payload);
   }
 
-  /** Sends a WINDOW_UPDATE once a quarter of the window is used, unless the reader lags. Returns the increment. */
+  /** Sends a WINDOW_UPDATE once a quarter of the window is used, unless the reader is behind. Returns the increment. */
   giveBack(stream: ReceivingStream, windowBytes: number): number {
     const { id, owedBytes, backlogBytes } = stream;
     if (owedBytes < windowBytes / 4 || backlogBytes > windowBytes / 2) return 0;

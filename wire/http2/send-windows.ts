@@ -24,7 +24,7 @@ export class SendWindows<Stream extends SendingStream> {
   #initial = defaultWindow;
   #queuedBytes = 0;
   #wentOut = 0;
-  /** true while streams wait for the socket */
+  /** true while streams wait for the socket's buffer to drain */
   #isBlockedBySocket = false;
 
   constructor(options: SendWindowsOptions<Stream>) {
@@ -46,8 +46,8 @@ export class SendWindows<Stream extends SendingStream> {
   }
 
   /**
-   * Reserves flow-control window for one frame.
-   * Returns false and reserves nothing if the window is too small, or if other data is queued first.
+   * Deducts one frame's bytes from the stream's and the connection's windows. Returns false and deducts nothing if the
+   * frame cannot be sent now, as when a window is too small or the stream still has queued data.
    */
   take(stream: Stream, bytes: number): boolean {
     const hasRoom =

@@ -21,7 +21,7 @@ export interface ProtoFiles {
   declaring(symbol: string): ProtoFile | undefined;
 }
 
-/** matches our option for 64-bit fields, which is removed because it means nothing to other programs */
+/** matches our option on 64-bit fields. We strip the option, because it means nothing to other programs */
 const ourOptions = / \[jstype = JS_NUMBER\]/g;
 
 interface MessageDescriptor {

@@ -363,7 +363,7 @@ message DowngradeResponse {
 
 const etcdserverpb = `syntax = "proto3";\npackage etcdserverpb;\n${kv}${watch}${lease}${cluster}${maintenance}`;
 
-/** The part that API servers use: keys, watches, leases and the state of members. */
+/** The protos that API servers use: keys, watches, leases and the state of members. */
 export const etcdCoreProto: readonly string[] = [mvccpb, etcdserverpb];
 
 /**

@@ -56,7 +56,7 @@ function unionName({ fullName }: protobuf.OneOf): string {
   return fullName.slice(1, at) + fullName.slice(at).replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 }
 
-/** Parses an integer in any notation, also `1e3` and `"10.0"`; undefined if it is not an integer. */
+/** Parses an integer in any JSON notation, including `1e3` and `10.0`; undefined if the value is not an integer. */
 function integerOf(text: string): bigint | undefined {
   const match = integerForm.exec(text);
   if (match === null) return undefined;

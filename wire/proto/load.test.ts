@@ -45,7 +45,7 @@ void t.test('encode and decode agree with protobufjs', (t) => {
     const bytes = all.encode(message as never);
     const seen = peer.decode(bytes);
     t.strictSame(all.encode(all.decode(bytes) as never), bytes, `${name}: re-encoding gives the same bytes`);
-    t.strictSame(all.decode(peer.encode(seen).finish()), all.decode(bytes), `${name}: as encoded by protobufjs`);
+    t.strictSame(all.decode(peer.encode(seen).finish()), all.decode(bytes), `${name}: decodes protobufjs bytes`);
     for (const [field, value] of Object.entries(message)) {
       if (typeof value === 'object' || value === undefined) continue;
       const expected = `${value as string | number | bigint}`;

@@ -7,8 +7,8 @@
  *   64-bit integers    bigint; with `[jstype = JS_NUMBER]` a number (exact to 2^53)
  *   enums              numbers
  *   map<K, V>          a plain object
- *   absent             proto3's default: '', 0, 0n, false, [], {}, empty bytes. `undefined`: messages, oneof members and
- *                      `optional` fields that are not there
+ *   absent fields      proto3's default ('', 0, 0n, false, [], {}, empty bytes), but `undefined` for messages, oneof
+ *                      members and `optional` fields
  * To encode, any field may be left out or undefined.
  */
 import protobuf from 'protobufjs';
@@ -167,7 +167,7 @@ function scalarSource(field: protobuf.Field, scalar: Scalar): { write: string; r
   };
 }
 
-/** Returns the tags that the decoder accepts for a field. It skips a field that has any other wire type. */
+/** Returns the tags that the decoder accepts for a field. A value with any other wire type is skipped. */
 function tagsOf(field: protobuf.Field): number[] {
   const scalar = field instanceof protobuf.MapField ? undefined : scalarOf(field, field.type);
   const wires = new Set([scalar?.wire ?? 2, ...(field.repeated ? [2] : [])]);

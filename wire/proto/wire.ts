@@ -231,7 +231,7 @@ export class WireWriter {
     this.#pos = this.#capacity;
   }
 
-  /** Returns a copy of the message. Do not keep a small one for long: it pins a whole slab of Node.js' buffer pool. */
+  /** Returns a copy of the message. Do not keep a small copy for long: it pins a whole slab of Node.js' buffer pool. */
   finish(): Uint8Array {
     const size = this.#capacity - this.#pos;
     const out = Buffer.allocUnsafe(size);
@@ -281,7 +281,7 @@ export class WireWriter {
   }
 
   /**
-   * Clamps to the largest int64. That value decodes to the number 2 ** 63, which would overflow when encoded again.
+   * Clamps to the largest int64, because decoding rounds that value up to 2 ** 63, which would overflow here.
    */
   int64(value: number): void {
     if (value >= 0 && value < two32) this.uint32(value);

@@ -107,7 +107,7 @@ const join: Estimator = ({ target, args: [separator] }) => {
   return { cost: scaled(all, traversalFactor), size: all };
 };
 
-/** Assumes one regex state per four characters of the pattern. Adds 1 to the string's size, so that '' has a cost. */
+/** The cost of a regex match, assuming one state per four pattern characters. The `+ 1` gives '' a cost too. */
 const patternCost = (text: Operand, pattern: Operand): Range =>
   productOf(scaled(sumOf(text.size, one), traversalFactor), scaled(pattern.size, regexFactor));
 

@@ -118,7 +118,7 @@ class Checker {
     const plain = name.startsWith('.') ? name.slice(1) : name;
     const variable = this.#env.variable(plain);
     if (variable !== undefined) {
-      // Keep a leading dot in the name: it makes the interpreter skip loop variables, too.
+      // Keep a leading dot in the name, so that the interpreter also skips loop variables when it looks the name up.
       this.names.set(expr, { variable: name });
       return variable;
     }

@@ -121,9 +121,9 @@ class Estimator {
   }
 
   /**
-   * Returns the schema location one step below `place`. For a value that the expression creates, `place` is undefined
-   * and the result is the schema's root. This copies a quirk of cel-go, which assumes that the first step of every path
-   * is a variable's name, and skips that step.
+   * Returns the schema location of a field or item of `place`. For a value that the expression creates, `place` is
+   * undefined and the result is the schema's root. This copies a quirk of cel-go, which assumes that the first step of
+   * every path is a variable's name, and skips that step.
    */
   #childLocation(place: SchemaLocation, stepDown: (shape: Shape | undefined) => Shape | undefined): SchemaLocation {
     return { shape: place === undefined ? this.#root : stepDown(place.shape) };

@@ -2,7 +2,7 @@
  * Decides if a type matches another one, and finds the values of type parameters.
  *
  *     list(A) ← list(int)        A = int
- *     map(A, B) ← map(string, dyn), then A ← int    no match, because A is string
+ *     map(A, B) ← map(string, dyn), then A ← int    no match, because A is already bound to string
  */
 import { CelType, dynType, isDyn, isDynOrError, paramType } from '../types.ts';
 

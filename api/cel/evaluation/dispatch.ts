@@ -43,9 +43,9 @@ const argumentsOf = (operands: readonly Step[], frame: Frame): CelValue[] => {
 };
 
 /**
- * Returns the step for a call. The step runs the first of `overloads` that matches the arguments' runtime types. It
- * charges the cost before the call, unless the cost depends on the result. So an operation that would exceed the cost
- * limit, such as comparing two long lists, never starts.
+ * Compiles a function call into a step, which runs the first of `overloads` that matches the arguments' runtime types.
+ * It charges the cost before the call, unless the cost depends on the result. So an operation that would exceed the
+ * cost limit, such as comparing two long lists, never starts.
  */
 export const planCall = (name: string, overloads: readonly Overload[], operands: readonly Step[]): Step => {
   const isAmbiguous = overloads.length > 1;

@@ -136,7 +136,7 @@ class Planner {
     return isKnown ? constantPlan(step(emptyFrame())) : { step };
   }
 
-  /** Plans operators that do not always evaluate all operands, and those that read fields. */
+  /** Compiles short-circuit operators, and those that read a field or index. Returns undefined for other calls. */
   #operator({ name, args }: CallNode, scope: Scope): Plan | undefined {
     const plan = (index: number): Plan => this.plan(args[index]!, scope);
     switch (name) {

@@ -6,12 +6,12 @@ export type Step = (frame: Frame) => CelValue;
 /**
  * The compiled form of an AST node. `constant` is its value if that is known before evaluation.
  *
- * A path leads from a variable, or the result of a call, through fields and indexes: `self.ports[0].name`. In cel-go,
+ * A path is a chain of field and index accesses on a variable or a call's result: `self.ports[0].name`. In cel-go,
  * each field or index costs one unit, and the path as a whole costs one more (`endCost`). `endCost` is not charged if
  * the path is part of a longer path, is used as an index, or is a branch of `?:`.
  *
- *     self.a         2      .a and endCost; the variable itself costs nothing
- *     x ? self.a : 1 2      x, .a
+ *     self.a            costs 2: 1 for .a, and 1 as endCost; the variable `self` costs nothing
+ *     x ? self.a : 1    costs 2: 1 as the endCost of x, and 1 for .a
  */
 export interface Plan {
   readonly step: Step;

@@ -38,12 +38,12 @@ export interface CheckResult {
 }
 
 /**
- * Returns the result synchronously. If the result is not known yet, it throws an error other than EvaluationError, and
- * the caller evaluates the expression again later.
+ * Answers a check synchronously. If the answer is not known yet, it aborts the evaluation by throwing an error other
+ * than EvaluationError. The expression is then evaluated again later.
  */
 export type Authorize = (check: Check) => CheckResult;
 
-/** A value of any of this library's five types. It holds the parts of the check that earlier calls have set. */
+/** A value of any of this library's five types. It holds what a call chain such as `group().resource()` has set. */
 class AuthorizationValue extends CelOpaque {
   readonly type: CelType;
   readonly authorize: Authorize;

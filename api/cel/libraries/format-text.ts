@@ -22,7 +22,7 @@ const nonFinite = (value: number): string | undefined => {
   return value > 0 ? '∞' : '-∞';
 };
 
-/** For each clause, the kinds of values that it accepts and the error message for any other kind. */
+/** For each format clause, such as `%d`: the kinds of values that it accepts, and the error message for other kinds. */
 const allowed: Readonly<Record<string, readonly [kinds: readonly string[], rule: string]>> = {
   s: [
     'list map int uint double bool string timestamp bytes duration type null'.split(' '),

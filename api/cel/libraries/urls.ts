@@ -80,7 +80,7 @@ const queryOf = (query: string): EntryMap => {
   return EntryMap.of(Array.from(values, ([key, list]) => [key, new ArrayList(list)] as const));
 };
 
-/** `url("https://host:80/path?a=b").getHost()` */
+/** Kubernetes' CEL functions for URLs, as in `url("https://host:80/path?a=b").getHost()`. */
 export const urls: Library = {
   types: [urlType],
   functions: [

@@ -52,7 +52,7 @@ export interface ComprehensionNode extends Node {
   readonly kind: 'comprehension';
   readonly range: Expr;
   readonly iterVar: string;
-  /** the variable for the value in loops with two variables */
+  /** in a loop with two variables: the second one, which holds the list item or the map value */
   readonly iterVar2: string | undefined;
   readonly accuVar: string;
   readonly accuInit: Expr;

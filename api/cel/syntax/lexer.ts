@@ -50,7 +50,7 @@ const operators = [
 const keywords: ReadonlySet<string> = new Set(['true', 'false', 'null', 'in']);
 
 const escape = String.raw`\\(?:[abfnrtv"'\\?\x60]|[xX][0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8}|[0-3][0-7]{2})`;
-// Match triple quotes first: `"""` is not an empty string and a quote.
+// Match triple quotes first. Otherwise `"""` would be read as the empty string `""`, followed by a quote.
 const text = [
   String.raw`[rR]"""[^]*?"""|[rR]'''[^]*?'''|[rR]"[^"\n\r]*"|[rR]'[^'\n\r]*'`,
   String.raw`"""(?:${escape}|[^\\])*?"""|'''(?:${escape}|[^\\])*?'''`,

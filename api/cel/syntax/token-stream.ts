@@ -33,9 +33,8 @@ const isOneOf = (token: Token, texts: ReadonlySet<string> | readonly string[]): 
   (Array.isArray(texts) ? texts.includes(token.text) : (texts as ReadonlySet<string>).has(token.text));
 
 /**
- * The tokens of an expression, with error recovery. Like ANTLR, it skips a surplus token,
- * inserts a missing one, and otherwise abandons the current part and continues after it. So it reports each
- * error once.
+ * The tokens of an expression, with error recovery. Like ANTLR, it recovers by skipping a surplus token, assuming a
+ * missing one, or else skipping the current subexpression. So each error is reported once.
  *
  *     f(1 2)       extraneous input '2' expecting ')'
  *     f(1          missing ')' at '<EOF>'
@@ -49,7 +48,7 @@ export class TokenStream {
   /** for each nested expression that is being parsed, the tokens that may follow it; the innermost is last */
   #followers: readonly (readonly string[])[] = [['<EOF>']];
   #recoveries = 0;
-  /** true until a token matches again after an error */
+  /** true from an error until the next matching token; further errors are not reported meanwhile */
   #isRecovering = false;
 
   constructor(source: Source, tokens: readonly Token[], issues: Issue[]) {

@@ -31,8 +31,8 @@ const noSideEffectClasses = ['None', 'NoneOnDryRun'];
 const sideEffectClasses = ['None', 'NoneOnDryRun', 'Some', 'Unknown'];
 
 /**
- * The checks to skip when validating an update. A check is skipped if the old configuration fails it too. The check of
- * match conditions is skipped if they are unchanged.
+ * The checks to skip when validating an update. A check is skipped if the old configuration already fails it. The check
+ * of match conditions is skipped if they are unchanged.
  */
 interface Leniency {
   readonly sideEffects: boolean;

@@ -17,7 +17,7 @@ void t.test('Deployment validation checks the selector, the strategy and the rep
     });
   const fine = spec({ a: 'b' }, { matchLabels: { a: 'b' } });
   const cases: [name: string, object: Json, errors: string[]][] = [
-    ['fine', fine, []],
+    ['a valid Deployment', fine, []],
     [
       'no selector',
       spec({ a: 'b' }, null),

@@ -69,7 +69,7 @@ function validatePolicies(spec: StatefulSetSpec): FieldError[] {
   return errors;
 }
 
-/** The pod template to validate: adds the claims' volumes, and drops `hostname` and `subdomain` (set per pod later). */
+/** Returns the template to validate: with the claims' volumes, and without the per-pod `hostname` and `subdomain`. */
 function templateOf(spec: StatefulSetSpec): PodTemplateSpec {
   const claims = (spec.volumeClaimTemplates ?? []).map((claim) => claim.metadata?.name ?? '');
   const template = spec.template ?? {};

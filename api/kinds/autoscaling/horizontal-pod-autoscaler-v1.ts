@@ -20,7 +20,7 @@ export const horizontalPodAutoscalerV1 = kind<HorizontalPodAutoscaler>({
   validate: (object) => validateAutoscaler(autoscalerFromV1(object)),
   validateUpdate: (object, old) => validateAutoscalerUpdate(autoscalerFromV1(object), autoscalerFromV1(old)),
   validateStatusUpdate: (object) => validateAutoscalerStatus(autoscalerFromV1(object)),
-  // the conversion to v2 sets the default metric, because only it parses the annotations that may hold other metrics
+  // no default metric here: annotations may hold other metrics, so the conversion to v2 sets it after parsing them
   defaults(object) {
     specOf(object).minReplicas ??= 1;
   },

@@ -20,7 +20,7 @@ function generateSelector(job: Job): void {
     ...jobLabels.name.map((label) => [label, name]),
     ...jobLabels.uid.map((label) => [label, uid]),
   ]) as Record<string, string>;
-  // if the Job's labels were defaulted from the template, they get the generated labels too
+  // if the Job's own labels were defaulted from the template, add the generated labels to the Job too
   const labels = { ...generated, ...template.metadata?.labels };
   const own = job.metadata?.labels ?? {};
   if (Object.keys(own).length === 0 || own === template.metadata?.labels) {

@@ -57,7 +57,7 @@ export async function stubRequestErrors(der: string): Promise<FieldError[]> {
   return isSigned ? [] : [invalid(requestPath, omitValue, 'invalid signature')];
 }
 
-/** Returns the certificates of a chain, or the first error message. */
+/** Parses a PEM chain into its certificates. Returns an error message if the chain is invalid. */
 async function readChain(chain: string): Promise<X509Certificate[] | string> {
   const { X509Certificate } = await loadX509();
   const certificates: X509Certificate[] = [];
@@ -141,7 +141,7 @@ function timeErrors({ spec, status }: PodCertificateRequest, leaf: X509Certifica
   return broken === undefined ? [] : [invalid(broken[1], broken[2], broken[3])];
 }
 
-/** The requested key in DER. */
+/** Returns the public key, in DER, for which a certificate is requested. */
 async function wantedKey({
   stubPKCS10Request,
   pkixPublicKey,

@@ -14,7 +14,7 @@ const secondsMin = 3600;
 const secondsMax = 91 * 86_400;
 const kubernetesSecondsMax = 86_400;
 
-/** A request gives its key as a stub CSR or, only in v1beta1, as `pkixPublicKey` with `proofOfPossession`. */
+/** The public key is either in `stubPKCS10Request` or, in v1beta1 only, in `pkixPublicKey` with `proofOfPossession`. */
 export const hasStub = ({ stubPKCS10Request: stub, pkixPublicKey: key, proofOfPossession: proof }: Spec): boolean =>
   Boolean(stub) && !key && !proof;
 export const hasOlderKey = ({ stubPKCS10Request: stub, pkixPublicKey: key, proofOfPossession: proof }: Spec): boolean =>
@@ -64,7 +64,7 @@ export function validateRequest({ metadata, spec }: PodCertificateRequest): Fiel
 
 /**
  * The spec is immutable. v1 lacks the field `pkixPublicKey`, so a request that uses it appears to have no key when read
- * as v1. An update through v1 would lose that key, so it is always refused.
+ * as v1. Updating such a request through v1 would lose the key, so that is refused.
  */
 export const validateRequestUpdate = (request: PodCertificateRequest, old: PodCertificateRequest): FieldError[] => [
   ...(hasStub(old.spec) || hasOlderKey(old.spec)

@@ -30,7 +30,7 @@ const owners = {
   nodeUID: 'w',
 };
 
-void t.test('a signer issues a certificate once, for the requested key and with matching validity times', async (t) => {
+void t.test('a certificate is issued only once, and must match the key and the times in status', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const send = (method: string, at: string, body: unknown) => server.admin.request(method, path + at, { body });

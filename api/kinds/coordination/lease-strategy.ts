@@ -8,7 +8,7 @@ export const oldestEmulationVersion = 'OldestEmulationVersion';
 
 /**
  * Validates a strategy name.
- * It must be a built-in name, or have a domain prefix if a third-party program picks the leader.
+ * It must be the built-in name, or a name with a domain prefix, which stands for a third-party strategy.
  */
 export function validateStrategy(strategy: string): FieldError[] {
   // kube-apiserver's errors have `strategy` twice in the path

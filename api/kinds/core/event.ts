@@ -10,7 +10,7 @@ export const eventTtlSeconds = 3600;
 
 const subjectParts = ['kind', 'namespace', 'name', 'uid', 'apiVersion', 'resourceVersion', 'fieldPath'];
 
-/** Field selector labels for the object that an event is about. `name` is the event's field that refers to it. */
+/** Field selector labels for the object that an event is about. `name` is the field that holds the reference. */
 export const subjectLabels = (name: 'involvedObject' | 'regarding'): FieldLabels =>
   Object.fromEntries(
     subjectParts.map((part) => [`${name}.${part}`, fieldAt(`involvedObject.${part}`, `regarding.${part}`)]),

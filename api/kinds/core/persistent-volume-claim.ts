@@ -127,9 +127,9 @@ function validateClaimStatusUpdate(claim: PersistentVolumeClaim): FieldError[] {
 const specOf = (object: PersistentVolumeClaim): PersistentVolumeClaimSpec | undefined => object.spec;
 
 /**
- * If only one of `dataSource` and `dataSourceRef` is set, copies it to the other. Before that, it drops a newly set
- * `dataSourceRef` that has a namespace (an alpha feature). Without a `dataSourceRef`, it also drops a newly set
- * `dataSource` that is neither a claim nor a snapshot.
+ * Drops unsupported data sources that the old spec did not have: a `dataSourceRef` with a namespace (an alpha feature),
+ * and, if there is no `dataSourceRef`, a `dataSource` that is neither a claim nor a snapshot. Then, if only one of the
+ * two fields is set, copies it to the other.
  */
 function normalizeDataSources(spec: PersistentVolumeClaimSpec | undefined, old?: PersistentVolumeClaimSpec): void {
   if (spec === undefined) return;

@@ -51,7 +51,7 @@ function podSpecDefaults(spec: PodSpec): void {
   else if (spec.serviceAccount) spec.serviceAccountName = spec.serviceAccount;
 }
 
-/** `podIP` is the first of `podIPs`; if they differ, `podIP` wins. */
+/** Keeps `podIP` equal to the first entry of `podIPs`. If they differ, `podIP` wins. */
 function podStatusDefaults(status: PodStatus): void {
   if (status.podIP && status.podIPs?.[0]?.ip !== status.podIP) status.podIPs = [{ ip: status.podIP }];
   if (status.podIPs?.[0]?.ip) status.podIP = status.podIPs[0].ip;

@@ -9,10 +9,10 @@ const container = (fields: Json): Json => podWith({ containers: [{ name: 'c', im
 
 void t.test('validation of a new pod reports each invalid field', (t) => {
   const cases: [name: string, object: Json, errors: string[]][] = [
-    ['fine', podWith({}), []],
+    ['a valid pod', podWith({}), []],
     ['no image', podWith({ containers: [{ name: 'c' }] }), ['spec.containers[0].image: Required value']],
     [
-      'image padded',
+      'an image name with a leading space',
       container({ image: ' i' }),
       ['spec.containers[0].image: Invalid value: " i": must not have leading or trailing whitespace'],
     ],

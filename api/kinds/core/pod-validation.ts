@@ -106,7 +106,7 @@ function validateRemovedGates(spec: PodSpec, old: PodSpec): FieldError[] {
   );
 }
 
-/** True if `now` at most appends requirements to the node selector term `before`, and changes no existing one. */
+/** True if the term `now` equals `before`, or only appends requirements to it. An empty term must stay empty. */
 function onlyAdds(now: NodeSelectorTerm | undefined, before: NodeSelectorTerm): boolean {
   const lists = ['matchExpressions', 'matchFields'] as const;
   if (lists.every((key) => !before[key]?.length)) return lists.every((key) => !now?.[key]?.length);

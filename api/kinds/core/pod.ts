@@ -25,7 +25,7 @@ import {
 const finished = new Set(['Succeeded', 'Failed']);
 const graceSecondsDefault = 30;
 
-/** A pod without a node, or one that has finished, is removed at once. */
+/** Returns the grace period for a deletion. It is 0 if the pod has no node or has finished. */
 function graceSecondsOf(pod: Pod, requested: number | undefined): number {
   if (!pod.spec?.nodeName || finished.has(pod.status?.phase ?? '')) return 0;
   const seconds = requested ?? pod.spec.terminationGracePeriodSeconds ?? graceSecondsDefault;

@@ -95,7 +95,7 @@ function validateScopeSelector(spec: ResourceQuotaSpec): FieldError[] {
     ...validateRequirement(requirement, at),
   ]);
   const conflicts = countConflicts(list.map(({ scopeName }) => scopeName));
-  // like kube-apiserver, put `spec.scopes` into this error, not the selector
+  // like kube-apiserver, report `spec.scopes` as the invalid value, although the conflict is in the selector
   return [...errors, ...Array.from({ length: conflicts }, () => invalid(at, spec.scopes, 'conflicting scopes'))];
 }
 

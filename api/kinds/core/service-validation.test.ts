@@ -11,7 +11,7 @@ void t.test('Service validation checks ports, addresses and types', (t) => {
       spec: { clusterIP: '10.0.0.1', clusterIPs: ['10.0.0.1'], ports: [{ port: 80 }], ...more },
     });
   const cases: [name: string, object: Json, errors: string[]][] = [
-    ['fine', spec({}), []],
+    ['a valid Service', spec({}), []],
     ['headless without ports', spec({ clusterIP: 'None', clusterIPs: ['None'], ports: [] }), []],
     ['no ports', spec({ ports: [] }), ['spec.ports: Required value']],
     [

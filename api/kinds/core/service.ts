@@ -17,7 +17,7 @@ const needsHealthCheck = ({ spec }: Service): boolean =>
   spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
 const nodePortsOf = ({ spec }: Service): number[] => (spec?.ports ?? []).flatMap(({ nodePort }) => nodePort || []);
 
-/** A port without `nodePort` gets the node port of the old port with the same name, unless another port now uses it. */
+/** On update, a port that omits `nodePort` keeps its old one (matched by port name), unless another port took it. */
 function keepNodePorts(service: Service, old: Service): void {
   const before = new Map(old.spec?.ports?.map(({ name = '', nodePort }) => [name, nodePort]));
   const used = new Set(nodePortsOf(service));
@@ -49,7 +49,7 @@ function keepAllocated(service: Service, old: Service): void {
 const same = (a: readonly unknown[] | undefined, b: readonly unknown[] | undefined): boolean =>
   (a ?? []).join() === (b ?? []).join();
 
-/** Removes fields that the new Service type does not use. Fields that the update changed stay, and fail validation. */
+/** Removes fields that the new Service type does not use, unless the update changed them; those fail validation. */
 function dropUnused(service: Service, old: Service): void {
   const { spec } = service;
   const before = old.spec;

@@ -93,7 +93,7 @@ const policies: [title: string, spec: KubeObject, errors: string[]][] = [
   ],
   ['an empty peer', { egress: [{ to: [{}] }] }, ['spec.egress[0].to[0]: Required value: must specify a peer']],
   [
-    'an except entry outside the CIDR',
+    'an `except` entry outside the CIDR',
     { egress: [{ to: [{ ipBlock: { cidr: '10.0.0.0/8', except: ['10.1.0.0/16', '11.0.0.0/8'] } }] }] },
     ['spec.egress[0].to[0].ipBlock.except[1]: Invalid value: "11.0.0.0/8": must be a strict subset of `cidr`'],
   ],
@@ -106,7 +106,7 @@ const policies: [title: string, spec: KubeObject, errors: string[]][] = [
     ],
   ],
   [
-    'an unknown type',
+    'an unknown policy type',
     { policyTypes: ['Sideways'] },
     ['spec.policyTypes[0]: Unsupported value: "Sideways": supported values: "Ingress", "Egress"'],
   ],

@@ -33,7 +33,7 @@ const attributeTypes = ['int', 'bool', 'string', 'version', 'ints', 'bools', 'st
 const semver =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)(\.(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*))*)?(\+[0-9a-zA-Z-]+(\.[0-9a-zA-Z-]+)*)?$/;
 
-/** Validates a name of the form `domain/id`, or a bare id, which is in the driver's own domain. */
+/** Validates an attribute or capacity name: `domain/id`, or just `id`, which implies the driver's domain. */
 function validateQualifiedId(name: string, path: string): FieldError[] {
   if (name === '') return [required(path, 'name required')];
   const slash = name.indexOf('/');

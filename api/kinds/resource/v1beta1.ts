@@ -1,6 +1,6 @@
 /**
- * Converts resource.k8s.io/v1beta1, where devices keep their fields under `basic`, and requests have the fields of
- * `exactly` inline.
+ * Converts resource.k8s.io between v1beta1 and v1. In v1beta1, a device's fields are nested under `basic`, and a
+ * request has the fields of v1's `exactly` at its top level.
  */
 import type * as V1 from '../../types/resource-v1.ts';
 import type * as Beta from '../../types/resource-v1beta1.ts';
@@ -38,7 +38,7 @@ export const resourceV1beta1: Readonly<Record<string, UnstableForm>> = {
     toStable: (claim) => ({ ...claim, spec: claimToV1(claim.spec) }),
     toUnstable: (claim) => ({ ...claim, spec: claimToBeta(claim.spec) }),
     partDefaults: {
-      // a request without a class uses `firstAvailable`, whose subrequests have their own defaults
+      // no defaults for a request without a class: it uses `firstAvailable`, whose subrequests get their own
       DeviceRequest: (request: Beta.DeviceRequest) => {
         if (request.deviceClassName) deviceRequestDefaults(request);
       },

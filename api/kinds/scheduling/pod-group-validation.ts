@@ -78,7 +78,7 @@ export const validateGroup = (group: Group, old: Group | undefined, path: string
   ),
 ];
 
-/** Fields whose feature gates are off in Kubernetes 1.37. */
+/** PodGroup fields whose feature gates are off by default in Kubernetes 1.37. */
 const offInGroups = [
   'parentCompositePodGroupName',
   'schedulingConstraints',

@@ -23,7 +23,7 @@ spec: {policyName: ${name}, validationActions: [Deny]}
 const files = (...texts: string[]): { path: string; text: string }[] =>
   texts.map((text, i) => ({ path: `/etc/policies/${i}.yaml`, text }));
 
-void t.test('policies from files apply even to policy objects, and are hidden from the API', async (t) => {
+void t.test('policies from files also check writes to policy objects, and the API does not list them', async (t) => {
   const manifests = readAdmissionManifests(
     'ValidatingAdmissionPolicy',
     files(
@@ -64,7 +64,7 @@ void t.test('errors in a manifest name the file and the object', (t) => {
     ['a wrong suffix', policy('a', 'pods', 'true'), /0\.yaml: ValidatingAdmissionPolicy a: the name must end with/],
     ['a broken expression', policy('a.static.k8s.io', 'pods', '1 +'), /0\.yaml.*spec\.validations\[0\]\.expression/],
     ['an unknown field', good.replace('spec:', 'spec:\n  other: 1'), /unknown field "spec\.other"/],
-    ['a parameter', good.replace('spec:', 'spec:\n  paramKind: {apiVersion: v1, kind: ConfigMap}'), /paramKind/],
+    ['a paramKind', good.replace('spec:', 'spec:\n  paramKind: {apiVersion: v1, kind: ConfigMap}'), /paramKind/],
     ['another kind', 'apiVersion: v1\nkind: Pod\nmetadata: {name: a}', /Pod a: only ValidatingAdmissionPolicy and/],
     ['a duplicate name', `${good}---${good}`, /a\.static\.k8s\.io is defined twice/],
     [

@@ -57,7 +57,7 @@ function complete(given: ManifestObject): KubeObject {
   const object = applyDefaults(decodeBody(body, 'application/json', gvk, 'Strict').object as KubeObject, gvk);
   const name = nameOf(object);
   if (!name.endsWith(staticSuffix)) throw new Error(`the name must end with ${staticSuffix}`);
-  // validate without the suffix, because API validation reserves it for these files
+  // validate without the suffix, because API validation refuses it: only these files may use it
   const withoutSuffix = { ...object, metadata: { ...object.metadata, name: name.slice(0, -staticSuffix.length) } };
   const errors = validateCreate(gvk, withoutSuffix);
   if (errors.length > 0) throw new Error(aggregateText(errors));

@@ -18,9 +18,9 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
 }
 
 /**
- * Combines the policies and webhooks from manifest files (first) with those from the API. A request that writes a
- * policy or webhook is checked only by those from files. Otherwise a broken policy or webhook from the API could block
- * the write that fixes it.
+ * Combines the policies and webhooks from manifest files with those from the API, in that order. A request that writes
+ * a policy or webhook is checked only by those from files. Otherwise a broken policy or webhook from the API could
+ * block the write that fixes it.
  */
 export function hookSource(store: ObjectStore, manifests: (() => AdmissionManifests) | undefined): HookSource {
   if (manifests === undefined) return (request) => (isExempt(request) ? undefined : store);

@@ -9,7 +9,7 @@ import { type AdmissionPlugin } from '../../objects/admission-plugin.ts';
 const signerOf = (object: KubeObject): string =>
   (object['spec'] as { signerName?: string } | undefined)?.signerName ?? '';
 
-/** Removes the fields that the garbage collector and storage migrations change. Such updates need no `attest`. */
+/** Removes the fields that the garbage collector and storage migrations may change without the `attest` permission. */
 function withoutOwnership({ metadata, ...rest }: KubeObject): KubeObject {
   const { ownerReferences: _, finalizers: __, managedFields: ___, resourceVersion: ____, ...kept } = metadata ?? {};
   return { ...rest, metadata: kept };

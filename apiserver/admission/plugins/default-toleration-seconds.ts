@@ -1,7 +1,7 @@
 import type { Pod, Toleration } from '../../../api/types/core-v1.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
-/** How long pods without their own tolerations stay on a failing node. */
+/** How long a pod stays on a not-ready or unreachable node, unless it has its own toleration for that. */
 export interface TolerationSeconds {
   readonly notReady: number;
   readonly unreachable: number;

@@ -1,6 +1,6 @@
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
-/** Adds a finalizer to new objects, so that their deletion waits while they are in use. A controller removes it. */
+/** Adds a finalizer to new objects, which blocks their deletion until a controller finds them unused and removes it. */
 const protection = (name: string, finalizers: Readonly<Record<string, string>>): AdmissionPlugin => ({
   name,
   resources: Object.keys(finalizers),

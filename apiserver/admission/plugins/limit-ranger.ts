@@ -111,7 +111,7 @@ function claimProblems({ spec }: LimitRange, claim: PersistentVolumeClaim): stri
     ]);
 }
 
-/** Adds missing values; returns their sorted names. */
+/** Copies the defaults that `into` lacks; returns their resource names, sorted. */
 function fill(into: ResourceList, defaults: ResourceList): string[] {
   const missing = Object.keys(defaults).filter((name) => !Object.hasOwn(into, name));
   for (const name of missing) into[name] = defaults[name] as string;

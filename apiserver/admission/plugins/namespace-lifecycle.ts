@@ -6,7 +6,7 @@ import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
 
 const immortal: ReadonlySet<string> = new Set(['default', 'kube-system', 'kube-public']);
 
-/** Refuses new objects in missing and terminating namespaces, and the deletion of essential namespaces. */
+/** Refuses to create objects in a missing or terminating namespace, and to delete the `immortal` namespaces. */
 export const namespaceLifecycle = (store: ObjectStore): AdmissionPlugin => ({
   name: 'NamespaceLifecycle',
   async mutate({ operation, entry, namespace, name }) {

@@ -19,8 +19,8 @@ const isWithin = (namespace: string, ...domains: readonly string[]): boolean =>
   domains.some((domain) => namespace === domain || namespace.endsWith(`.${domain}`));
 
 /**
- * True for labels that a kubelet must not set, because they could attract pods to its node. These are the labels under
- * kubernetes.io and k8s.io, except those that are meant for kubelets.
+ * True for labels that a kubelet must not set, because a compromised one could use them to attract pods to its node.
+ * These are the labels under kubernetes.io and k8s.io, except those that are meant for kubelets.
  */
 function isForbidden(key: string): boolean {
   const slash = key.indexOf('/');

@@ -80,7 +80,7 @@ function isSignificant(pod: Pod, old: Pod): boolean {
   });
 }
 
-/** Puts one pod of each owner first, so that the first `podsCheckedMax` pods include as many pod specs as possible. */
+/** Moves one pod of each owner to the front, so that the first `podsCheckedMax` pods cover the most distinct specs. */
 function byOwner(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();
   const alike: Pod[] = [];

@@ -51,7 +51,7 @@ function mountToken({ spec }: Pod): void {
   if (existing === undefined && isNeeded) spec.volumes = [...(spec.volumes ?? []), accessVolume(name)];
 }
 
-/** Mirror pods must not reference Secrets or service accounts, or a kubelet could get access to any of them. */
+/** Mirror pods must not reference Secrets or service accounts, or a kubelet could create one to read any Secret. */
 function checkMirror(request: AdmissionRequest, pod: Pod): void {
   const { spec } = pod;
   if (spec?.serviceAccountName) throw refusal(request, 'a mirror pod may not reference service accounts');

@@ -130,7 +130,7 @@ const hooksOf = async <P extends Policy, B extends Binding>(
 
 const group = 'admissionregistration.k8s.io';
 
-/** Returns the invocations sorted by policy and binding. */
+/** Returns an invocation or a misconfiguration for each match of the request, ordered by policy and then binding. */
 export const hooksFor = async <P extends Policy, B extends Binding>(
   policyResource: string,
   bindingResource: string,

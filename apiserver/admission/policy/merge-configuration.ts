@@ -11,7 +11,7 @@ import { newBadRequest } from '../../../api/meta/status.ts';
 import { parseGroupVersion, typeOf, type GroupVersionKind } from '../../../api/schema/schema.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
 
-/** Returns the kind written in the object. For subresources such as `scale`, it differs from the resource's kind. */
+/** Returns the object's own kind. For subresources such as `scale`, it differs from the resource's kind. */
 const kindOf = ({ apiVersion = '', kind = '' }: KubeObject): GroupVersionKind => ({
   ...parseGroupVersion(apiVersion),
   kind,

@@ -107,7 +107,7 @@ class Outcome {
 
 const resource = 'validatingadmissionpolicies';
 
-/** Runs ValidatingAdmissionPolicies, whose expressions must be true for each write. */
+/** The admission plugin that checks requests against the CEL expressions of matching ValidatingAdmissionPolicies. */
 export const validatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authorizer): AdmissionPlugin => ({
   name: 'ValidatingAdmissionPolicy',
   seesConnections: true,

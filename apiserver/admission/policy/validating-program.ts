@@ -121,7 +121,7 @@ const validateAll = (program: ValidatingProgram, lookup: Lookup, budget: Budget)
   });
 };
 
-/** Evaluates a policy for a request and one param object. Must have no side effects, as the caller may repeat it. */
+/** Evaluates a policy for a request and one param object. Must have no side effects, as it may be called again. */
 export const validateOnce = (program: ValidatingProgram, subject: Subject, param: KubeObject | undefined): Verdict => {
   const budget = new Budget(budgetMax);
   const lookup = policyLookup(subject, param, program.variables, budget);

@@ -125,7 +125,7 @@ export const install = async (
   return made;
 };
 
-/** Deletes all webhook configurations, and waits until the server no longer calls them. */
+/** Deletes all webhook configurations, and waits until the API server no longer calls the webhooks. */
 export const removeAll = async (setup: Setup): Promise<void> => {
   for (const sort of ['mutating', 'validating']) {
     await setup.server.admin.request('DELETE', `${registration}/${sort}webhookconfigurations`);

@@ -23,7 +23,7 @@ export interface ReviewAnswer {
   readonly result: Status | undefined;
   readonly warnings: readonly string[];
   readonly auditAnnotations: Readonly<Record<string, string>>;
-  /** the operations of a JSON patch; undefined without one */
+  /** the operations of the response's JSON patch; undefined if it has no patch */
   readonly patch: unknown;
 }
 

@@ -1,4 +1,4 @@
-/** Policies that forbid `kubectl exec` use webhooks on the CONNECT operation. */
+/** Administrators forbid `kubectl exec` with a webhook for the CONNECT operation. */
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';

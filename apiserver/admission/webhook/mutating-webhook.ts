@@ -43,7 +43,7 @@ const applyPatch = async (
     throw newInternalError(`admission webhook ${JSON.stringify(webhook)} ${why}`);
   }
   const current = await inVersion(object, entry, shown);
-  // Decode and set defaults only for the resource and `status`. Other subresources can have another kind, like Scale.
+  // Decode and set defaults only for the main resource and `status`. Other subresources may be another kind (Scale).
   const own = subresource === '' || subresource === 'status';
   const next = own ? patchedObject(current, patch, shown) : (applyJsonPatch(current, patch) as KubeObject);
   if (own) fillDefaults(shown, next);

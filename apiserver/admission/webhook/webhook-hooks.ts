@@ -84,8 +84,8 @@ const conditionsMatch = async (
 };
 
 /**
- * Returns the resource in the API version that the webhook matches; undefined if the webhook does not match the
- * request. May throw a StatusError, for example if a match condition cannot be evaluated.
+ * If the webhook matches the request, returns the resource in the API version that the webhook expects; otherwise
+ * undefined. May throw a StatusError, for example if a match condition cannot be evaluated.
  */
 export const shouldCall = async (
   webhook: Webhook,

@@ -24,7 +24,7 @@ export interface WebhookServices {
   readonly metrics: WebhookMetrics | undefined;
 }
 
-/** The call failed, so the webhook's failurePolicy decides. */
+/** A failed webhook call, as opposed to a denial. The webhook's failurePolicy decides whether the request goes on. */
 class WebhookFailure extends Error {
   override readonly name = 'WebhookFailure';
   readonly code: number;

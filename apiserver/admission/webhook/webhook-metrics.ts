@@ -3,7 +3,7 @@ import { DurationHistogram } from '../../../base/metrics/duration-histogram.ts';
 import { Counts, histograms, metric, Series } from '../../../base/metrics/metrics-text.ts';
 
 const durationBounds = [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25];
-/** Caps the HTTP status code at 600, because each distinct code creates a new series. */
+/** Caps the HTTP status code at 600, so that a webhook cannot create unlimited series with invalid codes. */
 const codeLabel = (code: number): string => String(Math.min(code, 600));
 
 export interface WebhookCall {

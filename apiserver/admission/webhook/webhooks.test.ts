@@ -16,7 +16,7 @@ void t.test('validating webhooks', async (t) => {
       ({ status }) => status !== 201,
     );
 
-  await t.test('a webhook receives the whole request, and its denial has Kubernetes’ message', async (t) => {
+  await t.test('a webhook receives the whole request, and a denial is worded as in Kubernetes', async (t) => {
     hooks.at('/deny', () => ({
       allowed: false,
       status: { message: 'not today', code: 403, reason: 'Forbidden' },

@@ -1,4 +1,4 @@
-/** Sends generated cases to an API server, ours or the real one, and returns its verdicts. */
+/** Sends random requests to an API server, ours or the real one, and returns its authorization verdicts. */
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
 import { text } from 'node:stream/consumers';

@@ -25,7 +25,7 @@ export const userNames = [
 ];
 export const groupNames = [...new Set(Object.values(clients).flat()), 'system:authenticated', 'system:unauthenticated'];
 export const namespaces = ['a', 'b'];
-/** The names of the objects of all kinds, including roles and bindings. */
+/** The object names that all kinds use, even roles and bindings. */
 export const names = ['one', 'two'];
 export const paths = ['/healthz', '/healthz/ping', '/version', '/apis', '/apis/apps', '/x', '/x/', '/x/y', '/xy'];
 
@@ -109,8 +109,8 @@ function randomSubject(dice: Dice, isClusterWide: boolean): Subject {
 }
 
 /**
- * An aggregation rule that selects no role.
- * Otherwise the compared servers would disagree: Kuorum aggregates rules itself, but kube-apiserver needs a controller.
+ * An aggregation rule that selects no role. With a matching role, the two compared servers would disagree:
+ * Kuorum's API server aggregates rules itself, but kube-apiserver needs a controller for that.
  */
 export const aggregationRule = { clusterRoleSelectors: [{ matchLabels: { nobody: 'has-this' } }] };
 

@@ -100,7 +100,7 @@ const pathCall = (dice: Dice): Call => ({
   path: dice.one([...paths, '/%78', '/x%2Fy']),
 });
 
-/** Returns one of the policy's rules, often narrowed or widened, to test the edges of the clients' permissions. */
+/** Returns one of the policy's rules, often narrowed or widened, to test the boundaries of the clients' permissions. */
 function nearRule(dice: Dice, policy: readonly KubeObject[], isClusterWide: boolean): PolicyRule {
   const known = policy.flatMap((object) => (object['rules'] as PolicyRule[] | undefined) ?? []);
   const rule = dice.one(known.filter(({ nonResourceURLs }) => isClusterWide || nonResourceURLs === undefined));

@@ -26,7 +26,7 @@ const apply = (client: RestClient, path: string, body: unknown, query = 'fieldMa
   client.request('PATCH', `${path}?${query}`, { body, contentType: applyType });
 
 const managedFields = (answer: RestAnswer): ManagedFieldsEntry[] => answer.json.metadata?.managedFields ?? [];
-/** Sorted, because the server orders entries by timestamp, and two writes may or may not fall into the same second. */
+/** Sorted by name, because the server's order depends on whether two writes fall into the same second. */
 const managers = (answer: RestAnswer): string[] =>
   managedFields(answer)
     .map(({ manager = '', operation = '', subresource = '' }) =>
@@ -299,7 +299,7 @@ void t.test('managedFields of writes other than apply', async (t) => {
     );
   });
 
-  await t.test('the oldest entries are merged if there are more than ten', async (t) => {
+  await t.test('the oldest managedFields entries are merged if there are more than ten', async (t) => {
     const body = { metadata: { name: 'many' }, data: { a: '1' } };
     await admin.request('POST', `${configMaps}?fieldManager=m0`, { body });
     let last: RestAnswer | undefined;

@@ -50,7 +50,7 @@ void t.test('generateName sets the name before other fields are derived from it'
     t.strictSame(spec.selector?.matchLabels, { 'batch.kubernetes.io/controller-uid': metadata.uid });
   });
 
-  await t.test('a Namespace gets a name label with its generated name', async (t) => {
+  await t.test('a Namespace has its generated name in the label kubernetes.io/metadata.name', async (t) => {
     const made = await admin.request('POST', '/api/v1/namespaces', { body: { metadata: { generateName: 'team-' } } });
     const { name, labels } = made.json.metadata as { name: string; labels: object };
     t.match(name, /^team-/);

@@ -2,7 +2,7 @@ import { constants, crc32, deflateRaw } from 'node:zlib';
 import { storedBlock } from '../../../base/http/stored-block.ts';
 
 const header = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
-/** An empty deflate block, like the one that a zlib flush writes. It makes Go's reader return the preceding data. */
+/** An empty deflate block, as a zlib flush writes. It makes Go's gzip reader return the data before it at once. */
 const flush = Buffer.from([0, 0, 0, 0xff, 0xff]);
 /**
  * An empty final block.

@@ -1,6 +1,6 @@
 import { Slices } from '../../../base/time/slices.ts';
 
-/** the approximate size of a part */
+/** the approximate size of each buffer that `jsonParts` yields */
 export const partBytes = 256 * 1024;
 
 /** Writes the strings into one buffer. Joining them first would copy each string twice. */

@@ -7,7 +7,7 @@ const long = 'x'.repeat(100_000);
 const names = ['a', 'b', 'c', 'd', 'e'];
 const group = 'g=meta.k8s.io;v=v1';
 
-void t.test('a long list has every item once in every format', async (t) => {
+void t.test('in each response format, a list that spans several chunks has every item exactly once', async (t) => {
   const server = await startTestServer();
   t.teardown(() => server.stop());
   const { admin } = server;

@@ -40,7 +40,7 @@ async function all(parts: AsyncIterable<Buffer>): Promise<Buffer[]> {
   return found;
 }
 
-/** Returns a function that gives a list item's JSON. Only the items of custom resources include the field `kind`. */
+/** Returns a function that encodes a list item as JSON. Items of built-in resources omit the field `kind`. */
 const jsonIn =
   (entry: ResourceEntry, slim = false) =>
   (item: CachedObject): string => {
@@ -67,7 +67,7 @@ function itemsJson(entry: ResourceEntry, items: readonly CachedObject[], slim?: 
   return known.parts;
 }
 
-/** Returns the JSON before and after the items. `list` must end with an empty array of items. */
+/** Returns the parts of a list's JSON that surround its items. The last field of `list` must be an empty array. */
 function around(list: object): readonly [head: Buffer, end: Buffer] {
   return [Buffer.from(JSON.stringify(list).slice(0, -2)), Buffer.from(']}\n')];
 }

@@ -115,7 +115,7 @@ void t.test('Events share an etcd lease, and get a new one after it is revoked',
   t.equal(
     (await admin.request('POST', events, { body: body('late') })).status,
     201,
-    'a lease that is gone is replaced',
+    'an Event can be created after the lease was revoked',
   );
   const patch = { body: { count: 2 }, contentType: 'application/merge-patch+json' };
   t.equal((await admin.request('PATCH', `${events}/late`, patch)).status, 200);

@@ -16,7 +16,7 @@ const pendingBytesMax = 1024 * 1024;
 export type Frame = Uint8Array | Promise<Uint8Array>;
 
 /**
- * Sends frames to one client. It encodes them only when it sends them, and batches the frames of one event loop turn.
+ * Sends frames to one client. Frames are encoded just before sending, and those of one event loop turn are batched.
  * The `initial` frames go first. They do not count towards the limits, because their objects are in the cache anyway.
  */
 export class WatchStream {

@@ -57,8 +57,8 @@ export async function watch(request: ResourceRequest): Promise<void> {
 
 /**
  * Starts the watch. Returns undefined if it ends at once, because of an error or because the client has left. The local
- * variables of `watch` and the closures of `run` live as long as the watch. They must not refer to the `Start` object,
- * or all initial objects would stay in memory.
+ * variables of `watch()` and the closures of `run()` live until the watch ends. They must not refer to the `Start`
+ * object, or all initial objects would stay in memory.
  */
 function begin(
   request: ResourceRequest,

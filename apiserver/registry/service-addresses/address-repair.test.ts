@@ -58,7 +58,7 @@ void t.test('a Service’s deleted IPAddress is recreated, and a new ServiceCIDR
   const first = await create('s0');
   const path = `/apis/networking.k8s.io/v1/ipaddresses/${first}`;
   await server.admin.request('DELETE', path);
-  await eventually('reserved again', async () => (await server.admin.request('GET', path)).status === 200);
+  await eventually('it is recreated', async () => (await server.admin.request('GET', path)).status === 200);
 
   const cidrs = '/apis/networking.k8s.io/v1/servicecidrs';
   const more = { metadata: { name: 'more' }, spec: { cidrs: ['10.97.0.0/24'] } };

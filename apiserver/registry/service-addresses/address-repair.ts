@@ -4,8 +4,8 @@ import { addToGroup } from '../../../base/grouped.ts';
 import { canonical, clusterIpsOf, isManaged, isReservedFor } from './address-object.ts';
 
 /**
- * A real kube-apiserver reserves an address before it writes the Service, and abandons the write after this time. So a
- * more recent reservation is kept, because its Service may still appear.
+ * A real kube-apiserver reserves an address before it writes the Service, and abandons the write after this time. A
+ * reservation younger than this is kept, because its Service may still appear.
  */
 const unfinishedMs = 60_000;
 

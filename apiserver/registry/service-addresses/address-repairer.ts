@@ -14,7 +14,7 @@ import { addressOf } from './address-object.ts';
 import { planRepairs } from './address-repair.ts';
 import type { AddressRepair } from './address-repair.ts';
 
-/** as in kube-apiserver */
+/** the interval between periodic checks, as in kube-apiserver */
 const periodMs = 3 * 60_000;
 /**
  * The delay between the deletion of an IPAddress and the next check. The delay batches deletions, most of which come
@@ -30,7 +30,7 @@ export interface AddressRepairerOptions {
 }
 
 /**
- * Keeps the IPAddress objects in sync with the Services' IPs, even if a user deletes one. Runs in every API server.
+ * Keeps IPAddress objects in sync with the Services' IPs, even if a user deletes an IPAddress. Runs in each API server.
  */
 export function startAddressRepairer(options: AddressRepairerOptions): () => void {
   const { client, storages, clock = systemClock, log } = options;

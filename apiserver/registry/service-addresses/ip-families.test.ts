@@ -57,7 +57,7 @@ const cases: readonly Case[] = [
     settled: { ipFamilyPolicy: 'SingleStack', ipFamilies: ['IPv6'], clusterIPs: [v6] },
   },
   {
-    name: 'RequireDualStack is refused with one family',
+    name: 'RequireDualStack is refused in a single-stack cluster',
     served: ['IPv6'],
     spec: { selector, ipFamilyPolicy: 'RequireDualStack' },
     settled: /this cluster is not configured for dual-stack services/,

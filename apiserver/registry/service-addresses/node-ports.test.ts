@@ -24,7 +24,7 @@ void t.test('node ports are allocated as by kube-apiserver', async (t) => {
   const requested = await create('requested', 30001);
   t.strictSame(nodePortsOf(requested).slice(0, 2), [30001, 30001], 'TCP takes the node port that UDP has requested');
   const [tcp, udp, other] = nodePortsOf(await create('free'));
-  t.strictSame([tcp === udp, tcp === other], [true, false], 'only entries with the same port share a node port');
+  t.strictSame([tcp === udp, tcp === other], [true, false], 'only equal port numbers share a node port');
 
   const labelled = { ...requested, metadata: { ...requested.metadata, labels: { a: 'b' } } };
   const kept = await narrow.admin.request('PUT', `${services}/requested`, { body: labelled });

@@ -22,7 +22,7 @@ const serviceKind = { group: '', kind: 'Service' };
 const nodePortsDefault = { first: 30_000, last: 32_767 };
 /** How many random IPs or ports to try before scanning the whole range for a free one. */
 const randomPicksMax = 64;
-/** etcd limits the guards per transaction. With more new ports than this, one range guard covers all port keys. */
+/** etcd limits the compares (guards) per transaction. Above this many new ports, one range guard covers them all. */
 const portGuardsMax = 32;
 
 export interface ServiceAddressesOptions {

@@ -38,8 +38,8 @@ export class ServiceRange {
   }
 
   /**
-   * Addresses below this offset are reserved for Services that request a specific IP. Other Services get such an
-   * address only if the rest of the range is full.
+   * The number of addresses at the start of the range that are kept for Services that request a specific IP. Other
+   * Services get such an address only if the rest of the range is full.
    */
   get staticBand(): number {
     if (this.size <= 16) return 0;

@@ -56,7 +56,7 @@ export function http1Client(port: number, credentials: Credentials): RawClient {
   };
 }
 
-/** To disconnect, this client alternates between resetting the stream and closing the connection. */
+/** Returns an HTTP/2 client. To abandon a call, it alternates between resetting the stream and closing the socket. */
 export function http2Client(port: number, credentials: Credentials): RawClient {
   let session: ClientHttp2Session | undefined;
   let leaves = 0;

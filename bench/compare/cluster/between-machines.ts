@@ -1,5 +1,5 @@
 /**
- * Compares pod-to-pod network speed across two machines with their host-to-host speed. Also measures how long writes
+ * Compares the network speed between two machines with that between pods on them. Also measures how long writes
  * stall when the leader's machine drops off the network. The three machines are simulated with Linux namespaces, so
  * they share the host's cores.
  *

@@ -1,6 +1,6 @@
 /**
- * Measures the event loop delay of a cluster's three replicas under load. The loads, in order: creating large CRDs, and
- * scheduling pods with anti-affinity, first with our scheduler and then with the real kube-scheduler. Run:
+ * Measures the event loop delay of a cluster's three replicas under load. It creates large CRDs, and then schedules
+ * pods with anti-affinity, first with our scheduler and then with the real kube-scheduler. Run:
  *
  *   npm run bench -- event-loop [--definitions 100] [--nodes 1000] [--pods 900]
  *

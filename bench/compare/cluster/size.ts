@@ -1,6 +1,6 @@
 /**
- * Measures a cluster of three replicas at two sizes, to see whether time and memory grow faster than the number of
- * objects:
+ * Measures a three-replica cluster with two different numbers of nodes, to see whether time and memory grow faster than
+ * the number of objects:
  *
  *   npm run bench -- size [--nodes 500] [--times 10]
  *
@@ -96,7 +96,7 @@ async function measure(nodes: number): Promise<Figures> {
       const lateBefore = await lateness();
       figures['s until all pods are ready'] = await secondsFor(() => runPods(client, nodes * podsPerNode));
       figures['CPU s until all pods are ready'] = sumOf(cpuSeconds) - before;
-      figures['longest event loop delay from own CPU time, ms'] = worstMs(lateBefore, await lateness());
+      figures['longest event loop delay caused by its own CPU time, ms'] = worstMs(lateBefore, await lateness());
       await sleep(settleMs);
       for (const [name, pid] of componentPids(cluster.dataDir)) {
         const group = `MB of ${name.replace(/-\d+$/, 's')}`;

@@ -25,9 +25,9 @@ const openNode = { 'bench/open': 'true' };
 export interface Sizes {
   readonly nodes: number;
   readonly pods: number;
-  /** objects in the deleted namespace */
+  /** the number of objects in the namespace that will be deleted */
   readonly objects: number;
-  /** pods on the node that fails */
+  /** the number of pods on the node that will fail */
   readonly lost: number;
 }
 

@@ -64,7 +64,7 @@ export class PodsToSchedule {
     await many(count, (i) =>
       this.create(`/api/v1/namespaces/${namespace}/pods`, {
         metadata: { name: `p${i}`, labels: { app: 'a' } },
-        // tolerate all taints, because no controller runs that would remove the taint of a new node
+        // tolerate all taints, because nothing here removes the not-ready taint of a new node
         spec: { containers, tolerations: [{ operator: 'Exists' }], ...spec },
       }),
     );

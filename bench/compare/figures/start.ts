@@ -1,5 +1,5 @@
 /**
- * `npm run figures` runs the benchmarks of measurements.ts one at a time, and writes their figures into the README and
+ * `npm run figures` runs the benchmarks of measurements.ts one at a time, and writes their results into the README and
  * docs/reference/benchmarks.md. It skips benchmarks that already have results for the current commit, so it can resume
  * after an interruption. With `-- --pages` it measures nothing, and only updates those two files.
  */

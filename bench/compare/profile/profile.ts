@@ -27,7 +27,7 @@ const { values: flags } = scriptFlags(import.meta.url, {
 });
 const isWanted = (name: string): boolean => flags.only.length === 0 || flags.only.some((part) => name.includes(part));
 const warmUpMs = 2000;
-/** Enough for thousands of samples. */
+/** Long enough for the CPU profiler to take thousands of samples. */
 const profileMs = 3000;
 
 const list = (shares: readonly Share[]): string =>

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { type Measured, rounded } from '../../load/measure.ts';
 import { median } from '../../report/median.ts';
 
-/** The results of one run of a workload, by name. The names of rates end with `/s`. */
+/** The measurements of one run of a workload, by metric name. The names of rates end with `/s`. */
 export type Figures = Readonly<Record<string, number | undefined>>;
 
 /**

@@ -6,10 +6,10 @@
  *   npm run bench -- [--rounds 5] [--minutes 18] [--only PART-OF-NAME ...] [--quick] [--etcd PATH] [--no-big]
  *                    [--tls both|on|off] [--seconds 2]
  *
- * It first measures stores with a million keys, and then the workloads. Each round has new processes. A later round of
- * the workloads is skipped if it would end after `--minutes`. `--seconds` is the length of each phase. `--quick` runs
- * one round of the main workloads with phases of 1.5 s. With `--quick`, the million-key stores get just 100,000 keys,
- * and are measured only if `--only` names them.
+ * It first measures stores with a million keys, and then the workloads. Each round starts new processes. Workload
+ * rounds after the first are skipped if they would exceed `--minutes`. `--seconds` is the length of each phase.
+ * `--quick` runs one round of the main workloads with phases of 1.5 s. With `--quick`, the million-key stores get just
+ * 100,000 keys, and are measured only if `--only` names them.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { systemClock } from '../../../base/clock.ts';
@@ -26,7 +26,7 @@ import { measureBigStore } from './big-store.ts';
 import { measureFloor } from './floor.ts';
 
 /**
- * This figure is the CPU time of the leader: for Kuorum of its busiest thread, and for etcd of the whole process, which
+ * The label for the leader's CPU time. For Kuorum we measure the busiest thread, and for etcd the whole process, which
  * uses all cores. The ratio shows how many cores etcd needs to match our throughput.
  */
 const threadFigure = 'µs: thread / leader';

@@ -5,8 +5,8 @@
  *     npm run bench -- failover [--tries 20] [--fault kill|stop|pause|disk] [--cluster]
  *
  * It measures our store and then etcd, with writes sent to the followers. With `--cluster`, two clients write
- * ConfigMaps through the balancer of `kuorum up`. The fault `disk` works only on our store, and its result is the
- * longest time between two acknowledgements.
+ * ConfigMaps through the balancer of `kuorum up`. The fault `disk` works only on our store, where it stalls the
+ * leader's disk; the result is then the longest gap between two acknowledgements.
  */
 import { scriptFlags } from '../../../base/testing/script-flags.mjs';
 import { converged, faultLeader } from '../../../e2e/testing/outage.ts';
@@ -44,7 +44,7 @@ async function onStore(peer: Peer): Promise<void> {
     ? StoreProcesses.start('etcd', 3, { etcd: realEtcd() })
     : StoreProcesses.start('kuorum', 3, fault === 'disk' ? ours : {}));
   const once = async (number: number): Promise<number> => {
-    const afterMs = 700 + (number % 10) * 11; // fail at different points between two heartbeats
+    const afterMs = 700 + (number % 10) * 11; // vary when the fault strikes between two heartbeats
     const durationMs = afterMs + (fault === 'disk' || fault === 'pause' || peer === 'etcd' ? 3000 : 300);
     const { failover, longestGapMs } = await failLeader(group, { fault, perSecond: 400, afterMs, durationMs });
     if (failover.outageMs === undefined || failover.lost > 0) throw new Error(JSON.stringify(failover));

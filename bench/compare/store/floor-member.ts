@@ -54,7 +54,7 @@ function uint32(value: number): Buffer {
 }
 
 /**
- * Runs a follower. Each entry consists of its length, its index and its requests; the follower responds with the index.
+ * Runs a follower. It receives entries (length, index, requests), syncs them, and responds with the last index.
  */
 function follow(socket: Socket): void {
   read(socket, (bytes) => {

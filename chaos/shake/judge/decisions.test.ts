@@ -15,13 +15,13 @@ import { warningsOf } from './warnings.ts';
 
 const timing = { settleMs: 4000, timeoutMs: 20_000, retryTimeoutMs: 65_000 };
 
-/** Returns the shortest quiet time that ends the wait. */
+/** Returns the shortest time without activity (`quietMs`) for which `isOver` is true. */
 function endMs(isOver: (quietMs: number) => boolean): number {
   for (let quietMs = 0; quietMs <= 100_000; quietMs += 50) if (isOver(quietMs)) return quietMs;
   return Infinity;
 }
 
-void t.test('isStepOver decides when to end a step that is compared with the reference run', async (t) => {
+void t.test('isStepOver decides when a step ends, by comparing its state with the fault-free run', async (t) => {
   const usual: StepFacts = {
     purpose: 'search',
     quietMs: 0,
@@ -112,7 +112,7 @@ void t.test('firstVerdicts gives a verdict for each of several faults in one run
     t.equal(firstVerdicts([1, 2, 3].map(faultOf), { injected, mismatch: found }).join(', '), wanted, name);
 });
 
-void t.test('verdict judges the rerun of a suspect plan', async (t) => {
+void t.test('verdict judges the rerun of a plan whose fault was followed by a wrong state', async (t) => {
   const cases: [injected: number[], Run['mismatch'], pauseMs: number, string][] = [
     [[0], mismatch, 5000, 'failed'],
     [[0], undefined, 3999, 'passed'],
@@ -165,9 +165,9 @@ void t.test('nextTurn changes the order of plans after a run has shown a symptom
   t.equal(next([planOf(crash(1), 1), missed]), '2');
   t.equal(next([planOf(crash(1), 1), missed], true), '1', 'a new symptom raises the priority of its fault type');
   t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)]), '1');
-  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known one lowers the priority');
-  t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other fault types on the subject run sooner');
-  t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault type and subject run later');
+  t.equal(next([planOf(crash(1), 1), planOf(down(1), 2)], false), '2', 'a known symptom lowers that priority');
+  t.equal(next([planOf(down(1), 1), near(down(1), 2)], true), '2', 'other fault types on the same target run sooner');
+  t.equal(next([near(crash(1), 1), planOf(crash(1), 2)], true), '2', 'the same fault type and target run later');
 });
 
 const manifest = { apiVersion: 'example.test/v1', kind: 'Shop', metadata: { name: 'a' } };
@@ -192,7 +192,7 @@ void t.test('missedGoals names the applied custom resources that never become re
     t.strictSame(missedGoals([step], states, parseIgnored([ignored], '')), wanted, name);
 });
 
-void t.test('warningsOf lists each failure once, and steps without an effect', async (t) => {
+void t.test('warningsOf lists each failure once, and the steps in which the operator changes nothing', async (t) => {
   const run = { failedRequests: [], errorLines: [], writes: [{ step: 1 } as Write] };
   t.strictSame(warningsOf([run], [step, { ...step, action: 'delete' }]), []);
   const failing = { failedRequests: ['get /x: 403'], errorLines: ['1 error id=4fa0', '2 error id=b7c'], writes: [] };

@@ -29,7 +29,7 @@ const times = [
   /\b(1[7-9]|2[01])\d{8}(\d{3}){0,3}(\.\d+)?\b/,
 ];
 const anyTime = new RegExp(times.map(({ source }) => source).join('|'), 'g');
-/** True for numbers that are sizes or limits rather than times: round ones, whole MiB, and the largest int32. */
+/** True if a number that looks like a Unix time is a size or limit: round, a multiple of 1 MiB, or the int32 max. */
 const isSize = (text: string): boolean =>
   /^(\d{4}0+|2147483647)$/.test(text) || (text.length <= 13 && Number(text) % 2 ** 20 === 0);
 const word = /[a-z0-9]+(?:[.-]+[a-z0-9]+)*/g;

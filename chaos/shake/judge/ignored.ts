@@ -1,6 +1,6 @@
 import { UserError } from '../../../base/user-error.ts';
 
-/** Fields that are not compared. Without a path, the whole object is ignored. */
+/** A field to ignore when judging the cluster's state after a run. Without a path, the whole object is ignored. */
 export interface Ignored {
   readonly id: RegExp;
   readonly path?: RegExp;

@@ -37,14 +37,14 @@ const cases: Record<string, Case> = {
     [object('Secret', 'a')],
     ['Secret a has data.password absent instead of a secret value'],
   ],
-  'a missing object': [[secret('x')], [secret('x')], [], ['Secret a is never created']],
+  'a missing object is reported': [[secret('x')], [secret('x')], [], ['Secret a is never created']],
   'a reference to a generated name may differ': [
     [generated('aaaaa'), shop({ job: 'job-aaaaa' })],
     [generated('aaaaa'), shop({ job: 'job-aaaaa' })],
     [generated('ccccc'), shop({ job: 'job-ccccc' })],
     [],
   ],
-  'an extra object whose name the operator generates': [
+  'an extra object with a generated name is reported': [
     [object('Job', 'run-1f')],
     [object('Job', 'run-1e')],
     [object('Job', 'run-77'), object('Job', 'run-88')],
@@ -140,7 +140,7 @@ void t.test(
   },
 );
 
-void t.test('a plan names the field that its write changes', async (t) => {
+void t.test('a crash plan’s text names the field that the preceding write changes', async (t) => {
   const patch = { ...namedOf(shop({})), step: 1, verb: 'patch', resource: 'shops', subresource: '' };
   const changes = [['metadata.finalizers'], ['status.observedGeneration', 'spec.size', 'spec.color']];
   const run = runOf([], { writes: changes.map((paths) => ({ ...patch, isConditional: false, paths })) });
@@ -168,7 +168,7 @@ void t.test('describeUncomparedFields names the fields that differ between clean
 });
 
 void t.test(
-  'the best old-state plan returns to the state that made the operator delete an object that it needs again later',
+  'the top old-state plan replays the stale state in which the operator deleted an object that is needed later',
   async (t) => {
     const claim = object('PersistentVolumeClaim', 'data');
     const watched = ['Shop', 'Pod'].map((kind) => ({ resource: kind.toLowerCase(), kind, allowsOld: true }));

@@ -1,16 +1,16 @@
-/** Decides which plans run next, so that a short run finds as many bugs as possible. */
+/** Decides which plans (faults to inject) run next, so that a short run finds as many bugs as possible. */
 import type { Fault } from '../run.ts';
 import type { Plan } from './plans.ts';
 
 /** A turn is one run that tries several plans of the same fault type. It may still be in progress. */
 export interface Turn {
   readonly plans: readonly Plan[];
-  /** the plan that led to a wrong state; `isNew` if no earlier plan has shown the same symptom */
+  /** the plan after whose fault the cluster's state was wrong; `isNew` if no earlier plan caused the same symptom */
   readonly suspect?: { readonly plan: Plan; readonly isNew: boolean };
 }
 
 /**
- * How often each fault type gets a turn: a type with period 2 gets half as many turns as a type with period 1. The
+ * The period of each fault type's turns: a type with period 2 gets half as many turns as a type with period 1. The
  * first three types trigger most of the published operator bugs.
  */
 const periods: Readonly<Record<Fault['type'], number>> = {
@@ -26,11 +26,11 @@ const periods: Readonly<Record<Fault['type'], number>> = {
   throttled: 4,
 };
 
-/** The first turns are short, so that each fault type gets a turn early. */
+/** The first `shortTurns` turns have fewer plans, so that each fault type gets a turn early. */
 const shortTurns = 10;
 const shortTurnPlansMax = 3;
 const turnPlansMax = 6;
-/** How much a plan's rank changes for each symptom that an earlier plan with the same `subject` has found. */
+/** How much a plan's rank changes for each earlier plan that had the same target and led to a wrong state. */
 const ranksPerSymptom = 2;
 
 /**
@@ -45,9 +45,9 @@ function dueOf(type: Fault['type'], turns: readonly Turn[]): number {
 }
 
 /**
- * Returns a plan's rank, adjusted for the symptoms of earlier plans with the same target (`subject`). If such a plan
- * had the same fault type, this plan runs later, because it would likely repeat the symptom. If all of them had other
- * types, this plan runs sooner.
+ * Returns a plan's rank (lower runs sooner), adjusted for earlier plans that had the same target and led to a wrong
+ * state. If one of them had the same fault type, this plan runs later, because it would likely show the same bug again.
+ * If all of them had other types, this plan runs sooner.
  */
 function rankOf({ rank, subject, fault }: Plan, turns: readonly Turn[]): number {
   const suspects = turns.flatMap(({ suspect }) => (suspect?.plan.subject === subject ? [suspect.plan] : []));
@@ -62,8 +62,8 @@ const canShare = (a: Fault, b: Fault): boolean =>
   a.type === 'old-state' || lastStepOf(a) < b.step || lastStepOf(b) < a.step;
 
 /**
- * Returns the plans of the next run, in the order of their steps. They all have the same fault type, because a restart
- * would hide the damage that another type of fault has left in the operator's memory.
+ * Returns the plans of the next run, in the order of their steps. They all have the same fault type: otherwise a fault
+ * that restarts the operator would erase the wrong in-memory state that another fault has caused.
  */
 export function nextTurn(waiting: readonly Plan[], turns: readonly Turn[]): Plan[] {
   const types = (Object.keys(periods) as Fault['type'][]).filter((type) =>

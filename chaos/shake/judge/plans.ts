@@ -77,8 +77,8 @@ const turnsOf = (run: Run, step: number, { kind }: Watched): number | undefined 
 function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
   const changed = run.watched.filter((watched) => turnsOf(run, step, watched) !== undefined);
   return changed.flatMap(({ resource, kind }): Plan[] => {
-    // Let the cache lag from the step's start only if the step also has objects of another kind. If it has none, that
-    // lag would hide the whole step from the operator, so the lag begins at the operator's first write.
+    // The cache normally lags from the start of the step. But if all of the step's objects have this kind, the operator
+    // would see nothing of the step, so in that case the lag begins at the operator's first write.
     const isFromStart = objects.some((object) => object.kind !== kind);
     const text = `after its ${kind} cache lags behind`;
     const plan = { id: `stale:${step}:${resource}`, text, rank: 0, subject: kind };
@@ -89,10 +89,10 @@ function stalePlans(run: Run, step: number, { objects }: Step): Plan[] {
 }
 
 /**
- * Ranks a restart after which the operator's cache shows the state at `moment`. Old state is dangerous if it makes the
- * operator delete an object that is needed now. So a `moment` ranks first if it is in or just before a step in which
- * the operator deleted such an object. A plan with a later restart runs sooner, because more objects can be lost by
- * then.
+ * Ranks a plan that restarts the operator with a stale cache, which shows the state at `moment`. The risk is that the
+ * operator repeats an old deletion, and so deletes an object that is needed now. A `moment` in or just before a step
+ * with such a deletion therefore ranks first. Restarts late in the scenario rank before early ones, because more
+ * objects can be lost by then.
  */
 function oldStateRank(run: Run, step: number, moment: PastState, of: Watched | undefined, naming: Naming): number {
   const objectsAfter = (one: number) => run.steps[one]?.objects ?? [];
@@ -169,7 +169,7 @@ export function plansOf(runs: readonly Run[], steps: readonly Step[], naming: Na
       ...stalePlans(run, index + 1, step),
     ]),
   ]);
-  // rank a plan last if only some clean runs yield it, because the write it targets may not happen in its own run
+  // rank a plan last if only some clean runs yield it, because its target write may not happen when the plan is run
   return [...grouped(all, ({ id }) => id).values()]
     .map((same) => ({ ...same[0]!, rank: same[0]!.rank + (same.length < runs.length ? 10 : 0) }))
     .sort((a, b) => a.rank - b.rank);

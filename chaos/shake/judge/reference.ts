@@ -168,7 +168,7 @@ export interface StepRange {
 }
 
 /**
- * True if clean runs create the object in a step that the operator has missed, and a successor of it in the last step.
+ * True if the object may be absent: clean runs create it in a missed step, and create its successor in the last step.
  * For example, an operator that misses version 1 correctly creates only `migrate-2`, and not `migrate-1`.
  */
 function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string): boolean {
@@ -179,8 +179,8 @@ function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string
 }
 
 /**
- * Returns how a run differs from the reference at the end of a step, the likeliest cause first.
- * The last of `ranges` ends at that step.
+ * Returns how a run differs from the reference after the last step in `ranges`. The difference that most likely causes
+ * the others comes first.
  */
 export function differencesOf(
   reference: Reference,
@@ -202,7 +202,7 @@ export function differencesOf(
     const own = wanted
       ? fieldDifferences(reference, id, got, wanted)
       : [countDifference(id, got, groups[0]?.length ?? 0, made.has(id))];
-    // rank the objects that the operator writes first, because they explain differences in derived objects
+    // objects written by the operator rank highest, because they explain the differences in derived objects
     return own.map((one) => ({ ...one, rank: one.rank + (written.has(id.split(' ')[0]!) ? 0 : 2.5) }));
   });
   return [...actDifferences(reference, acts, steps, samples[0] ?? state), ...found]

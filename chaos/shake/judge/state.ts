@@ -7,7 +7,7 @@ import type { Fields } from './fields.ts';
 /** The objects of a cluster by id. Objects whose generated names have the same prefix share an id. */
 export type State = ReadonlyMap<string, readonly Fields[]>;
 
-/** How the operator names its objects, as learned from clean runs. */
+/** How the operator under test names its objects, as learned from clean runs (runs without faults). */
 export interface Naming {
   /** names that exist from the start, or that appear in both the first and the second clean run */
   readonly stable: ReadonlySet<string>;
@@ -44,7 +44,7 @@ export function namedOf({ kind = '', metadata = {} }: KubeObject): Named {
   // generateName alone does not prove that the name is random: StatefulSet pods have one, but their names are fixed
   const prefix = generateName?.slice(0, 58);
   const isGenerated = prefix !== undefined && (name === '' || name.slice(0, -5) === prefix);
-  // mask timestamps in names. Otherwise a name would look stable if parallel clean runs got the same timestamp
+  // mask timestamps in names, because two parallel runs may get the same one, and the name would then seem fixed
   return {
     kind,
     namespace,

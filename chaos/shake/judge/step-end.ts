@@ -1,10 +1,10 @@
 /**
- * Decides when a step is over. All times are "quiet times": how long the operator and the cluster have been idle, as
- * `QuietTimer` counts it. The reference is the result of the runs without faults.
+ * Decides when a test step is over. All times are "quiet times": how long the tested operator and the cluster have been
+ * idle, as `QuietTimer` counts it. The reference is the result of the runs without faults.
  */
 
 export interface Timing {
-  /** the quiet time needed to end a step of a reference run, or a step whose state differs from the reference */
+  /** the quiet time that ends a step of a reference run; in other runs, the minimum wait for a wrong state to heal */
   readonly settleMs: number;
   /** how long a wrong state must last before it is reported as a finding; set by `--patience` */
   readonly timeoutMs: number;
@@ -12,7 +12,7 @@ export interface Timing {
   readonly retryTimeoutMs: number;
 }
 
-/** The minimum quiet time after which a step ends if its state matches the reference. */
+/** Even a step whose state matches the reference needs at least this quiet time to end. */
 export const quietMsMin = 150;
 /** After this quiet time, an operator that has just started is assumed to have opened all its watches. */
 export const startUpMs = 1500;
@@ -21,8 +21,8 @@ const lastingChangesMax = 100;
 
 export interface StepFacts {
   /**
-   * `search`: the first run of a fault plan. `confirm`: a repetition of that run. `observe`: a run without faults that
-   * waits for late changes
+   * `search`: the first run with a given set of faults. `confirm`: a repetition of that run. `observe`: a run without
+   * faults that waits for late changes
    */
   readonly purpose: 'search' | 'confirm' | 'observe';
   readonly quietMs: number;

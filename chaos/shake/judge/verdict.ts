@@ -14,7 +14,7 @@ export function firstVerdicts(faults: readonly Fault[], run: Pick<Run, 'injected
   const latest = injected.at(-1) ?? 0;
   return faults.map(({ type }, index) => {
     const withoutMismatch = injected.includes(index) ? 'passed' : 'not reached';
-    // an unreached fault stays undecided if an earlier fault may have prevented the write that triggers it
+    // a fault that was never injected stays undecided if an earlier fault may have prevented its triggering write
     if (mismatch === undefined) return injected.includes(index) || index < earliest ? withoutMismatch : 'undecided';
     if (index === latest) return 'suspect';
     // An earlier fault stays undecided, because its damage may show only now. An earlier 'old-state' fault is the

@@ -17,7 +17,7 @@ export interface SeenChange extends Pick<Change, 'revision' | 'before' | 'after'
 const deletes = (step: Step, { kind, metadata }: KubeObject): boolean =>
   step.action === 'delete' && step.objects.some((one) => one.kind === kind && one.metadata.name === metadata?.name);
 
-/** Maps the revision of each deletion to who deleted the object. The store does not record who made a change. */
+/** Maps each deletion's revision to who deleted the object. This is inferred, because the store does not record it. */
 export function deletersOf(changes: readonly SeenChange[]): Map<number, string> {
   const deletedUids = new Set<string | undefined>();
   const deleterOf = ({ before, isOperators, step }: SeenChange): string => {

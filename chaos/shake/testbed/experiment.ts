@@ -23,14 +23,14 @@ import type { Testbed } from './testbed.ts';
 import { Traffic } from './traffic.ts';
 
 export interface ExperimentOptions {
-  /** the expected results. Absent in the clean (fault-free) runs that produce them, which need only end healthy */
+  /** the expected results, from clean (fault-free) runs. Absent in those runs, which only check for a healthy state */
   readonly reference?: Reference;
-  /** in the order of their steps */
+  /** the faults to inject, ordered by the step in which they occur */
   readonly faults?: readonly Fault[];
   readonly timing: Timing;
   /** the fields to ignore in a run without a reference. Other runs use `reference.ignored` */
   readonly ignored?: readonly Ignored[];
-  /** true if this run rechecks a mismatch. It waits `timeoutMs` or `retryTimeoutMs` on a wrong state, not `settleMs` */
+  /** true if this run rechecks a mismatch. The state gets `timeoutMs` or `retryTimeoutMs` to heal, not `settleMs` */
   readonly isRepetition?: boolean;
   /** the last step to run. After this step, a run with a reference but no fault waits for late changes */
   readonly lastStep?: number;
@@ -38,7 +38,7 @@ export interface ExperimentOptions {
   readonly recording?: string;
 }
 
-/** The time limit for a step to settle, in addition to `retryTimeoutMs`. */
+/** A step must settle within this time plus `retryTimeoutMs`. */
 const stepMsMax = 60_000;
 const restartDelayMs = 300;
 const failuresMax = 3;
@@ -54,7 +54,7 @@ export class Experiment {
   readonly #injector: Injector;
   readonly #revisions: number[] = [];
   #quiet: QuietTimer;
-  /** counts starts and kills. A delayed restart is skipped if this number has changed meanwhile */
+  /** counts the operator's starts and kills. A delayed restart is skipped if this number has changed meanwhile */
   #life = 0;
   #hasStarted = false;
   /** the objects at the end of each step of a clean run */
@@ -188,7 +188,7 @@ export class Experiment {
     }
   }
 
-  /** Restarts the operator, as a kubelet would. An operator that exits after each pass counts as a polling one. */
+  /** Restarts the operator, as a kubelet would. One that exits after each reconcile pass is treated as if it polled. */
   async #restartLater(): Promise<void> {
     const hadStarted = this.#hasStarted;
     const killed = this.#kill();
@@ -326,8 +326,8 @@ export class Experiment {
   }
 
   /**
-   * Waits for the end of a step in a clean run that becomes the reference. Throws if the state is unhealthy, or if the
-   * last step leaves a goal unreached.
+   * Waits for the end of a step in a clean run that becomes the reference. Throws if the state is unhealthy, or, after
+   * the last step, if a custom resource of the scenario has never been ready.
    */
   async #settleClean(): Promise<Difference[]> {
     const { history, scenario, proxy } = this.#testbed;
@@ -377,7 +377,7 @@ export class Experiment {
     const lines = [
       ...reasons.slice(0, 8),
       ...failed.slice(0, 5).map((text) => `a request fails: ${text}`),
-      ...(output.length > 0 ? ['its last output:', ...output.map((line) => `  ${line}`)] : []),
+      ...(output.length > 0 ? ["the operator's last output:", ...output.map((line) => `  ${line}`)] : []),
     ];
     return new UserError([`without any fault, ${what}`, ...lines].join('\n  '));
   }

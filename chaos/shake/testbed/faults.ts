@@ -13,7 +13,7 @@ export interface Stage {
   readonly naming: Naming;
   /** the store's revision at the end of each step */
   readonly revisions: readonly number[];
-  /** kills the operator, and lets its leadership expire */
+  /** kills the operator, and deletes its leader election locks as if they had expired */
   kill(): Promise<void>;
   start(): void;
   readonly note: (text: string) => void;
@@ -31,7 +31,7 @@ export class Injector {
   readonly #stage: Stage;
   /** the index of the current fault */
   #index = -1;
-  /** ends a fault that lasts until the operator has settled */
+  /** ends the current fault; set only for faults that last until the operator has settled */
   #end: (() => unknown) | undefined;
   #oldRevision: number | undefined;
 
@@ -57,7 +57,7 @@ export class Injector {
     return this.isLasting && ['down', 'crash'].includes(this.#fault!.type);
   }
 
-  /** True if the fault continues in the next step. */
+  /** True if the current fault continues beyond `step`. */
   outlasts(step: number): boolean {
     return this.isLasting && this.#fault !== undefined && 'lastStep' in this.#fault && step < this.#fault.lastStep;
   }
@@ -81,7 +81,7 @@ export class Injector {
     if (fault.type === 'down') await this.#takeDown();
   }
 
-  /** Resolves with true if a fault has begun, so that the step must settle again. */
+  /** Begins a fault that is due after `step`. If it resolves with true, wait for the cluster to settle again. */
   async afterStep(step: number): Promise<boolean> {
     const fault = this.#advance(step, true);
     const stage = this.#stage;
@@ -102,7 +102,7 @@ export class Injector {
     return true;
   }
 
-  /** Rewrites a list request so that it returns old state. Kubernetes allows that only at resourceVersion 0. */
+  /** Rewrites a list request so that it returns old state. Only lists at resourceVersion 0 may be stale. */
   beforeRead({ info, resource, url: { searchParams: query } }: Request): void {
     if (info.verb !== 'list' || query.get('resourceVersion') !== '0' || !this.#isOld(resource)) return;
     query.set('resourceVersion', String(this.#oldRevision));

@@ -24,7 +24,7 @@ export interface Change {
 }
 
 const prefix = '/registry/';
-/** A run with more changes is treated as endless. */
+/** If a run has more changes than this, we assume that the operator never stops writing. */
 export const changesMax = 20_000;
 
 function objectOf({ value }: KeyValue): KubeObject | undefined {

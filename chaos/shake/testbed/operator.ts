@@ -52,7 +52,7 @@ export const errorLines = (log: string): string[] =>
 
 /** The operator's process, with all its descendants. */
 export class Operator {
-  /** a message for each time in this run that the operator failed to start or exited with an error */
+  /** the operator's failures in this run: one message per failed start or exit with an error */
   failures: string[] = [];
   readonly #options: OperatorOptions;
   #process: ChildProcess | undefined;

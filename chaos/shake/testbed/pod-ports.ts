@@ -71,7 +71,7 @@ async function serveNames(address: string, objects: PodPortsOptions['objects']):
 }
 
 /**
- * Serves the mock HTTP responses of pods, and DNS for their names, until the process ends.
+ * Answers HTTP requests to pods with mock responses, and DNS queries for their names, until the process ends.
  * It listens on all addresses, so the process must have its own network namespace.
  */
 export async function servePodPorts(options: PodPortsOptions): Promise<void> {

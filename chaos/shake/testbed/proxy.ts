@@ -79,7 +79,7 @@ export const failure = (code: number, reason: string, message: string, headers: 
 });
 
 /**
- * A proxy between the operator and the API server. It accepts HTTP/2 and HTTP/1.1.
+ * A proxy between the operator under test and the API server. It accepts HTTP/2 and HTTP/1.1.
  * It has no credentials of its own: it forwards the operator's token.
  */
 export class Proxy {

@@ -6,11 +6,11 @@ import type { Traffic } from './traffic.ts';
 
 /** The tick length grows with the quiet time, because checking for runnable threads at each tick costs CPU time. */
 const tickMsAfter = (quietMs: number): number => Math.min(250, Math.max(40, quietMs / 4));
-/** The quiet time that each repeated request adds. */
+/** Each time the operator repeats a request, the quiet time grows by this much. */
 const requestMs = 25;
 /** The fraction of busy time that counts as quiet, so that a program that never stops computing cannot block a run. */
 const busyShare = 1 / 20;
-/** After this quiet time the cluster has finished reacting, and only runs its GC and sends heartbeats. */
+/** After this much quiet time, we assume that the cluster does nothing but garbage collection and heartbeats. */
 const clusterRestsMs = 400;
 /** A field that changes more often than this in one step is treated as a counter or a heartbeat. */
 const restlessFrom = 5;
@@ -19,7 +19,7 @@ const restlessFrom = 5;
  * Measures for how long the operator and the cluster have been quiet.
  * A plain timer would mistake a busy machine for a quiet operator, so:
  *
- *     a change, or a request that is new since the last change     resets the quiet time to 0
+ *     a change, or a request not yet seen since the last change    resets the quiet time to 0
  *     a request is under way, or a thread is runnable              time counts at 1/20
  *     a repeated request                                           adds `requestMs`: the operator only polls or retries
  */

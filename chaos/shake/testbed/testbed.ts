@@ -44,7 +44,7 @@ const setupQuietMs = 200;
 const setupMsMax = 10_000;
 const tokenSeconds = 30 * 86_400;
 
-/** A cluster with the scenario's setup, a proxy in front of it, and the operator. It serves one run at a time. */
+/** A cluster with the scenario's setup objects, a proxy to its API, and the operator. Used by one run at a time. */
 export class Testbed {
   readonly scenario: Scenario;
   readonly history: History;
@@ -151,7 +151,7 @@ export class Testbed {
     return new Map(resources.map(({ resource, group, kind }) => [[resource, group].filter(Boolean).join('.'), kind]));
   }
 
-  /** Saves a recording. `deleters` says who has deleted each object, by the revision of the deletion. */
+  /** Saves a recording. `deleters` maps the revision of each deletion to the name of whoever deleted the object. */
   async record(file: string, deleters: ReadonlyMap<number, string>): Promise<void> {
     const authors = [...deleters].map(([revision, name]) => `${revision} by ${name}\n`);
     writeFileSync(join(this.#layout.logDir, 'operator.log'), this.operator.log);

@@ -14,7 +14,7 @@ export type Attempt = Omit<Write, 'kind' | 'paths'> & {
 };
 
 const writingVerbs = new Set(['create', 'update', 'patch', 'delete', 'deletecollection']);
-/** Resources whose objects are not stored, or are not compared between runs. */
+/** Resources to ignore, because their objects are either never stored (reviews) or not compared between runs. */
 const sideResources = /^(events(\.events\.k8s\.io)?|.*\.(authentication|authorization)\.k8s\.io|.*kopfpeerings\..*)$/;
 /** The maximum number of distinct requests that are remembered. */
 const requestsMax = 10_000;
@@ -50,7 +50,7 @@ function actOf({ before, after, paths }: Change, isOperators: boolean): Operator
   const { kind } = after ?? before ?? {};
   if (before === undefined) return kind === 'Job' && isOperators ? 'created' : undefined;
   const isDeleted = isDeletion({ before, after });
-  // deleting a surplus object with a generated name is harmless
+  // ignore deletions of objects with generated names (which end in `*`): removing a surplus one is harmless
   if (isDeleted && namedOf(before).name.endsWith('*')) return undefined;
   if (isDeleted) return isOperators || kind === 'PersistentVolumeClaim' ? 'deleted' : undefined;
   const { data = {} } = before as { data?: object };
@@ -72,14 +72,12 @@ export class Traffic {
   readonly failedWrites = new Set<string>();
   /** see `Run.failedRequests` */
   readonly failedRequests = new Set<string>();
-  /** how many requests were new, and how many were repeats. `forgetRequests` makes all requests new again */
+  /** how many requests had a verb and path not seen since `forgetRequests`, and how many repeated one */
   readonly counts = { new: 0, repeated: 0 };
   /** such as `get /version` */
   lastRequest: string | undefined;
   readonly #history: History;
-  /**
-   * the error message of each refused request; undefined for a read refused only once, as it may be an access probe
-   */
+  /** the error of each refused request; undefined for a read refused only once, which may just test a permission */
   readonly #refusals = new Map<string, string | undefined>();
   readonly #seen = new Set<string>();
   readonly #own = new WeakSet<Change>();
@@ -108,7 +106,7 @@ export class Traffic {
     );
   }
 
-  /** Maps the revision of each deletion to who deleted the object. */
+  /** Returns who deleted each object, keyed by the revision of the deletion. */
   deleters(steps: readonly Step[]): Map<number, string> {
     const changes = this.#starts.flatMap((_, step) =>
       this.changesOf(step).map((change) => ({ ...change, isOperators: this.#own.has(change), step: steps[step - 1] })),

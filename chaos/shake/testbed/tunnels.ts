@@ -15,7 +15,7 @@ export type AnswerExec = (pod: string, command: string) => ExecAnswer | undefine
 const timeoutMs = 60_000;
 
 /**
- * Serves the upgrade requests (exec, attach, port-forward) of the operator under test.
+ * Serves the HTTP Upgrade requests (exec, attach, port-forward) of the operator under test.
  * Simulated pods run no commands, so exec gets a canned answer here, or succeeds without output.
  */
 export class Tunnels {

@@ -60,7 +60,7 @@ const operators = {
     if (!shop.status) await setStatus({ isReady: true });
   },
 
-  /** Bug: cleans up only in the handler of the deletion event, see below. */
+  /** Bug: deletes the ConfigMap only when it sees the Shop's DELETED event (see `shops` below), which it can miss. */
   async 'edge-triggered'(shop) {
     await create('configmaps', { metadata: { name: 'shop', ...(isFixed && ownedBy(shop)) } });
   },

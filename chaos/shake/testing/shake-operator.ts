@@ -12,7 +12,7 @@ export const testingFile = (name: string): string => fileURLToPath(new URL(name,
 export const stepsOf = (operator: string): string =>
   testingFile(operator.startsWith('time-travel') ? 'resize' : 'create');
 
-/** Runs shake on an operator in operator.mjs, such as `half-done fixed`. Short waits are enough for these operators. */
+/** Runs shake on operator.mjs with arguments such as `half-done fixed`. Its sample operators need only short waits. */
 export function shakeOperator(t: Test, operator: string, options: Partial<ShakeOptions> = {}): Promise<ShakeResult> {
   buildOnce();
   const recordings = mkdtempSync(join(tmpdir(), 'kuorum-shake-test-'));

@@ -29,7 +29,7 @@ export async function api(method, path, body, tolerated) {
 
 export const get = (path) => api('GET', path, undefined, 404);
 
-/** An informer. Resolves after the first list with its cache, by name. Calls `changed` after each list and event. */
+/** An informer. Once it has listed, resolves with its cache, keyed by name. Calls `changed` on each list and event. */
 export function inform(resource, changed) {
   const cache = new Map();
   const follow = async (query, filled) => {

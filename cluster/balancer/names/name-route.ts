@@ -49,7 +49,7 @@ const hostName = (host = ''): string =>
 
 const isMachine = (name: string): boolean => /^(localhost|127(\.\d{1,3}){3}|\[::1\])$/.test(name);
 
-/** Returns the name in a Host header if it refers to this machine regardless of DNS; otherwise undefined. */
+/** Returns the name in a Host header if it is `localhost`, `*.localhost` or a loopback address, else undefined. */
 export function localName(host: string | undefined): string | undefined {
   const name = hostName(host);
   return isMachine(name) || name.endsWith(suffix) ? name : undefined;
@@ -116,8 +116,8 @@ const firstHostOf = ({ spec }: Ingress): string =>
   (spec?.rules?.find(({ host }) => host)?.host ?? '').toLowerCase().replace(/^\*/, 'any');
 
 /**
- * Routes a request by the Ingress rules that have no host, and by default backends. An ingress controller may serve
- * further paths, so it gets the requests that match no rule.
+ * Routes a request by the Ingress rules that have no host, and by default backends. A request that matches no rule goes
+ * to the ingress controller, if there is one, because it may serve further paths.
  */
 function hostlessRoute(name: string, path: string, objects: NamedObjects): NameRoute {
   const hostless = objects.ingresses.filter(

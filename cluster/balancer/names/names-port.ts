@@ -46,8 +46,8 @@ const listenAt = (server: Server, port: number): Promise<number> =>
   });
 
 /**
- * Listens on the API port + 1, or on any free port if that one is in use. Later starts first try the port that the
- * first start got.
+ * Listens on the API port + 1, or on any free port if that one is in use. The port is saved, and later starts try it
+ * first.
  */
 async function listen(layout: Layout, server: Server, log: Log): Promise<number> {
   const before = readPorts(layout);

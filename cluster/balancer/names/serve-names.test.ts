@@ -75,7 +75,7 @@ async function startBackend(): Promise<{ server: Server; port: number }> {
   return { server, port: await listening(server) };
 }
 
-void t.test('Services are reachable by their names under .localhost, but not from other websites', async (t) => {
+void t.test('Services are reachable by name under .localhost, and cross-site requests are refused', async (t) => {
   const backend = await startBackend();
   const { cert, key } = await createCa('controller', 1);
   const controller = createSecureServer({ cert, key }, ({ socket, headers }, answer) => {
@@ -158,7 +158,7 @@ void t.test('Services are reachable by their names under .localhost, but not fro
     status,
   });
   const secure = await ask(port, 'secure.example.localhost');
-  t.equal(secure.text, 'secure.example secure.example', 'requests for a TLS host reach the controller by HTTPS');
+  t.equal(secure.text, 'secure.example secure.example', 'TLS hosts reach the ingress controller by HTTPS');
 
   for (const foreign of ['evil.example', 'web.shop.localhost.evil.example'])
     t.equal((await ask(port, foreign)).status, 403, foreign);

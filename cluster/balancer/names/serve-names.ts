@@ -46,7 +46,7 @@ function throwLookupPage(error: unknown): never {
   throw new PageError({ status: 502, title: 'Cannot read the Services of this cluster', text: messageOf(error) });
 }
 
-/** Serves Services and Ingresses by their names under .localhost. */
+/** Proxies HTTP requests to Services and Ingresses by host name, such as web.shop.localhost. */
 export class NamedServices {
   readonly #options: NamesOptions;
   readonly #objects: RecentObjects;
@@ -208,7 +208,7 @@ export class NamedServices {
       'content-security-policy': "default-src 'none'; style-src 'unsafe-inline'",
       'x-content-type-options': 'nosniff',
       'cache-control': 'no-store',
-      connection: 'close', // the rest of the request stays unread
+      connection: 'close', // because we do not read the rest of the request body
     });
     response.end(request.method === 'HEAD' ? undefined : body);
   }

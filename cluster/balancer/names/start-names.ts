@@ -8,8 +8,8 @@ import { serviceDialer } from '../sockets/dial-service.ts';
 import { NamedServices } from './serve-names.ts';
 
 /**
- * Starts the server that routes requests to Services by host name. It connects directly to the current API servers. It
- * reaches API servers that are added later through the balancer's port.
+ * Starts the server that routes requests to Services by host name. It connects directly to the API servers that exist
+ * now, and uses the balancer's port to reach any that are added later.
  */
 export async function startNames(layout: Layout, port: number, log: Log): Promise<NamedServices> {
   const latest = latestLayout(layout);

@@ -13,7 +13,7 @@ const service = (type: string, ports: ServicePort[], ingress: object[] = []): Se
 const cases: readonly (readonly [what: string, service: Service, urls: string[]])[] = [
   ['a ClusterIP gets a .localhost URL', service('ClusterIP', [{ port: 80 }]), ['http://web.shop.localhost:6444']],
   [
-    'each further port gets its own host name',
+    'each port besides the main one gets its own host name',
     service('ClusterIP', [
       { name: 'metrics', port: 90 },
       { name: 'http', port: 80 },
@@ -41,7 +41,7 @@ const cases: readonly (readonly [what: string, service: Service, urls: string[]]
     ['http://127.0.0.1:30080'],
   ],
   [
-    'a port that is opened under another number',
+    'a load balancer that listens on a different port',
     service(
       'LoadBalancer',
       [{ port: 80 }],

@@ -3,7 +3,7 @@ import { openAt } from '../../../controllers/cloud/local/open-ports.ts';
 import { isHttps, webPortOf } from './web-port.ts';
 
 /**
- * Matches a port's appProtocol or name that begins with a non-browser protocol, such as `postgres` or `tcp-admin`.
+ * Matches an appProtocol or port name, such as `postgres` or `tcp-admin`, whose protocol browsers do not speak.
  */
 const notForBrowsers = /^(tcp|tls|grpc|mongo|mysql|postgres|postgresql|redis|amqp|kafka|mqtt|ldap|smtp|ssh)\b/i;
 

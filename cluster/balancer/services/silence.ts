@@ -32,7 +32,7 @@ export function aliasText({ metadata, spec }: Service): string | undefined {
   return `Service ${keyOf({ metadata })} is an alias for ${spec.externalName}, which is outside of the cluster`;
 }
 
-/** Returns why a Service cannot answer; undefined if it has a ready real pod. `slices` are its EndpointSlices. */
+/** Returns why a Service cannot answer; undefined if one of its pods is ready and not simulated. */
 export function unavailableReasonOf(
   service: Service,
   slices: readonly EndpointSlice[],

@@ -68,7 +68,7 @@ export function nameserversIn(path: string): () => readonly string[] {
 
 /** Answers a DNS query like this machine's resolver, or with SERVFAIL if no nameserver answers. */
 export async function askNameservers(query: Buffer, servers: readonly string[]): Promise<Buffer> {
-  // use a random query id, because the client's id may be easy to guess, which allows forged answers
+  // use a random query id, because an attacker who guesses the client's id could forge an answer
   const own = withId(query, randomInt(0x1_0000));
   let last: Buffer | undefined;
   for (let i = 0; i < rounds * servers.length && last === undefined; i++) {

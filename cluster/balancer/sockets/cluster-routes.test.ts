@@ -105,7 +105,7 @@ const outward = [
   { to: '0177.0.0.1', isAllowed: false },
 ];
 for (const { to, isAllowed } of outward) {
-  void t.test(`outward: pods may${isAllowed ? '' : ' not'} connect to ${to}`, (t) => {
+  void t.test(`outwardRefusal: pods may${isAllowed ? '' : ' not'} connect to ${to}`, (t) => {
     t.equal(outwardRefusal(ranges)(to) === undefined, isAllowed);
     t.end();
   });

@@ -16,14 +16,14 @@ export interface ClusterNode {
   readonly kind: NodeKind;
 }
 
-/** Each field is one CIDR, or one for each IP family, separated by a comma. */
+/** Each field holds one CIDR, or an IPv4 and an IPv6 CIDR separated by a comma. */
 export interface ClusterRanges {
   readonly podCidr: string;
   readonly serviceCidr: string;
   readonly nodeCidr: string;
 }
 
-/** How an API server reaches an address: through the first running node of a list, from this machine, or not at all. */
+/** How an API server reaches an address: via the first running node in `nodes`, directly ('machine'), or not at all. */
 export type ClusterRoute = { readonly nodes: readonly string[] } | 'machine' | { readonly refusal: string };
 
 /**

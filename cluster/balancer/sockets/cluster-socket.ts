@@ -53,8 +53,8 @@ export function serveCluster(first: Layout): Promise<ConnectServer> {
       const layout = latest();
       const addresses = await addressesOf(host);
       const nodes = nodesOf(layout);
-      // treat nodes on other machines as real. Their sockets are served by the link process, which does its own check
-      // and refuses connections to simulated pods
+      // assume that nodes on other machines run real containers. Connections to them go through the link process, which
+      // refuses those to simulated pods
       nodes.push(...nodesElsewhere(layout).map((node) => ({ ...node, kind: 'real' as const })));
       for (const { address } of addresses) {
         const route = routeTo(address, nodes, layout.config.network);

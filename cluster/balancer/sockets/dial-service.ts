@@ -46,7 +46,7 @@ export function serviceDialer(first: Layout): DialService {
     return connections.dial(
       running.length > 0
         ? running.slice(0, attemptsMax).map((node) => routeThrough(node, node.name, `${node.name} is not running`))
-        : // pods may still run while their kubelet is down
+        : // try the stopped nodes, because pods may still run while their kubelet is down
           nodes.slice(0, attemptsMax).map((node) => routeThrough(node, 'nodes', 'no node runs')),
     );
   };

@@ -9,7 +9,7 @@ export interface NodeRoute {
 }
 
 /**
- * After this time, the next route is tried in parallel, because a connection through a node that is cut off hangs
+ * After this time, the next route is tried in parallel, because if a node is cut off, connecting through it hangs
  * instead of failing.
  */
 const timeoutMs = 1000;

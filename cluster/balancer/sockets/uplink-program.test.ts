@@ -18,7 +18,7 @@ const cases: Case[] = [
   { name: 'pasta alone', installed: ['pasta'], isRoot: false, programs: ['pasta'] },
   { name: 'pasta alone, as root', installed: ['pasta'], isRoot: true, programs: [] },
   {
-    name: 'both programs, with IPv6: pasta is first because it can ping',
+    name: 'both programs, with IPv6: pasta is tried first, as it supports IPv6 ping',
     installed: ['slirp4netns', 'pasta'],
     isRoot: false,
     hasIpv6: true,

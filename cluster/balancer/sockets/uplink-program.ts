@@ -82,8 +82,8 @@ table ${family} kuorum-uplink {
 }`;
 
 /**
- * Returns a shell script for the outer network namespace, which all nodes route through. The script makes forbidden
- * ranges unreachable, and masquerades all packets that leave through the interface `outward`.
+ * Returns a shell script for the outer network namespace, which all nodes route through. The script keeps packets for
+ * cluster or reserved addresses inside, and masquerades those that leave through the interface `outward`.
  */
 export function routesOutward({ podCidr, serviceCidr, nodeCidr }: ClusterRanges): string {
   const ofCluster = [podCidr, serviceCidr, nodeCidr].flatMap(familyItems);

@@ -13,7 +13,7 @@ const failuresMax = 3;
 /** If pasta or slirp4netns has run this long, it is known to work, so its exit does not count toward `failuresMax`. */
 const provenMs = 60_000;
 
-/** A wrapper that kills the program when stdin closes, which happens no matter how the balancer exits. */
+/** Runs pasta or slirp4netns, and kills it when stdin closes, which happens no matter how the balancer exits. */
 const untilInputEnds = `exec 3<&0
 "$@" 3<&- </dev/null & program=$!
 { read -r end <&3; kill $program; } 2>/dev/null & reader=$!

@@ -22,13 +22,13 @@ import { witnessOf } from './replica-witness.ts';
 import type { ControlLoopTask } from './task.ts';
 
 /**
- * The duration written into the Lease. It is long, because each renewal is a write on all replicas. Our replicas detect
- * a dead holder sooner (see `ReplicaWitness`); only candidates outside Kuorum wait this long.
+ * The duration written into the Lease. It is long to keep renewals rare, since each is a Raft write. Our replicas
+ * detect a dead holder sooner (see `ReplicaWitness`); only candidates outside Kuorum wait this long.
  */
 const writtenLeaseMs = 60_000;
 /**
- * If its API server sends nothing for this long, the client probes it. Probes can be rare, because the server is in
- * the same process, and `ReplicaWitness` detects a failure sooner.
+ * The leader election's client probes its API server after this long without data. Probes can be rare, because the
+ * server is in the same process, and `ReplicaWitness` detects a failure sooner.
  */
 const probeAfterSilenceMs = 30_000;
 
@@ -50,7 +50,7 @@ function controllerSettings({ config, pkiDir }: Layout): ControlLoopTask['settin
   const clusterCidrs = familyItems(network.podCidr);
   const maskSizes = familiesOf(network.podCidr).map((family) => nodeBits[family]);
   return {
-    // assign pod CIDRs only if stock kubelets may join, because our own nodes already know theirs
+    // assign pod CIDRs only if upstream kubelets may join (`address` is set), because our own nodes already know theirs
     ...(apiServer.address !== '' && {
       nodeRanges: { clusterCidrs, maskSizes, serviceCidrs: familyItems(network.serviceCidr) },
     }),

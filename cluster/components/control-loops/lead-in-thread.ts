@@ -8,8 +8,8 @@ import { ownProgram } from '../../state/layout/own-program.ts';
 import type { ControlLoopTask, ThreadMessage } from './task.ts';
 
 /**
- * Returns the loader of dist/control-loops.cjs.
- * Threads always use the build, even if the process runs from its sources.
+ * Returns the path of the script that loads dist/control-loops.cjs. Threads always run that bundle, even if the process
+ * runs from the TypeScript sources.
  */
 const builtThread = (): string => join(dirname(ownProgram().file), '..', 'bin', 'run-bundle.cjs');
 
@@ -18,8 +18,8 @@ const resourceLimits = { maxYoungGenerationSizeMb: 12 };
 
 export interface ThreadOptions {
   /**
-   * How long the thread gets to stop after `signal` aborts. After that it is terminated, because another replica may
-   * become the leader.
+   * How long the thread gets to stop after `signal` aborts. Then it is terminated, so that it does not keep running
+   * once another replica is the leader.
    */
   readonly graceMs: number;
   readonly log: Log;

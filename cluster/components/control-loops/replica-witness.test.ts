@@ -4,7 +4,7 @@ import { ReplicaWitness } from './replica-witness.ts';
 const cases = [
   { name: 'an earlier process of this replica', holder: 'replica-1_a', gone: true },
   { name: 'a replica that sent a message recently', holder: 'replica-2_a', isUp: true, silentMs: 300, gone: false },
-  { name: 'a connected replica, as seen by a follower of the store', holder: 'replica-2_a', isUp: true, gone: false },
+  { name: 'connected, and this replica is only a store follower', holder: 'replica-2_a', isUp: true, gone: false },
   { name: 'a replica that has been silent too long', holder: 'replica-2_a', isUp: true, silentMs: 3500, gone: true },
   { name: 'a replica whose process has ended', holder: 'replica-2_a', hasEnded: true, gone: true },
   { name: 'a replica that is disconnected but still running', holder: 'replica-2_a', silentMs: 900, gone: false },
@@ -25,7 +25,7 @@ const witness = (
   });
 
 for (const { name, holder, gone, ...known } of cases) {
-  void t.test(`a Lease is ${gone ? 'free' : 'taken'} while its holder is ${name}`, (t) => {
+  void t.test(`a Lease is ${gone ? 'free' : 'taken'} if its holder is ${name}`, (t) => {
     t.equal(witness(known).isGone(holder), gone);
     t.end();
   });

@@ -8,8 +8,8 @@ import { stateOf } from '../../processes/processes.ts';
 /** The fraction of a Lease's duration after which a disconnected holder is assumed to have stopped working. */
 const silentShare = 0.7;
 /**
- * The minimum silence, in election timeouts, before a holder counts as gone. After a change of the store's leader, it
- * can take this long until the new leader has heard from the other members.
+ * A Lease holder counts as gone only after at least this many election timeouts without a message. After a change of
+ * the store's leader, it can take this long until the new leader has heard from the other members.
  */
 const silentElections = 3;
 
@@ -48,7 +48,7 @@ export class ReplicaWitness implements LeaseWitness {
     return silentMs >= silentMsMax || (!isUp && hasEnded(name));
   }
 
-  /** True if this replica saw no store leader at two consecutive checks. A normal election cannot span two checks. */
+  /** True if this replica saw no store leader at two checks in a row. A normal election ends before the next check. */
   isCutOff(): boolean {
     const hasLeader = this.#options.member.leader() !== '';
     const isCutOff = !hasLeader && !this.#hadLeader;

@@ -37,8 +37,8 @@ export interface CloudTask {
 }
 
 /**
- * `stop` ends the work and the thread. `clock` signals that a test has changed the process' clock. `metrics` asks for a
- * ThreadMetrics. `advanceMs` advances the wall clock.
+ * Messages to the thread. `stop` ends its control loop and the thread. `clock` says that a test has shifted the
+ * process' clock. `metrics` asks for a ThreadMetrics reply. `advanceMs` advances the wall clock.
  */
 export type ThreadMessage = 'stop' | 'clock' | 'metrics' | { readonly advanceMs: number };
 

@@ -41,7 +41,7 @@ export function auditToFile(layout: Layout, replica: string, log: Log): NonNulla
     auditPolicy === '' ? readAuditPolicy(defaultPolicy) : readPolicyFile('otlp.auditPolicy', auditPolicy, log);
   const file = new FileSink({
     path: logFileOf(layout, auditLogOf(replica)),
-    bytesMax: 0, // the sink does not rotate the file; the replica does, as for its other logs
+    bytesMax: 0, // no rotation by the sink: the replica rotates this file like its other logs
     backupsMax: 0,
     ageMsMax: 0,
     compress: false,

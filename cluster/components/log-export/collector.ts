@@ -93,7 +93,7 @@ export class Collector {
 
   /**
    * Resolves when the collector has accepted or refused the logs. Retries while the collector does not answer or asks
-   * for a retry. Rejects when `signal` aborts. `onDelay` gets the reason of each failure.
+   * for a retry. Rejects when `signal` aborts. `onDelay` gets the reason for each retry.
    */
   async deliver(
     groups: readonly LogGroup[],

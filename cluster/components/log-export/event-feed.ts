@@ -60,7 +60,7 @@ export function eventLog(event: Event): LogGroup {
 const revisionOf = ({ metadata }: { metadata?: { resourceVersion?: string } }): number =>
   Number(metadata?.resourceVersion ?? 0);
 
-/** Watches the cluster's events. The API server keeps them for an hour, so a shorter pause in exporting loses none. */
+/** Watches the cluster's events. The export can pause for up to an hour, as the API server keeps them that long. */
 export class EventFeed {
   readonly #client: KubeClient;
   readonly #clock: Clock;

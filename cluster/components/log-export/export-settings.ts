@@ -94,7 +94,7 @@ export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Envir
   };
 }
 
-/** Returns warnings about invalid settings that `exportSettingsOf` ignores. They omit headers, which are secret. */
+/** Warns of invalid settings that `exportSettingsOf` ignores. No warning quotes a header, as headers are secret. */
 export function ignoredSettingsOf(environment: Environment): string[] {
   const setting = settingIn(environment);
   const compression = setting('COMPRESSION') ?? 'gzip';
@@ -123,7 +123,7 @@ function tlsOf(setting: (name: string) => string | undefined): ExportSettings['t
   return Object.fromEntries(files);
 }
 
-/** Returns the kinds of logs to export; none if the settings are invalid, which the balancer's process reports. */
+/** Returns the kinds of logs to export. Invalid settings give an empty list; the balancer's process logs the error. */
 export function exportedKinds(otlp: ClusterConfig['otlp'], environment: Environment): readonly LogKind[] {
   try {
     return exportSettingsOf(otlp, environment)?.kinds ?? [];

@@ -65,7 +65,7 @@ export class LogFinder {
   readonly #latest: () => Layout;
   readonly #kinds: readonly LogKind[];
   readonly #names = new FolderNames();
-  /** the deleted pods whose logs are still here, by uid */
+  /** the deleted pods whose logs are still on disk, by uid */
   #deleted = new Map<string, DeletedPod | undefined>();
 
   constructor(layout: Layout, kinds: readonly LogKind[]) {

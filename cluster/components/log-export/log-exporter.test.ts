@@ -67,7 +67,7 @@ async function startReceiver(t: Test) {
 const line = (text: string, tag = 'F'): string => `2026-01-02T03:04:05.678901234Z stdout ${tag} ${text}\n`;
 
 void t.test(
-  'each line is exported once, across rotations, restarts, a full disk and an absent collector',
+  'each line is exported once, across rotations, restarts, a full disk and an unavailable collector',
   async (t) => {
     const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-logs-'));
     t.teardown(() => rmSync(dataDir, { recursive: true, force: true }));

@@ -10,7 +10,7 @@ export interface LogRecord {
   readonly attributes: Attributes;
 }
 
-/** Records from one origin. */
+/** Log records from one source, which share an OpenTelemetry scope and resource. */
 export interface LogGroup {
   /** `kuorum.dev/containers`, … */
   readonly scope: string;

@@ -68,7 +68,7 @@ function placeOf(parts: readonly string[], { file, offset, atMs }: Position): Pl
   return successor === undefined ? { path: parts[0] ?? '', offset: 0, hasGap: true } : { path: successor, offset };
 }
 
-/** Reads from `position`, or without one from the start of the oldest file. Returns undefined if nothing is new. */
+/** Reads from `position`, which defaults to the start of the oldest file. Returns undefined if nothing is new. */
 export function readNextChunk(log: GrowingLog, position: Position | undefined, nowMs: number): Chunk | undefined {
   const newest = find(log.path);
   if (position !== undefined && newest?.ino === position.file && newest.size === position.offset) return undefined;

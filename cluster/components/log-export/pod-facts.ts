@@ -39,7 +39,7 @@ const servicePrefix = 'resource.opentelemetry.io/';
  */
 const nameOrder = ['deployment', 'replicaset', 'statefulset', 'daemonset', 'cronjob', 'job'];
 
-/** Returns the attributes of a container's logs, by OpenTelemetry's semantic conventions. */
+/** Returns the resource attributes for a container's logs, named as in OpenTelemetry's semantic conventions. */
 export function resourceOf(run: ContainerRun, meta: PodMeta): Attributes {
   const { annotations = {}, labels = {} } = meta;
   const workloads = workloadsOf(meta);

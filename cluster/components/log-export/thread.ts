@@ -1,4 +1,4 @@
-/** A thread of the balancer that sends the cluster's logs to an OpenTelemetry Collector: see start-log-export.ts. */
+/** Sends the cluster's logs to an OpenTelemetry Collector, in a thread of the balancer: see start-log-export.ts. */
 import { join } from 'node:path';
 import { parentPort, workerData } from 'node:worker_threads';
 import { maybeReadJson } from '../../../base/files/read-json.ts';

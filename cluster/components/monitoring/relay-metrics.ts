@@ -7,8 +7,8 @@ import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { monitoredParts, monitoredPorts, monitoringSocket } from '../../state/layout/monitored-ports.ts';
 
 /**
- * Lets pods scrape the replicas' metrics. Listens on the metrics ports at each replica's address in the nodes' network,
- * and forwards each connection to that replica's monitoring socket. This process must run in that network.
+ * Lets pods scrape the replicas' metrics. Each replica has an address in the nodes' network. This process must run in
+ * that network: it listens on the metrics ports of those addresses, and relays to the replicas' monitoring sockets.
  */
 export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
   const relays: Relay[] = [];
@@ -20,7 +20,7 @@ export async function relayMetrics(layout: Layout, log: Log): Promise<Part> {
       }
     }
   } catch (error) {
-    // network namespaces created by an older version lack the replicas' addresses until all nodes have been restarted
+    // after an upgrade of Kuorum, the network may lack the replicas' addresses until all nodes have been restarted
     log.warn({ error: messageOf(error) }, 'pods cannot read the metrics of replicas');
   }
   return {

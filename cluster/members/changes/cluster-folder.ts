@@ -20,8 +20,8 @@ import { freeDataDir, hasStateHome, rememberCluster } from '../../state/project/
 import { withClusterLock, changeCluster } from './cluster-lock.ts';
 
 /**
- * True if `.kuorum` holds the cluster's data itself, instead of symlinks to it. That is so if it already has data, or
- * if the user has made it a symlink or a mount point.
+ * True if the cluster's data belongs directly in `.kuorum`, which normally holds only symlinks to the data. This
+ * applies if `.kuorum` already contains data, or if the user has made `.kuorum` itself a symlink or a mount point.
  */
 const isDataDirItself = (folder: string): boolean =>
   existsSync(folder) &&
@@ -68,8 +68,8 @@ async function copyCluster(folder: string, original: string, say: ReportProgress
 }
 
 /**
- * Runs `work` under the cluster's lock. `work` may create the cluster. If no cluster exists afterwards, this removes
- * the files that it has created.
+ * Runs `work` under the cluster's lock. `work` may create the cluster. If no cluster exists afterwards, this function
+ * removes the folders and symlinks that it has set up for one.
  */
 export async function withClusterFolder<T>(
   place: ClusterFolder,

@@ -9,7 +9,7 @@ import { loadState } from '../../state/layout/state.ts';
 import type { ReportProgress } from '../set-aside.ts';
 import { finishWork } from './unfinished-work.ts';
 
-/** How long to wait for the lock. Longer than a component takes to stop, and usually longer than it takes to start. */
+/** How long to wait for the lock. Long enough for another command to stop a component, and usually to start one. */
 const timeoutMs = 20_000;
 const pauseMs = 100;
 
@@ -44,7 +44,7 @@ async function lockCluster(dataDir: string, waitMs: number, waiting: Waiting): P
 
 /**
  * Does `work` while no other command changes the cluster in `dataDir`. Otherwise two commands could both see that a
- * replica does not run, and start it twice. A lock held by a dead process is taken over.
+ * replica is stopped, and both start it. A lock held by a dead process is taken over.
  */
 export async function withClusterLock<T>(
   dataDir: string,

@@ -74,7 +74,7 @@ void t.test('the next command finishes an interrupted restore', async (t) => {
     writeFileSync(join(dataDir, 'unfinished.json'), '{"kind":"restore"}');
     await changeCluster(dataDir, nothing, say);
     const found = await Promise.all(replicas.map((name) => clusterOf(join(dataDir, name))));
-    t.strictSame(found, [wanted, wanted, wanted], `killed after ${done}`);
+    t.strictSame(found, [wanted, wanted, wanted], `killed after swapping ${done} replica folders`);
     t.notOk(existsSync(join(dataDir, 'unfinished.json')));
   }
   t.equal(said[0], 'finishing `kuorum restore`, which was interrupted');

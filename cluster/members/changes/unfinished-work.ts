@@ -8,7 +8,7 @@ import type { ReportProgress } from '../set-aside.ts';
 /**
  * An in-progress change that affects all replicas, recorded in <data-dir>/unfinished.json. The command writes the file
  * before the first step and deletes it after the last. If the command is killed, the next one finishes the change.
- * Otherwise the replicas would belong to two different clusters. Steps are safe to repeat.
+ * A half-done change would leave the replicas in two different clusters. Steps are safe to repeat.
  */
 export type Work =
   | { readonly kind: 'restore' }
@@ -34,7 +34,7 @@ export async function doWork(layout: Layout, work: Work, say: ReportProgress): P
 
 export const unfinishedWork = (layout: Layout): Work | undefined => readStateFile<Work>(fileOf(layout));
 
-/** Finishes the work of a killed command. Call it while no other command changes the cluster. */
+/** Finishes the work of a killed command. No other command may change the cluster meanwhile. */
 export async function finishWork(layout: Layout, say: ReportProgress): Promise<void> {
   const work = unfinishedWork(layout);
   if (work === undefined) return;

@@ -96,7 +96,7 @@ export interface LeaderChange {
   /** '' if the leader was lost */
   readonly leader: string;
   readonly reason: string;
-  /** how long there was no leader before this change, according to the replica */
+  /** how long there was no leader before this change, as seen by the replica that reports it */
   readonly withoutLeaderMs: number;
 }
 
@@ -106,8 +106,8 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly problems: readonly string[];
   readonly apiReady: boolean;
   /**
-   * the latest replacement of its store member because of damaged data. Null if there was none, or if it ended over a
-   * day ago and the damaged data has been deleted
+   * the latest healing, which replaces a store member whose data is damaged. Null if there was none, or if it ended
+   * over a day ago and the damaged data has been deleted
    */
   readonly healing: HealingStatus | null;
   /**
@@ -252,7 +252,7 @@ export async function apiView(layout: Layout): Promise<ApiView | undefined> {
 }
 
 /**
- * Returns the leader change with the highest term. Prefers the leader's own report, which says why it campaigned.
+ * Returns the leader change with the highest term. Prefers the new leader's report, which says why it campaigned.
  */
 export function lastChangeOf(replicas: readonly ReplicaStatus[]): LeaderChange | null {
   const changes = replicas.flatMap((replica) => {
@@ -267,7 +267,7 @@ export const reportOf = (node: Node | undefined): Pick<NodeStatus, 'ready' | 'ru
   runtime: node?.status?.nodeInfo?.containerRuntimeVersion ?? null,
 });
 
-/** Returns the status of a fleet's nodes, which have no process of their own. */
+/** Returns the status of the nodes in the fleet: simulated nodes that all share one process. */
 function fleetStatus(layout: Layout, view: ApiView | undefined): NodeStatus[] {
   const known = new Map(view?.nodes.map((node) => [node.metadata?.name, node]));
   const stateOfNode = fleetNodeState(layout);

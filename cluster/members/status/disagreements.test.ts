@@ -62,7 +62,7 @@ void t.test('status warns if machines differ in version, clock, settings or encr
   t.end();
 });
 
-void t.test('a machine changes its keys only if every machine can still read the others’ writes', (t) => {
+void t.test('a machine changes its encryption keys only if all machines can still read each other’s writes', (t) => {
   const cases: [before: string, wanted: string, other: string, obstacle: RegExp | undefined][] = [
     ['-', 'x-', '-', /^b could not read the secrets that this machine writes$/],
     ['-', '-x', '-', undefined],

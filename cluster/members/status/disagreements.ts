@@ -13,7 +13,7 @@ const keysFor = (keys: KeyHashes, resource: string): readonly string[] =>
 
 const resourcesOf = (a: KeyHashes, b: KeyHashes): string[] => [...new Set([...Object.keys(a), ...Object.keys(b)])];
 
-/** Returns a resource that `writer` stores in a form that `reader` cannot read. */
+/** Returns a resource that `writer` stores with an encryption key (or lack of one) that `reader` does not accept. */
 const unreadable = (writer: KeyHashes, reader: KeyHashes): string | undefined =>
   resourcesOf(writer, reader)
     .find((resource) => !keysFor(reader, resource).includes(keysFor(writer, resource)[0] ?? ''))
@@ -32,9 +32,9 @@ export function keyConflict(own: KeyHashes, name: string, theirs: KeyHashes): st
 }
 
 /**
- * Returns why this machine must not change its keys from `before` to `wanted` now; undefined if it may. `canWait` is
- * true for a live reload, which must not drop a key while another machine is unreachable. At startup it is false,
- * because this machine must be able to start while all others are down.
+ * Returns why this machine must not change its keys from `before` to `wanted` now; undefined if it may. With `canWait`
+ * (a live reload), no key may be dropped while another machine is unreachable. At startup `canWait` is false, because
+ * this machine must be able to start while all others are down.
  */
 export function keyChangeObstacle(
   before: KeyHashes,

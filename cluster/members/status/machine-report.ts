@@ -53,7 +53,7 @@ export type Reports = ReadonlyMap<string, RemoteResult<MachineReport>>;
 const dialMs = 3000;
 const askMs = 8000;
 
-/** True if a local API server is ready, which implies that the store has a quorum. Workers ask their balancer. */
+/** True if a local API server is ready, which implies that the store has a quorum. A worker checks via its balancer. */
 export async function isServing(layout: Layout): Promise<boolean> {
   const ports = layout.replicas.length > 0 ? layout.replicas.map(({ apiPort }) => apiPort) : [layout.config.port];
   return (await Promise.all(ports.map((port) => apiReadiness(layout, port)))).includes(undefined);
@@ -102,7 +102,7 @@ export async function askDirectly(
 async function askByLinkOrDirectly(layout: Layout, machine: Machine): Promise<RemoteResult<MachineReport>> {
   if (haltOf(layout.dataDir) !== undefined)
     return { state: 'not asked', why: 'this machine is no longer in the cluster' };
-  // prefer the link, because it also reaches machines that accept no incoming connections
+  // prefer the link process, because it also reaches machines that accept no incoming connections
   if (!answeringMachines(layout).includes(machine.key)) return askDirectly(layout, machine);
   try {
     return { state: 'answered', answer: await askLink<MachineReport>(layout, machine, request, askMs) };

@@ -40,7 +40,7 @@ export function sharedSettingsOf({ config, replicas }: Layout): Record<string, s
  */
 export type KeyHashes = Readonly<Record<string, readonly string[]>>;
 
-/** Takes the place of a key hash for the provider `identity`, which does not encrypt. */
+/** Used instead of a key hash for the `identity` provider, which does not encrypt and has no key. */
 export const unencrypted = 'unencrypted';
 
 interface EncryptionFile {

@@ -17,8 +17,8 @@ const ports = [
 ];
 
 /**
- * Awaits a create request. Resolves with undefined if the object exists already, or if its cluster IP is taken, for
- * example by the Service of a user's own CoreDNS.
+ * Awaits a create request. Resolves with undefined if the Service exists already, or if another Service has its cluster
+ * IP, such as that of a user's own CoreDNS.
  */
 const created = <T>(creation: Promise<T>): Promise<T | undefined> =>
   creation.catch((error: unknown) => {

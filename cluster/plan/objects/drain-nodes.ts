@@ -15,7 +15,7 @@ const drainAnnotation = 'kuorum.dev/draining';
 
 export const isDraining = ({ metadata }: Node): boolean => metadata?.annotations?.[drainAnnotation] !== undefined;
 
-/** Returns the merge patch that begins or ends a drain. */
+/** Returns the merge patch that cordons a node and marks it as draining, or that undoes both. */
 export const cordonPatch = (isCordoned: boolean): object => ({
   metadata: { annotations: { [drainAnnotation]: isCordoned ? 'true' : null } },
   spec: { unschedulable: isCordoned || null },
@@ -50,7 +50,7 @@ async function setCordons(client: KubeClient, names: ReadonlySet<string>, isCord
   );
 }
 
-/** Resolves with the reason if the API refuses the eviction. */
+/** Evicts a pod. Resolves with the reason if the API server refuses, otherwise with undefined. */
 async function evict(client: KubeClient, { metadata = {} }: Pod): Promise<string | undefined> {
   const { name = '', namespace, uid } = metadata;
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace } };
@@ -125,7 +125,7 @@ export async function drainNodes(
   try {
     await evictAll(client, names, options);
   } catch (error) {
-    // if this fails, the next `kuorum up` uncordons them
+    // if uncordoning fails too, the next `kuorum up` uncordons the nodes
     await setCordons(client, new Set(names), false).catch(() => {});
     throw error;
   }

@@ -11,7 +11,7 @@ import type { Layout } from '../../state/layout/layout.ts';
 
 /**
  * After a backup is restored into a different data directory, copies the volumes' files from their old location. A
- * backup has only the PersistentVolume objects. If the old files are gone, the node reports the volume as missing.
+ * backup has the PersistentVolumes, but not their files. If those are gone, the node reports the volume as missing.
  */
 export async function copyRestoredVolumes(
   client: KubeClient,

@@ -6,7 +6,7 @@ import type { KubeClient } from '../../../client/types.ts';
 const group = 'rbac.authorization.k8s.io';
 const verbs = ['get', 'list', 'watch'];
 
-/** The permissions that our proxy needs in addition to those of kube-proxy's user. */
+/** The permissions that Kuorum's service proxy needs beyond the default ones of the user system:kube-proxy. */
 const roles: Readonly<Record<string, PolicyRule[]>> = {
   'kuorum:network-policies': [
     { apiGroups: [''], resources: ['pods', 'namespaces'], verbs },

@@ -10,7 +10,7 @@ import { marksOf, taintId } from '../../state/config/node-groups.ts';
 import type { NodeMarks } from '../../state/config/node-groups.ts';
 import { cordonPatch, isDraining } from './drain-nodes.ts';
 
-/** Lists the labels and taints that came from `nodes.groups`, so that they can be removed again. */
+/** This annotation lists a node's labels and taints from `nodes.groups`, so that they can be removed again. */
 const marksAnnotation = 'kuorum.dev/group-marks';
 
 export type NodeStep =
@@ -18,15 +18,15 @@ export type NodeStep =
   | { readonly do: 'patch'; readonly name: string; readonly patch: object };
 
 /**
- * True for nodes that `kuorum up` runs. False for a kubelet that the user has started, whatever its name. The
- * volumes-folder annotation is '' on the nodes of a fleet (simulated nodes that share one process).
+ * True for nodes that `kuorum up` runs. False for a node whose kubelet the user has started, even if it is named
+ * node-N. The volumes-folder annotation is '' on the nodes of a fleet (simulated nodes that share one process).
  */
 export const isManagedByUp = ({ metadata }: Node): boolean =>
   /^node-[1-9]\d*$/.test(metadata?.name ?? '') &&
   (metadata?.labels?.[sharedVolumesLabel] !== undefined ||
     /^$|\/node-\d+\/volumes$/.test(metadata?.annotations?.[volumesFolderAnnotation] ?? '-'));
 
-/** Returns a merge patch that gives the node these labels and taints. Those from other sources stay. */
+/** Returns a merge patch that gives the node these labels and taints. Labels and taints that others have set stay. */
 function patchOf({ metadata, spec }: Node, wanted: NodeMarks): object | undefined {
   const noted = metadata?.annotations?.[marksAnnotation];
   const former = noted?.split(',') ?? [];
@@ -83,7 +83,7 @@ export async function ensureWantedNodes(client: KubeClient, config: ClusterConfi
   for (let round = 1; round <= roundsMax; round++) {
     const { items } = await client.resource(nodes).list();
     const own = config.machines && ownMachine(config.machines);
-    // each machine labels and taints its own nodes, and the link processes delete the nodes of removed machines
+    // with several machines, only patch this machine's nodes; the `link` component deletes those of removed machines
     const isOwn = ({ metadata }: Node): boolean => own?.nodes.some((n) => metadata?.name === `node-${n}`) === true;
     const steps = own
       ? planNodes({ ...config.nodes, count: Infinity }, items.filter(isOwn))

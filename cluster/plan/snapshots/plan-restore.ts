@@ -70,7 +70,7 @@ function mustRecreate(key: string, now: StoredValue, before: StoredValue): boole
   );
 }
 
-/** Returns the node without the parts that heartbeats change: the status, and the time in managedFields. */
+/** Returns the node without the parts that heartbeats change: the status, and managedFields (for its timestamps). */
 const withoutReports = (node: StoredObject): StoredObject => ({
   ...node,
   metadata: { ...node.metadata, managedFields: undefined },
@@ -78,8 +78,8 @@ const withoutReports = (node: StoredObject): StoredObject => ({
 });
 
 /**
- * Returns the snapshot's node with the status that its kubelet reports now. Undefined if only heartbeats have changed
- * the node.
+ * Returns the snapshot's node with the status that its kubelet reports now. Undefined if the node has changed only
+ * through heartbeats, and so needs no write.
  */
 function nodeWithStatus(now: StoredValue, before: StoredValue): StoredValue | undefined {
   const current = objectOf(now);

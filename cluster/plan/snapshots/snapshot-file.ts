@@ -15,7 +15,7 @@ import type { StoredState } from './stored-state.ts';
 /** The TTL of restored events, the same as the default for new ones. */
 export const eventSeconds = 3600;
 const eventLease = 1n;
-/** The advice names a CLI command, because Kuorum's JavaScript API has no option to skip the hash check. */
+/** Ends the error for an etcd data directory. It points to the CLI: the JavaScript API cannot skip the hash check. */
 const restoreAdvice = ' with the command `kuorum restore --skip-hash-check`';
 
 /** Writes the objects into a file from which new clusters can start. The file has etcd's snapshot format. */

@@ -6,7 +6,7 @@ const pageKeys = 5_000;
 
 export interface StoredValue {
   readonly value: Uint8Array;
-  /** '0' if the value does not expire */
+  /** the id of the key's lease; '0' if it has none */
   readonly lease: string;
 }
 

@@ -12,7 +12,8 @@ const accepts = (port: number): Promise<boolean> =>
   });
 
 /**
- * Returns why clients cannot connect to the balancer with this pid; undefined if they can. Works without an API server.
+ * Returns why clients cannot connect to the load balancer (process `pid`); undefined if they can. It checks only the
+ * port, so it works even if no API server is running.
  */
 export async function balancerReadiness(port: number, pid: number | undefined): Promise<string | undefined> {
   if (!(await accepts(port))) return `port ${port} takes no connections`;

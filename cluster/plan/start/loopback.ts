@@ -4,7 +4,7 @@ import { messageOf } from '../../../base/user-error.ts';
 import { fault, ok } from '../../../base/system/finding.ts';
 import type { Finding } from '../../../base/system/finding.ts';
 
-/** Checks the loopback interface, which is down in a new network namespace. */
+/** Checks that the loopback interface is up. In a new network namespace, it is down at first. */
 export async function checkLoopback(): Promise<Finding> {
   const server = createServer((socket) => socket.end());
   try {

@@ -47,12 +47,12 @@ async function fleetReadiness(layout: Layout, client: KubeClient): Promise<strin
  * not ready, or with undefined.
  */
 export function readinessChecks(layout: Layout, client: KubeClient): (name: string) => Promise<string | undefined> {
-  let isServed = layout.config.machines !== undefined; // other machines have API servers
+  let isServed = layout.config.machines !== undefined; // with several machines, another one may serve the API
   const noted = new Set<string>();
   return async (name) => {
     const replica = layout.replicas.find((each) => each.name === name);
     if (replica !== undefined) {
-      // record at once that the replica has a Raft log: it may accept writes, and this process may die at any time
+      // record at once that the replica has a Raft log, so that a later loss of the log is detected even if we crash
       if (!noted.has(name) && hasLog(replica)) {
         noteStarted(layout);
         noted.add(name);

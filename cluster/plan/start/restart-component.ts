@@ -66,8 +66,8 @@ async function untilDispensable(layout: Layout, name: string): Promise<void> {
 }
 
 /**
- * Throws if a running node cannot see this program's files. A node has a private /tmp and /run, which contain only the
- * folders that the node needed when it started.
+ * Throws if a running node cannot see this program's files. A node has a private /tmp and /run, in which it sees only
+ * those of the host's folders that it needed when it started.
  */
 export function checkNodesSeeProgram(layout: Layout): void {
   for (const { name } of layout.nodes) {
@@ -84,7 +84,7 @@ export function checkNodesSeeProgram(layout: Layout): void {
 
 /**
  * Restarts a running component with the Kuorum installation that runs this command. A node's containers keep running.
- * If `lease` is undefined, it restarts the component even if that causes an outage.
+ * Without `lease`, it does not wait for the other replicas to be healthy, and so may cause an outage.
  */
 export async function restartComponent(layout: Layout, name: string, lease: ChangeLease | undefined): Promise<void> {
   const isReplica = layout.replicas.some((replica) => replica.name === name);

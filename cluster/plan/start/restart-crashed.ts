@@ -11,7 +11,7 @@ import { RestartDelays } from './restart-delays.ts';
 
 const periodMs = 2000;
 
-/** True if crashed components are restarted. `isService` means that `kuorum up` runs under systemd. */
+/** True if crashed components should be restarted. `isService` means that `kuorum up` runs under systemd. */
 export const restartsComponents = ({ restartComponents, machines }: ClusterConfig, isService: boolean): boolean =>
   restartComponents === 'auto' ? isService || machines !== undefined : restartComponents === 'true';
 

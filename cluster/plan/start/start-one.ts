@@ -56,7 +56,7 @@ function whyEnded(layout: Layout, { component, logBytes }: Start): UserError {
   );
 }
 
-/** Waits until `ready` confirms that the component works. If the process exits, throws with its last log output. */
+/** Polls `ready` until it reports no problem (undefined). If the process exits, throws with its last log output. */
 export const untilReady = (layout: Layout, start: Start, ready: () => Promise<string | undefined>): Promise<number> =>
   longWaits.during(`${plainName(start.component)} to become ready`, pollUntilReady(layout, start, ready));
 

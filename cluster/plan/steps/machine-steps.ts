@@ -27,9 +27,9 @@ async function pollUntil(isDone: () => boolean): Promise<boolean> {
 }
 
 /**
- * Waits briefly for connections to a majority of the machines, and skips the remaining steps on a timeout. Starting
- * this machine must not block for long, because someone may still have to start the others by hand. The components
- * become ready later, when a majority answers.
+ * Waits briefly for connections to a majority of the machines, and skips the remaining steps on a timeout. The wait is
+ * short, because the user may still have to start the other machines by hand. The components become ready later, when a
+ * majority answers.
  */
 export const waitForMajority: StepKind = {
   text: () => 'connect to a majority of the machines',

@@ -1,5 +1,5 @@
 /**
- * The only steps that add and remove members of the store. membership.json tells a later plan where to continue:
+ * The only steps that add and remove store members. An interrupted change resumes from its role in membership.json:
  *
  *     joins   ──▶  learner  ──▶  started  ──▶  all have caught up  ──▶  voter
  *     leaves  ──▶  its API server ends  ──▶  its member is removed  ──▶  stopped  ──▶  its data is deleted or set aside
@@ -31,15 +31,15 @@ const placeOf = (layout: Layout, name: string): ReplicaPlace => everyPlace(layou
 const peerUrlsOf = (layout: Layout, names: readonly string[]): string[] =>
   everyPlace(layout).flatMap(({ name, peerUrl }) => (names.includes(name) ? peerUrl : []));
 
-/** Marks replicas as new. Runs before `save`, so that a later start does not mistake them for members with data. */
+/** Marks replicas as new. Runs before the step `save`, so that no later start treats them as having data. */
 export const reserve: StepKind<{ replicas: readonly string[] }> = {
   text: ({ replicas }) => `record that these replicas are new: ${list(replicas)}`,
   perform: ({ replicas }, { layout }) => replicas.forEach((name) => setReplicaRole(layout, name, 'joins')),
 };
 
 /**
- * Heals the replicas in `known`, and those that detected damage at their start. If healing fails, adds the reason to
- * their fault messages.
+ * Heals replicas with damaged data by letting them rejoin as new members: those in `known`, and those that detected
+ * damage when they started. If healing fails, adds the reason to their fault messages.
  */
 export const heal: StepKind<{ known: readonly string[] }> = {
   text: ({ known }) => `heal ${known.length === 0 ? 'any replica that finds its data damaged' : list(known)}`,
@@ -174,8 +174,8 @@ export const remove: StepKind<Removal> = {
     const place = placeOf(layout, replica);
     const admin = new StoreAdmin(layout);
     const member = memberOf(await admin.list(), place);
-    // a replica with lost or damaged data must never vote again. So it must not get the role `leaves`, because replicas
-    // with that role are started by `kuorum up` in case their vote is needed
+    // `kuorum up` starts replicas with the role `leaves`, in case their vote is needed. A replica with lost or damaged
+    // data must never vote again, so it does not get that role here
     if (data !== 'elsewhere' && damage === undefined && !(replica in damagesOf(layout))) {
       setReplicaRole(layout, replica, 'leaves');
       await endClients(layout, replica);
@@ -227,7 +227,7 @@ export const forget: StepKind<{ replicas: readonly string[] }> = {
   perform: ({ replicas }, { layout }) => forgetReplicas(layout, replicas),
 };
 
-/** Makes one replica the only member. It runs without the change lease, because taking the lease needs a majority. */
+/** Makes one replica the only member. It takes no lease for this change, because taking one needs a majority. */
 export const continueAlone: StepKind<{ replica: string; highestTerm: number; lost: readonly string[] }> = {
   text: ({ replica, lost }) =>
     `keep a copy of the data of ${replica}, and make it the only member${lost.length > 0 ? `, without the machines ${list(lost)}` : ''}`,

@@ -14,7 +14,7 @@ export interface RunOptions {
   readonly say?: ReportProgress;
   /** called with a message for each membership change */
   readonly detail?: ReportProgress;
-  /** ends the run before its next step */
+  /** aborting this signal ends the run before its next step */
   readonly signal?: AbortSignal;
   /** how long disruption budgets may hold up a drain */
   readonly drainTimeoutMs?: number | undefined;
@@ -58,7 +58,7 @@ export interface StepKind<Fields = object> {
   /** returns the step as `--dry-run` prints it */
   text(step: Fields): string;
   perform(step: Fields, run: Run, report: Report): unknown;
-  /** true if the step needs the change lease. If it fails while the cluster starts, the cluster keeps running as is */
+  /** true for membership steps, which need the change lease. If one fails during startup, the start continues */
   readonly changesMembers?: true;
 }
 

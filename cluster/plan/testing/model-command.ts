@@ -223,7 +223,7 @@ export class ModelCommand {
       yield* this.change({ do: 'heal' });
   }
 
-  /** Changes the members, and applies the same checks as etcd. */
+  /** Changes the members. Like etcd, fails unless a majority of the new voters (all, with `needsAll`) is reachable. */
   #setMembers(members: readonly Member[], needsAll: boolean): void {
     const store = this.#store();
     const voters = members.filter(({ isLearner }) => !isLearner);

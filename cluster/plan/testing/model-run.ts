@@ -164,7 +164,7 @@ export class ModelRun {
 
   /**
    * Takes a snapshot of a machine's disk, or rolls the disk back to the last snapshot. A real cluster detects a
-   * rollback only if its leader was elected before the rollback, so the model detects it at random.
+   * rollback only if its leader was elected before the rollback, so the model picks at random whether it is detected.
    */
   #rollBack(any: Host): void {
     const snapshot = this.#snapshot;
@@ -367,7 +367,7 @@ export class ModelRun {
       const isWhole =
         (wanted ?? ofHost).toSorted().join() === actual.toSorted().join() && actual.length === log.members.length;
       if (!isWhole)
-        return `wanted ${String(wanted ?? ofHost)}, but ${String(actual)} work, of ${log.members.length} members`;
+        return `wanted: ${String(wanted ?? ofHost)}; working: ${String(actual)}; members: ${log.members.length}`;
       return host.table && nextVoterChange(host.table, () => true)
         ? 'a change of the voters is still pending'
         : undefined;

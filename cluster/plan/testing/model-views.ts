@@ -1,4 +1,4 @@
-/** Converts the state of a host in the model into the observations that the planner would get from a real machine. */
+/** Converts a simulated host (model-world.ts) into the observations that the planner would get from a real machine. */
 import type { Survivor } from '../../../store/etcd/member/member.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';

@@ -20,7 +20,7 @@ export interface Log {
   readonly index: number;
   readonly members: readonly Member[];
   readonly table: MachineTable | undefined;
-  /** the command that holds the lease */
+  /** the command that holds the lease on /kuorum/change, which lets only one command change the cluster at a time */
   readonly lease: object | undefined;
 }
 
@@ -130,7 +130,7 @@ export class World {
     return this.hosts.filter((other) => this.areLinked(host, other));
   }
 
-  /** Returns the stores that have a leader with a majority. */
+  /** Returns a `Store` for each Raft group that has a leader with a majority. A recovery can create a second group. */
   stores(): Store[] {
     const stores: Store[] = [];
     for (const host of this.hosts) {

@@ -4,7 +4,7 @@ import { shiftWallClock } from '../../../base/time/wall-clock-shift.ts';
 /** For tests: the path of a file with the milliseconds by which to shift this process' wall clock. */
 const shiftFile = process.env['KUORUM_CLOCK_SHIFT_FILE'] ?? '';
 
-/** Shifts the calling thread's clock by the file's current value. Other threads are not affected. */
+/** Shifts the calling thread's clock by the offset now in `shiftFile`. Other threads are not affected. */
 export function applyClockShift(): void {
   if (shiftFile === '') return;
   try {
@@ -16,7 +16,7 @@ export function applyClockShift(): void {
 
 /**
  * Calls `action` at each SIGUSR2, which signals that the file has changed. The returned function removes the listener.
- * It works only in the main thread, because worker threads do not receive signals.
+ * Call `onClockFault` in the main thread, because worker threads do not receive signals.
  */
 export function onClockFault(action: () => void): () => void {
   if (shiftFile === '') return () => {};

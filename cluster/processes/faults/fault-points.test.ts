@@ -33,11 +33,11 @@ void t.test('a fault point runs each action as often as its count says, then sto
   const points = new FaultPoints({ log: silentLog, die: () => deaths++ });
   t.equal(points.reach('walBeforeSync'), undefined, 'nothing is armed');
   points.arm('walBeforeSync', '1*off->1*return("EIO")->1*panic');
-  t.equal(points.reach('walBeforeSync'), undefined, 'off');
+  t.equal(points.reach('walBeforeSync'), undefined, 'the first action is off');
   await t.rejects(points.reach('walBeforeSync')!, { code: 'EIO' });
   await points.reach('walBeforeSync');
   t.equal(deaths, 1);
-  t.equal(points.reach('walBeforeSync'), undefined, 'used up');
+  t.equal(points.reach('walBeforeSync'), undefined, 'all actions have run');
   t.equal(points.hitsOf('walBeforeSync'), 2);
   const rare = new FaultPoints({ log: silentLog, random: { next: () => 0.5, below: () => 0 } });
   rare.arm('raftBeforeSave', '50%sleep(1)');

@@ -7,7 +7,7 @@ import { raftFaultPoints } from '../../../raft/runtime/fault-point.ts';
 import { parseFaultTerms } from './fault-terms.ts';
 import type { FaultTerm } from './fault-terms.ts';
 
-/** The fault points of the store's database, in addition to Raft's. */
+/** The fault points (like etcd's gofail failpoints) in the store's database. Raft has its own list. */
 export const storeFaultPoints = [
   'beforeCommit',
   'afterCommit',
@@ -44,7 +44,7 @@ export class FaultPoints {
     return (faultPointNames as readonly string[]).includes(name);
   }
 
-  /** Returns the text that the point was armed with; '' if it is not armed. */
+  /** Returns the point's action as it was passed to `arm`; '' if the point is not armed. */
   termOf(point: FaultPoint): string {
     return this.#armed.get(point)?.text ?? '';
   }

@@ -19,7 +19,7 @@ const bodyBytesMax = 4096;
 
 type Point = { Params: { name: FaultPoint }; Body: string | undefined };
 
-/** Adds the routes of gofail's HTTP interface. */
+/** Adds the HTTP routes of gofail, the fault injection library that etcd uses. */
 function route(app: FastifyInstance, points: FaultPoints): void {
   app.removeAllContentTypeParsers();
   app.addContentTypeParser('*', { parseAs: 'string' }, (_request, text, done) => done(null, text));
@@ -57,7 +57,7 @@ export async function serveFaultPoints(points: FaultPoints, address: string): Pr
 export const addressFile = 'fault-points.addr';
 
 /**
- * Returns the platform for a store member, with fault injection. With `GOFAIL_HTTP=host:port` it serves the fault
+ * Returns a store member's I/O layer, with fault injection. With `GOFAIL_HTTP=host:port` it serves the fault
  * points, and writes the bound address to `<dataDir>/fault-points.addr` (use port 0 if several processes inherit the
  * variable). While `isCutOff` returns true, the member gets no messages from the others and sends none.
  */

@@ -35,7 +35,7 @@ function codeOf(argument: string, text: string): string {
   return code;
 }
 
-/** Throws a SyntaxError that names the mistake. */
+/** Parses actions that are joined by `->`. Throws a SyntaxError that quotes the first invalid one. */
 export function parseFaultTerms(text: string): FaultTerm[] {
   return text
     .trim()

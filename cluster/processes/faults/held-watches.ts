@@ -33,7 +33,7 @@ function held(stream: Stream, reach: Reach): Stream {
   };
 }
 
-/** Returns the methods of a client port, with a fault point before each watch response. */
+/** Wraps the gRPC methods that a member serves to clients, adding a fault point before each watch response. */
 export const withHeldWatches = (methods: readonly Method[], reach: Reach): Method[] =>
   methods.map((method) =>
     method.kind === 'unary' || method.path !== '/etcdserverpb.Watch/Watch'

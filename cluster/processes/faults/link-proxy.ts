@@ -98,7 +98,7 @@ export class LinkProxy {
   readonly #server: Server;
   readonly #targetPort: number;
   readonly #connections = new Set<Connection>();
-  /** connections that were accepted in mode `drop`; they continue when the link forwards data again */
+  /** connections that were accepted in mode `drop`; they are connected to the target when the mode changes */
   readonly #waiting = new Set<Socket>();
   #mode: LinkMode = 'pass';
   #delayMs = 0;

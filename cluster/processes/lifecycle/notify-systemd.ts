@@ -13,7 +13,7 @@ export function takeNotifySocket(): string | undefined {
 }
 
 /**
- * Sends the message without a child process, because systemd accepts messages only from the unit's main process, unless
+ * Sends the message from this process. That is preferred, because systemd ignores messages from child processes unless
  * the unit has `NotifyAccess=all`.
  */
 async function sendFromHere(path: string, text: string): Promise<void> {

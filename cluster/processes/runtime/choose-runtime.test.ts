@@ -53,10 +53,10 @@ void t.test('auto runs real containers if possible, and otherwise says what to f
   await t.rejects(choose('oci', problem), /^nodes\.runtime is oci, but runc is missing\. Run `apt-get/);
 });
 
-void t.test('a node that ran real containers is never simulated after a failure', async (t) => {
+void t.test('a node that has run real containers never falls back to simulation if its runtime fails', async (t) => {
   const layout = saveState({ ...parseClusterConfig('', 'c'), dataDir: t.testdir() });
   const [first, second] = layout.nodes;
-  if (first === undefined || second === undefined) throw new Error('there are two nodes');
+  if (first === undefined || second === undefined) throw new Error('expected two nodes');
   const works = { probe: probeWith() };
   const problem = { what: 'the disk is full', next: 'Free space' };
   const fails = { probe: probeWith(problem) };

@@ -18,7 +18,7 @@ export const containerdSocket = '/run/containerd/containerd.sock';
 
 export interface RuntimeChoice {
   readonly endpoint: RuntimeEndpoint;
-  /** why `auto` simulates containers and how to change that; undefined if there is nothing to report */
+  /** why `nodes.runtime: auto` has fallen back to simulated containers, and how to change that; may be absent */
   readonly note?: string;
   /** the features that real containers lack on this machine, each with its fix */
   readonly lacks?: readonly string[];
@@ -87,7 +87,7 @@ export function runtimeOf(node: NodePlace): RuntimeChoice | undefined {
   return maybeReadJson(noteFileOf(node)) as RuntimeChoice | undefined;
 }
 
-/** The note for a node with an external runtime, if this machine has only a loopback address. */
+/** Shown for a node with an external runtime (a CRI socket) if this machine has only a loopback address. */
 const hostNetworkNote =
   'pods with hostNetwork have the address 127.0.0.1, because this machine has no other one. ' +
   'So they cannot be endpoints of Services. Once the machine has a network, run `kuorum down` and `kuorum up`';
@@ -105,7 +105,7 @@ export function runtimeNoteOf(node: NodePlace): string | undefined {
   return [networkNote(), ...(choice.lacks ?? [])].filter((text) => text !== undefined).join('. Also, ') || undefined;
 }
 
-/** If an older cluster simulates containers that this machine could run, returns a hint on how to switch. */
+/** Returns a hint on how to switch to real containers, if an older Kuorum created the cluster with simulated ones. */
 export async function switchHint(layout: Layout): Promise<string | undefined> {
   const [node] = layout.nodes;
   const isOld = layout.config.nodes.runtime === 'auto' && !prefersOci(layout);

@@ -57,8 +57,8 @@ export function missingPrograms(machine: MachineFacts): MissingFeature | undefin
     ...missing.map(([program]) => `${program} is not installed`),
   ];
   const packages = [
-    // crun refuses hybrid cgroups (v1 mounted alongside v2), so advise runc there. Installing runc cannot replace
-    // Docker's own runc here, because this machine has no runc and thus no Docker
+    // crun refuses hybrid cgroups (v1 mounted alongside v2), so advise runc there. That is safe: installing runc could
+    // overwrite Docker's own runc, but a machine without runc has no Docker
     ...(hasRuntime ? [] : [hasCgroupV2(machine) ? 'crun' : 'runc']),
     ...missing.map(([, name]) => name),
     ...(isRoot || has('newuidmap') ? [] : ['uidmap']),
@@ -153,7 +153,7 @@ function rulesLack({ refusedRules }: TrialReport, machine: MachineFacts): Missin
 }
 
 function terminalLack(_: TrialReport, machine: MachineFacts): MissingFeature[] {
-  const what = '`kubectl exec -t` and containers with `tty: true` fail, because script is not installed';
+  const what = '`kubectl exec -t` and containers with `tty: true` fail, because `script` is not installed';
   return machine.has('script') ? [] : [{ what, next: install(['bsdutils'], machine) }];
 }
 

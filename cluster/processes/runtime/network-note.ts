@@ -4,7 +4,7 @@ import type { MissingFeature } from './machine-advice.ts';
 
 /**
  * Returns the features that real pods lack if this machine has neither nft nor iptables.
- * Running nodes notice within seconds when one of them gets installed.
+ * Running nodes notice within seconds when either tool gets installed.
  */
 export function missingNetworkFeature(has = isInstalled): MissingFeature | undefined {
   if (has('nft') || has('iptables')) return undefined;

@@ -19,7 +19,7 @@ export interface RefusedRules {
   readonly reason: string;
 }
 
-/** What a temporary trial node has found out about this machine's support for containers. */
+/** This machine's support for containers, as `kuorum doctor` has tested it in a temporary node (the trial node). */
 export interface TrialReport {
   /** why the layers of an image cannot be mounted */
   readonly layersError?: string | undefined;
@@ -72,8 +72,8 @@ async function loadRules(families: readonly IpFamily[]): Promise<RefusedRules[]>
 }
 
 /**
- * Tries the operations that pods need, with the kubelet's and the proxy's own code.
- * It leaves mounts and rules behind, so it runs in a temporary node.
+ * Uses the code of the kubelet and the Service proxy to try the operations that pods need. It leaves mounts and
+ * firewall rules behind, so it runs in a temporary node.
  */
 export async function runNodeTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   if (process.env[trialVariable] === undefined)

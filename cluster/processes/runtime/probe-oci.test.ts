@@ -15,7 +15,7 @@ interface Machine {
   settings?: Record<string, string>;
   isRoot?: boolean;
   platform?: string;
-  /** the report of the node that the probe starts as a trial, or an error message if that node fails to start */
+  /** the probe starts a trial node. This is that node's report, or its error message if it fails to start */
   trial?: object | string;
 }
 
@@ -51,7 +51,7 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
   'root on Alpine': [{ without: ['crun'], files: [v2, '/sbin/apk'], isRoot: true }, /`apk add crun`$/],
   NixOS: [{ without: ['crun'], files: [v2, '/etc/NIXOS'] }, /`nix-env -iA nixos\.crun`$/],
   'cgroup v1 without a runtime': [{ without: ['crun'], files: [] }, /install runc`$/],
-  "Docker's runc that fails": [
+  "a machine whose only runtime, Docker's runc, fails": [
     { without: ['crun'], also: ['runc'], files: [], trial: noContainer },
     /\(old\)\. .*install crun`$/,
   ],
@@ -64,7 +64,7 @@ const cases: Readonly<Record<string, [Machine, RegExp]>> = {
     /install crun`[^`]*$/,
   ],
   'AppArmor that refuses crun': [{ trial: refusal, settings: appArmor }, /apparmor_parser.* If that fails, .*userns=0/],
-  'a refusal with no known cause': [{ trial: refusal }, /with `sudo`$/],
+  'an unshare that fails for no known reason': [{ trial: refusal }, /with `sudo`$/],
   'root in a container': [{ trial: refusal, isRoot: true }, /`--privileged`$/],
   'a kernel without overlayfs': [
     { trial: { layersError: 'unknown type' } },

@@ -16,7 +16,7 @@ export type OciProbe =
       /** such as `crun 1.21` */
       readonly runtime: string;
       readonly lacks: readonly MissingFeature[];
-      /** the firewall programs (nft, iptables) that could not load rules in the trial node; nodes must not use them */
+      /** the firewall programs (nft, iptables) that failed to load rules in the probe; nodes must not use them */
       readonly refusedRules: readonly string[];
     };
 
@@ -34,7 +34,7 @@ async function trialInNode(families: readonly IpFamily[]): Promise<TrialReport> 
   return JSON.parse(report) as TrialReport;
 }
 
-/** Caches the trial for each list of IP families, so that all nodes that this process starts share one trial. */
+/** Caches the probe's result by IP families, so that this process probes only once for all nodes that it starts. */
 const trials = new Map<string, Promise<TrialReport>>();
 function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
   const trial = trials.get(families.join()) ?? trialInNode(families);
@@ -43,8 +43,8 @@ function sharedTrial(families: readonly IpFamily[]): Promise<TrialReport> {
 }
 
 /**
- * Starts a temporary node that mounts six image layers, loads the firewall rules for Services of these IP families, and
- * runs a container.
+ * Checks if this machine can run real containers. It starts a temporary "trial" node, which mounts six image layers,
+ * loads the firewall rules for Services of these IP families, and runs a container.
  */
 export async function probeOci(
   families: readonly IpFamily[] = ['IPv4'],

@@ -42,7 +42,7 @@ function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: nu
     );
   }
   for (const block of blocksOf(nodeCidr)) {
-    // the network needs its own address, the API server's, one for each node, and the broadcast address
+    // besides one address per node, the range needs the network address, the API server's, and the broadcast address
     if (count > nodeProcessesMax || count + 3 <= Number(block.size)) continue;
     throw new UserError(`network.nodeCidr (${String(block)}) is too small for ${count} nodes. Choose a larger range`);
   }

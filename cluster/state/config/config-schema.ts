@@ -242,7 +242,7 @@ export const configSchema = {
     kubeletConfig: optionalFile,
   },
   network: {
-    // if a range is empty, network-ranges.ts chooses it
+    // if a range is not set, network-ranges.ts chooses one
     serviceCidr: ranges('10.96.0.0/16', 'fd00:10:96::/112'),
     podCidr: ranges('10.244.0.0/16', 'fd00:10:244::/56'),
     nodeCidr: ranges('10.95.0.0/24', 'fd00:10:95::/112'),

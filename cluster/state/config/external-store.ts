@@ -8,7 +8,7 @@ type WithStore = Pick<ClusterConfig, 'store'>;
 /** False if the cluster runs on an external etcd. Its replicas then run no store members and hold no data. */
 export const hasOwnStore = ({ store }: WithStore): boolean => store.endpoints.length === 0;
 
-/** Throws if the cluster uses an external etcd. The error names the operation `what`, and suggests `instead`. */
+/** Throws if the cluster uses an external etcd. `what` is the refused operation; `instead` is advice for the user. */
 export function requireOwnStore(config: WithStore, what: string, instead = "Use etcd's own tools"): void {
   if (hasOwnStore(config)) return;
   const where = config.store.endpoints.join(', ');

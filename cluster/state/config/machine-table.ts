@@ -1,6 +1,6 @@
 /**
- * An entry in the table of machines. The first `kuorum invite` creates this table.
- * docs/internals/machines.md has the design.
+ * An entry in the table of machines. The table is created the first time `kuorum invite` runs. See
+ * docs/internals/machines.md for the design.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,9 +9,9 @@ import { writeWholeSync } from '../../../base/files/write-whole.ts';
 
 export interface Machine {
   readonly name: string;
-  /** the hash of its public key, which identifies it at any address */
+  /** the hash of the machine's public key. It identifies the machine even if its address changes */
   readonly key: string;
-  /** the numbers of its replicas. A machine without any is a worker, and has no CA key */
+  /** its replicas, by number (2 for `replica-2`). A machine without replicas is a worker, and has no CA key */
   readonly replicas: readonly number[];
   readonly nodes: readonly number[];
   /** true while its replica is a Raft learner, which does not vote yet */
@@ -48,7 +48,7 @@ export interface Machines extends MachineTable {
 /** The component that connects a machine with the others. */
 export const linkName = 'link';
 
-/** The link's port as an offset from the API port. Offset 1 is the port that routes to Services by host name. */
+/** The link's port is the API port plus this. Offset 1 is taken by the port that routes to Services by host name. */
 export const linkPortOffset = 2;
 
 export const linkFileOf = (dataDir: string, name: string): string => join(dataDir, linkName, name);
@@ -108,8 +108,8 @@ export const removedText =
   'this machine was removed from the cluster. `kuorum reset` deletes its data; then it can join again';
 
 /**
- * The file that says why this machine must stay down, although its table still lists it. Only the user deletes the
- * file.
+ * While this file exists, the machine must stay down, even though its table still lists it. The file contains the
+ * reason, and only the user deletes it.
  */
 export const haltFileOf = (dataDir: string): string => linkFileOf(dataDir, 'halted');
 

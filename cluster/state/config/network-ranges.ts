@@ -5,8 +5,8 @@ import type { ClusterConfig } from './config-schema.ts';
 /** The prefix length of each node's pod CIDR. */
 export const nodeBits: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64 };
 /**
- * Up to this many nodes, each node has its own process and IP address. A larger cluster simulates all its nodes in one
- * process.
+ * In a cluster of at most this many nodes, each node has its own process and IP address. A larger cluster simulates all
+ * its nodes in one process.
  */
 export const nodeProcessesMax = 50;
 
@@ -69,8 +69,8 @@ export function completeNetwork<N extends NetworkRanges>(network: N): N {
 }
 
 /**
- * Returns the network with a new pod or Service range. Each other range is kept if it has the same IP families as the
- * new one, and otherwise reset to its default. A node range that the user did not set is computed again.
+ * Returns the network with a new pod or Service range. The other ranges stay if they have the same IP families as the
+ * new one, and otherwise get their defaults. A node range that the user did not set is computed again.
  */
 export function withRanges<N extends NetworkRanges>(
   network: N,

@@ -48,7 +48,7 @@ void t.test('the name of a cluster is a DNS label', (t) => {
   t.end();
 });
 
-void t.test('flags choose which logs are exported, and where to', (t) => {
+void t.test('the --otlp flags set which logs are exported, and to which endpoint', (t) => {
   const otlpOf = (choices: Choices): ClusterConfig['otlp'] =>
     withChoices(parseClusterConfig('', 'c'), choices, 'flags', true).otlp;
   const url = 'http://127.0.0.1:4318';

@@ -23,8 +23,8 @@ export interface Choices {
 }
 
 /**
- * Applies the choices to `base`. Throws a UserError for an invalid one; `as` sets whether the error names the option or
- * the flag. For a new cluster (`isNew`), the default pod CIDR is widened if the nodes need more subnets.
+ * Applies the choices to `base`. An invalid one throws a UserError that names its CLI flag or its library option,
+ * depending on `as`. For a new cluster (`isNew`), the default pod CIDR is widened if the nodes need more subnets.
  */
 export function withChoices(
   base: ClusterConfig,

@@ -15,7 +15,7 @@ function described(source: string) {
 }
 
 const edits: [title: string, before: string, now: string, changed: object][] = [
-  ['a value set by a flag is kept if the file’s key for it is unchanged', 'nodes: {count: 1}', 'nodes: {count: 1}', {}],
+  ['a flag’s value is kept if its key in the file is unchanged', 'nodes: {count: 1}', 'nodes: {count: 1}', {}],
   ['a changed key overrides a flag’s value', 'nodes: {count: 1}', 'nodes: {count: 3}', { 'nodes.count': 3 }],
   ['a new key overrides a flag, even if set to the default', '', 'nodes: {count: 2}', { 'nodes.count': 2 }],
   ['a deleted key gets its default', 'timeouts: {lease: 9s}', '', { 'timeouts.lease': 5000 }],
@@ -37,7 +37,7 @@ for (const [title, before, now, changed] of edits) {
   });
 }
 
-void t.test('if an older Kuorum last started the cluster, values possibly from flags are kept and listed', (t) => {
+void t.test('without a record of the previous file, values that a flag may have set are kept and reported', (t) => {
   const existing = withChoices(described('').config, { replicas: 5 }, 'flags', true);
   const now = described('replicas: 3\ntimeouts: {lease: 9s}');
   const edited = withEdits(existing, undefined, now);

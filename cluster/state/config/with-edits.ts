@@ -21,7 +21,7 @@ const choiceOf: Readonly<Record<string, keyof Choices>> = {
 
 /**
  * Applies the edits in cluster.yaml to the cluster's configuration. `before` has the file's values at the last start.
- * If an older Kuorum did not record them, it is undefined, and edits of keys that a flag can override are ignored.
+ * If `before` is undefined (older versions did not record it), edits of keys that a flag can override are ignored.
  */
 export function withEdits(existing: ClusterConfig, before: KeyValues | undefined, now: Description): ClusterConfig {
   const known = before ?? Object.fromEntries(Object.entries(now.given).filter(([key]) => key in choiceOf));

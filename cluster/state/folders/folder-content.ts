@@ -10,7 +10,7 @@ import { decodeSegmentHeader, segmentHeaderBytes } from '../../../raft/runtime/w
  *     member    store and raft                       a replica, or a member of `kuorum etcd`
  *     part      raft, wal, store, db-1               a subfolder of a member
  *     etcd      member/snap/db, member/wal           a real etcd's data directory, or a folder in it
- *     other     anything else, except for certificates, settings and logs
+ *     other     anything else; certificates, settings and logs are ignored
  */
 export type FolderContent = 'cluster' | 'member' | 'part' | 'etcd' | 'other';
 
@@ -42,7 +42,7 @@ export function isOurLog(folder: string): boolean {
   } finally {
     closeSync(file);
   }
-  // if the header is damaged, check only the magic bytes: etcd's files begin with a record length, never with `KUOR`
+  // a damaged header is still ours if it begins with `KUOR`, because etcd's files begin with a record length
   return decodeSegmentHeader(head) !== undefined || head.toString('latin1', 0, 4) === 'KUOR';
 }
 
@@ -90,7 +90,7 @@ export function etcdFolderOf(folder: string): string | undefined {
   return isPart ? dirname(dirname(folder)) : undefined;
 }
 
-/** How many levels a member's subfolders go down, as in raft/wal and store/db-1. */
+/** The maximum depth of a member's subfolders, as in raft/wal and store/db-1. */
 const partDepth = 2;
 
 /** Returns the nearest folder, at most two levels up, whose content is `kind`. */

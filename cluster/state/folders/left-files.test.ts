@@ -15,7 +15,7 @@ void t.test('deleteLeftoverFolders deletes the node folders that a plain rm of a
   t.notOk(existsSync(join(place, 'node-1')));
 });
 
-void t.test('a folder that holds anything but a cluster’s leftovers is left alone', async (t) => {
+void t.test('a folder is not deleted unless it holds only a cluster’s leftovers', async (t) => {
   const others: Readonly<Record<string, readonly string[]>> = {
     'an unrelated folder beside the nodes': ['node-1/kubelet/pods', 'src'],
     'an unrelated folder inside a node': ['node-1/kubelet', 'node-1/src'],

@@ -8,7 +8,7 @@ const ofNode = /^(kubelet|log|run|tmp|cni-config|cni-plugins)$/;
 const ofVolumes = /^pvc-/;
 
 /**
- * Returns the subfolders that a non-root `rm -r` left behind in `dataDir`, because containers own files in them.
+ * Returns the subfolders of `dataDir` that survived a non-root `rm -r`, since they hold files owned by containers.
  * Returns an empty list if `dataDir` also holds anything else.
  */
 export function leftoverFolders(dataDir: string): string[] {

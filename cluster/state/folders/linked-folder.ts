@@ -12,7 +12,7 @@ export function linkTarget(folder: string): string | undefined {
   }
 }
 
-/** Returns the data folder: the one that a project's `.kuorum` links to, or else the folder itself. */
+/** Returns the data folder. This is `folder` itself, unless it is a project's `.kuorum` that links to another one. */
 export function resolveDataDir(folder: string): string {
   const target = linkTarget(folder);
   return target !== undefined && statSync(target, { throwIfNoEntry: false }) !== undefined ? target : folder;

@@ -30,7 +30,7 @@ const single = folder('m1', ...member);
 const url = 'http://127.0.0.1:2380';
 const flags = { name: 'm1', initialCluster: { m1: [url] }, initialAdvertisePeerUrls: [url] };
 
-void t.test('memberFolderFault refuses folders with other data and suggests the right one', (t) => {
+void t.test('memberFolderFault refuses folders with other data, and suggests the right folder', (t) => {
   const accepted = {
     'a folder that does not exist': join(root, 'new'),
     'an empty folder': folder('empty'),
@@ -55,8 +55,8 @@ void t.test('memberFolderFault refuses folders with other data and suggests the 
     ['a member’s database folder', join(single, 'store', 'db-1'), /is part of the data in .*m1\. Use/],
     ['a cluster', nested, /Start it with `kuorum up --data-dir .*cluster`/],
     ['the parent of members’ folders', folder('.', 'kept.bin'), /contains one\. Use .*m1 or .*an etcd's$/],
-    ['another program', folder('postgres', 'PG_VERSION', 'base/1'), /contains other files \(PG_VERSION, base\)/],
-    ['another program with a raft folder', folder('consul', 'raft/raft.db', 'serf/x'), /contains other files/],
+    ['another program’s data', folder('postgres', 'PG_VERSION', 'base/1'), /contains other files \(PG_VERSION, base\)/],
+    ['another program’s data with a raft folder', folder('consul', 'raft/raft.db', 'serf/x'), /contains other files/],
   ];
   for (const [name, dir, expected] of refused) t.match(memberFolderFault(dir, flags), expected, name);
   t.end();

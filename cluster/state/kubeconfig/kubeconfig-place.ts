@@ -14,7 +14,7 @@ export function kubeconfigPaths(environment: NodeJS.ProcessEnv = process.env): s
 }
 
 /**
- * Chooses the file to write as kubectl and kind do: the first path that exists, or the last path if none exists.
+ * Chooses which file to write, like kubectl and kind: the first path that exists, or the last path if none exists.
  */
 export const placeToWrite = (paths: readonly string[]): string =>
   paths.find((path) => existsSync(path)) ?? paths.at(-1) ?? '';
@@ -45,7 +45,7 @@ function restoreOwner(path: string, { uid, gid }: { uid: number; gid: number }):
 }
 
 /**
- * Replaces the file's text atomically, under the lock. Only the owner may read the file, because it contains keys.
+ * Replaces the file's text atomically, under the lock. It sets mode 0600, because the file has private keys.
  * Throws a KubeconfigLockedError if another program holds the lock. Returns true if the text has changed.
  */
 export function changeKubeconfig(path: string, change: (source: string) => string): boolean {

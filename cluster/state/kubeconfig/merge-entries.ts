@@ -131,7 +131,7 @@ function putUser(document: Document, { name, certificate, key }: KubeconfigEntry
   put(document, 'users', userOf(name), 'user', values);
 }
 
-/** Updates the certificate in `source` if the entry still exists for the same cluster. */
+/** Updates the client certificate in `source`, if the entry still exists and has the same CA. */
 export function renewEntry(source: string, entry: KubeconfigEntry): string {
   const document = read(source);
   const cluster = entryNamed(listOf(document, 'clusters'), entry.name);
@@ -142,7 +142,7 @@ export function renewEntry(source: string, entry: KubeconfigEntry): string {
   return write(document, source);
 }
 
-/** Removes the entry from `source` if it still points to the same cluster. */
+/** Removes the entry from `source` if it still has the same CA, and so is the same cluster. */
 export function removeEntry(source: string, { name, authority }: Pick<KubeconfigEntry, 'name' | 'authority'>): string {
   const document = read(source);
   const clusters = listOf(document, 'clusters');

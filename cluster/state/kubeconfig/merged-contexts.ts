@@ -28,7 +28,7 @@ const lockTimeoutMs = 5000;
 const lockPauseMs = 100;
 
 function mergedInto({ mergedFile }: Layout): readonly MergedContext[] {
-  // a damaged `mergedFile` counts as empty, so the entries in users' kubeconfigs are then neither renewed nor removed
+  // `mergedFile` lists these contexts. If it is damaged, it counts as empty, and they are neither renewed nor removed
   return (maybeReadJson(mergedFile) ?? []) as MergedContext[];
 }
 
@@ -74,7 +74,7 @@ interface MergeTarget {
 export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Promise<MergedContext> {
   const name = target.context ?? layout.config.name;
   const entry = entryOf(layout, name);
-  // $KUBECONFIG may name the cluster's own file, as `up` suggests, but that file must not be the merge target
+  // `kuorum up` suggests pointing $KUBECONFIG at the cluster's own kubeconfig, but we must not merge into that file
   const others = kubeconfigPaths().filter((path) => !isSameFile(path, layout.kubeconfig));
   const read = target.file !== undefined ? [homePath(target.file)] : others.length > 0 ? others : kubeconfigPaths({});
   const file = placeToWrite(read);

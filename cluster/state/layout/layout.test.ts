@@ -16,7 +16,7 @@ void t.test('podCidrOf gives each node a /24 or /64 of the range', (t) => {
   t.equal(podCidrOf('10.0.0.0/8', 300), '10.1.44.0/24');
   t.equal(podCidrOf('10.244.0.0/16,fd00:10:244::/56', 17), '10.244.17.0/24,fd00:10:244:11::/64');
   t.equal(podCidrOf('fd00::/64', 1), 'fd00::/64');
-  t.equal(podCidrOf('192.168.5.0/24', 1), '192.168.5.0/24', 'a range that cannot be divided is shared');
+  t.equal(podCidrOf('192.168.5.0/24', 1), '192.168.5.0/24', 'nodes share a range too small to split');
   t.end();
 });
 

@@ -112,7 +112,7 @@ export const fleetName = 'nodes';
 
 /**
  * The component that connects real pods with the API, DNS and outside networks.
- * The router used to be called the boundary, and this value keeps the old name for compatibility.
+ * The code calls it the router; its process keeps the older name `boundary` for compatibility.
  */
 export const routerName = 'boundary';
 /** The DNS domain of Services and pods. */
@@ -123,7 +123,7 @@ const numbers = (count: number): number[] => Array.from({ length: count }, (_, i
 const replicasMax = 7;
 
 /**
- * Returns the number of replicas, including those that a scale-down has yet to remove from the store. `before` is the
+ * Returns the number of replicas, including those that are still store members during a scale-down. `before` is the
  * previous number of replicas.
  */
 export const placesOf = (config: ClusterConfig, before = 0): number =>
@@ -185,7 +185,7 @@ export const componentsOf = (layout: Layout): string[] => [
 ];
 
 /**
- * True if the cluster created the file or folder with this name in its data directory. That includes the folders of
+ * True if a file or folder with this name in the data directory belongs to the cluster. That includes the folders of
  * former nodes, and old replica data that was moved aside. All other files belong to the user.
  */
 export const isOfCluster = (name: string): boolean =>

@@ -18,8 +18,8 @@ export interface OwnProgram {
 
 /**
  * Returns the `kuorum` program with which to start a cluster's processes. If this process is `kuorum` (installed or run
- * from source), the result is its own file. If another program, such as a test, starts the cluster, the result is the
- * installed command.
+ * from source), the result is this process's script. If another program, such as a test, starts the cluster, the result
+ * is the installed command.
  */
 export function ownProgram(): OwnProgram {
   const started = process.argv[1] ?? '';
@@ -32,5 +32,5 @@ export function ownProgram(): OwnProgram {
  */
 export const ownBuild = (): string => stampOf([join(root, 'dist', 'kuorum.cjs'), process.execPath]);
 
-/** Returns the folders that a node must see to run this program. */
+/** Returns the folders that must be visible inside a node, so that it can run Kuorum. */
 export const programFolders = (): string[] => [dirname(process.execPath), root];

@@ -31,7 +31,7 @@ export function readSchedulerFile(path: string, setting: string): SchedulerFile 
 
 const copyIn = ({ dataDir }: Layout): string => join(dataDir, 'scheduler-config.yaml');
 
-/** Copies the file of `schedulerConfig`, so that later edits of the original cannot keep the replicas from starting. */
+/** Copies the `schedulerConfig` file to the data folder, so that later edits to it cannot break a replica's start. */
 export function keepSchedulerFile(layout: Layout): void {
   const { schedulerConfig } = layout.config;
   if (schedulerConfig === '') rmSync(copyIn(layout), { force: true });

@@ -22,7 +22,7 @@ void t.test('`runtime: auto` prefers OCI in a new cluster, and containerd in one
   t.hasStrict(
     old.config.network,
     { ...network, nodeCidr: '172.31.95.0/24' },
-    'the old cluster gets a node CIDR that overlaps neither its pod nor its Service CIDR',
+    'the old cluster gets a node CIDR that overlaps neither its pod CIDR nor its Service CIDR',
   );
   t.equal(old.config.network.proxy, 'builtin');
   t.equal(old.config.nodes.offline, 'simulate');

@@ -76,7 +76,7 @@ export const isRestored = (dataDir: string): boolean => readState(dataDir)?.rest
  */
 export const defaultRevisionBump = 1_000_000_000;
 
-/** Returns the highest revision to which `kuorum restore` has bumped the store, or 0. Older versions omit it. */
+/** Returns the highest revision to which `kuorum restore` has bumped the store, or 0. Old files lack the field. */
 export function restoredRevisionOf(dataDir: string): number {
   const state = readState(dataDir);
   return state?.restoredRevision ?? (state?.restored === true ? defaultRevisionBump : 0);
@@ -208,7 +208,7 @@ export function loadStateOrDefaults(dataDir: string): Layout {
   }
 }
 
-/** Refuses a configuration that does not fit the existing data. */
+/** Throws if `wanted` changes a setting that the existing cluster cannot change, such as its name or port. */
 export function checkSameCluster(existing: Layout, wanted: ClusterConfig): void {
   const { podCidr } = existing.config.network;
   const fixed: readonly (readonly [string, unknown, unknown])[] = [

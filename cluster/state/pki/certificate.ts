@@ -46,8 +46,8 @@ export interface Validity {
 
 /**
  * Returns a new certificate's validity period. This machine's clock may be wrong, so the new certificate starts no
- * later than the `replaced` one. If this clock says that the replaced one is not valid yet, the new one also expires no
- * earlier than the replaced one.
+ * later than the `replaced` one. If the replaced one is not valid yet by this clock, the new one also lasts at least
+ * until the replaced one expires.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);

@@ -54,7 +54,7 @@ export function writeKubeconfig(layout: Layout, isDurable = true): void {
   const present = existsSync(kubeconfig) ? readFileSync(kubeconfig, 'utf8') : '';
   if (!needed.every((part) => present.includes(part)))
     writeWholeSync(kubeconfig, kubeconfigFor(layout, 'admin'), { isDurable });
-  // older versions wrote the key in the form that Java clients misread
+  // older Kuorum versions wrote the key as PKCS#8, which Java clients misread, so convert it
   else if (present.includes(base64(key))) {
     writeWholeSync(kubeconfig, present.replaceAll(base64(key), base64(clientKey(key))));
   }

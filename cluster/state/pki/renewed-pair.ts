@@ -6,7 +6,7 @@ import type { Layout } from '../layout/layout.ts';
 import type { CaName } from './cluster-pki.ts';
 import type { KeyPair } from './certificate.ts';
 
-/** Returns the paths of a certificate and its key. `ca` names the CA to trust. */
+/** Returns the paths of a certificate, its key and, if `ca` is given, the certificate of that CA. */
 export function pairPaths({ pkiDir }: Layout, name: string, ca?: CaName): TlsPaths {
   const file = (of: string): string => join(pkiDir, of);
   return { cert: file(`${name}.crt`), key: file(`${name}.key`), ca: ca && file(`${ca}.crt`) };

@@ -43,7 +43,7 @@ function folderOfFile(file: string | undefined, project: string): FoundFolder {
 let lastWarning = '';
 
 /**
- * Like `folderOfFile`, but tolerates an invalid file: if its data folder is still unambiguous and holds a cluster, this
+ * Like `folderOfFile`, but tolerates an invalid file: if the file still identifies a data folder with a cluster, this
  * prints a warning instead of throwing.
  */
 function folderDespiteMistakes(file: string | undefined, project: string): FoundFolder {
@@ -89,8 +89,8 @@ function folderOfKubeconfig(): FoundFolder | undefined {
 }
 
 /**
- * How far a command searches if the current folder has no cluster.
- * Commands that create or destroy data do not follow KUBECONFIG.
+ * Where else a command looks if the current folder has no cluster: 'project' tries the parent folders, and 'anywhere'
+ * also tries KUBECONFIG. Commands that create or destroy data never use 'anywhere'.
  */
 export type Search = 'here' | 'project' | 'anywhere';
 

@@ -11,7 +11,7 @@ import { resolveDataDir } from '../folders/linked-folder.ts';
  * an older Kuorum version have no such file.
  */
 export interface Origin {
-  /** the path of the project's `.kuorum` folder; set if that is just a link to data in the user's state folder */
+  /** the path of the project's `.kuorum` folder, if that folder only links to data in the user's state folder */
   readonly links?: string | undefined;
   /** the configuration file of the last `up`, relative to `links`, or to the data folder if `links` is unset */
   readonly file?: string | undefined;

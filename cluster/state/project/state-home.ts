@@ -13,8 +13,8 @@ import { findState } from '../layout/state.ts';
 import { isLink } from './links.ts';
 
 /**
- * Returns the folder with the user's clusters: a data folder for each project, and a link to each cluster whose data is
- * elsewhere.
+ * Returns the folder for the user's clusters. It holds each project's data folder, and a symlink to each cluster whose
+ * data is elsewhere.
  */
 export function clustersFolder(): string {
   const state = process.env['XDG_STATE_HOME'] ?? '';

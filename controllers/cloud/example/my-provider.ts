@@ -8,7 +8,7 @@ const pool = Array.from({ length: 50 }, (_, i) => `192.0.2.${i + 1}`);
 
 const keyOf = ({ metadata }: Service): string => `${metadata?.namespace}/${metadata?.name}`;
 const statusOf = (ip: string) => ({ ingress: [{ ip, ipMode: 'VIP' }] });
-/** The Service's address from the pool, if this provider assigned one before, such as before a restart. */
+/** Returns the pool address in the Service's status, if any. This provider may have assigned it before a restart. */
 const addressOf = ({ status }: Service): string | undefined =>
   status?.loadBalancer?.ingress?.find(({ ip = '' }) => pool.includes(ip))?.ip;
 

@@ -41,9 +41,9 @@ const portsOf = ({ spec }: Service): string[] =>
   (spec?.ports ?? []).map(({ port, protocol = 'TCP' }) => `${port}/${protocol}`);
 
 /**
- * Returns a Service's current address, or else one that no other Service uses. When all addresses are in use, Services
- * that have no port in common share an address. `chosen` holds the addresses that we have already assigned, by Service
- * key, because a Service's status may not show its address yet.
+ * Returns a Service's current load balancer address, or else a free one. If none is free, the Service shares an address
+ * with Services that use different ports. `chosen` holds the addresses that we have already assigned, by Service key,
+ * because a Service's status may not show its address yet.
  */
 export function balancerAddress(
   service: Service,

@@ -14,7 +14,7 @@ const service = (name: string, ports: ServicePort[], ip?: string): Service => ({
   status: { loadBalancer: ip === undefined ? {} : { ingress: [{ ip }] } },
 });
 
-/** Fakes the balancer. It refuses to open the ports in `taken`. */
+/** Fakes the cluster's balancer process, which opens ports on this machine. It refuses the ports in `taken`. */
 function fakeBalancer(taken: readonly string[] = []) {
   const open = new Map<string, readonly HostPort[]>();
   const refusals: Error[] = [];

@@ -13,7 +13,7 @@ import type { OpenPort } from './open-ports.ts';
 
 /** A client of the balancer process, which opens ports on this machine and forwards them to the nodes. */
 export interface PortOpener {
-  /** Opens these ports for `owner` and closes its other ports; resolves with those that could not be opened. */
+  /** Opens these ports for `owner`, and closes the owner's other ports. Resolves with the ports that failed to open. */
   ask(ports: readonly HostPort[], owner: string): Promise<RefusedPorts>;
   close(): void;
 }
@@ -117,7 +117,7 @@ export class LocalBalancers implements LoadBalancers {
 
   /**
    * Opens the ports at the Service's address.
-   * Ports that are free on localhost are opened there too, for programs that expect them there.
+   * Also opens each one on localhost if it is free, for programs that expect the Service on localhost.
    */
   async #listen(key: string, open: readonly OpenPort[]): Promise<RefusedPorts> {
     if (this.#opener === undefined) return {};

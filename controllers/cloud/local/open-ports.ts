@@ -13,8 +13,8 @@ export interface OpenPort {
 const highPorts = (port: number): number[] => [8000, 9000, 10_000, 20_000].map((more) => port + more);
 
 /**
- * Returns the ports to open, with a higher port in place of each refused one. Undefined if a refused port has no
- * alternative left. `before` is the previous attempt, if any.
+ * Returns the ports to try next. `before` has the ports of the previous attempt, and `refused` those that could not be
+ * opened. Each refused port is replaced by a higher one; returns undefined if no higher one is left to try.
  */
 export function nextPorts(
   { spec }: Service,

@@ -15,7 +15,7 @@ const isUninitialized = ({ spec }: Node): boolean =>
 /** True while the node has the uninitialized taint or no providerID. */
 export const needsMetadata = (node: Node): boolean => isUninitialized(node) || !node.spec?.providerID;
 
-/** Returns the labels to set on the Node, including the deprecated beta labels that programs from before 2019 read. */
+/** Returns the labels to set on the Node, including the deprecated beta labels that older programs still read. */
 function labelsOf({ instanceType, zone, region, labels }: InstanceMetadata): Record<string, string> {
   return {
     ...labels,

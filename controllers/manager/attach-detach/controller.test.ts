@@ -55,7 +55,7 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
   await eventually('the volume is detached once it is unmounted', () => attachments().length === 0);
 });
 
-/** Starts a cluster in which the ready node n1 has mounted the volume of pod n1. */
+/** Starts a cluster with a ready node n1, which has mounted the volume of a pod that is also named n1. */
 async function withMountedVolume(t: Test, clock = systemClock, accessModes = ['ReadWriteMany']) {
   const controllers = ['persistentvolume-attach-detach-controller'];
   const cluster = await startCluster(t, { controllers, leaderElect: false, clock });

@@ -42,8 +42,8 @@ const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeNa
 });
 
 /**
- * The wanted attachments by name, one for each pair of a volume and a node whose pods use it. A finished pod that still
- * exists keeps an attachment only while the node's `volumesInUse` lists the volume.
+ * The wanted attachments by name: one per volume and node, if a pod on that node uses the volume. A finished pod that
+ * still exists keeps an attachment only while the node's `volumesInUse` lists the volume.
  */
 function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment> {
   const wanted = new Map<string, VolumeAttachment>();
@@ -69,7 +69,7 @@ const unmountMsMax = 6 * 60_000;
 const isOutOfService = ({ spec }: Node): boolean =>
   (spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/out-of-service');
 
-/** A volume can still be mounted after its pod was force-deleted. Detaching it before the unmount can lose writes. */
+/** False while we wait for the unmount. A force-deleted pod's volume stays mounted, and detaching can lose writes. */
 function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): boolean {
   if (!node?.status?.volumesInUse?.includes(uniqueName)) return true;
   return isOutOfService(node) || (leftMs <= 0 && !isReady(node));
@@ -147,7 +147,7 @@ export function attachDetachController(context: ControllerContext): Controller {
         volumesInUseOn: (name) => hosts.get(name)?.status?.volumesInUse ?? [],
       });
       const nowMs = elapsedMs(clock);
-      // a name without `csi-` belongs to another program's attachment
+      // attachments whose names do not start with `csi-` belong to other programs
       const ours = attachments
         .list()
         .filter((each) => keyOf(each).startsWith('csi-') && !each.metadata?.deletionTimestamp);

@@ -16,7 +16,7 @@ void t.test('aggregatedRules accepts roles with missing fields', (t) => {
   t.equal(
     aggregatedRules(role('sum', { aggregationRule, rules: [rule] }), all),
     undefined,
-    'no update if the rules are current',
+    'no update if the rules are up to date',
   );
   t.equal(aggregatedRules(role('none', { aggregationRule, rules: null }), []), undefined, 'null equals an empty list');
   t.equal(aggregatedRules(role('plain', { rules: [rule] }), all), undefined);

@@ -70,7 +70,7 @@ class Schedules {
     return plan.waitMs === undefined ? undefined : { requeueAfterMs: plan.waitMs };
   }
 
-  /** Returns the uids of deleted Jobs in `status.active`. Asks the server, because the cache may lack a new Job. */
+  /** Returns the uids in `status.active` whose Jobs are gone. Asks the server, because the cache may lack a new Job. */
   async #goneOf(cronJob: CronJob, owned: readonly Job[]): Promise<Set<string>> {
     const known = new Set(owned.map(({ metadata }) => metadata?.uid));
     const gone = new Set<string>();

@@ -68,7 +68,7 @@ void t.test('planStart starts a Job for the most recent scheduled time, unless i
     ['never due', cronJob({ schedule: '0 0 31 2 *' }), undefined, undefined, 'InvalidSchedule'],
     ['30 February', cronJob({ schedule: '0 0 30 2 *' }), undefined, undefined, 'InvalidSchedule'],
     [
-      'day 31 of months with 30 days',
+      'the 31st of months that have only 30 days',
       cronJob({ schedule: '0 0 31 4,6,9,11 *' }),
       undefined,
       undefined,

@@ -113,7 +113,7 @@ export function planStart(cronJob: CronJob, status: CronJobStatus, nowMs: number
   const zone = timeZone ?? processZone;
   const fromMs = Date.parse(status.lastScheduleTime ?? metadata?.creationTimestamp ?? '') || nowMs;
   if (nextTimeMs(schedule, fromMs, zone) === undefined) {
-    // the schedule never fires. The wording is Kubernetes' message for that case
+    // the schedule never fires. The message is misleading, but Kubernetes reports the same in this case
     const message = `invalid schedule: ${text} : time difference between two schedules is less than 1 second`;
     return { notes: [warning('InvalidSchedule', message)] };
   }

@@ -7,7 +7,7 @@ import { isPending, approvalPermissionsOf, withApproval, type ApprovalPermission
 
 const reviews = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
 
-/** Approves kubelets' requests for client certificates if the requester has the permission. */
+/** Approves a kubelet's CSR for a client certificate if a SubjectAccessReview allows the requester to get one. */
 export function csrApprovingController(context: ControllerContext): Controller {
   const { client } = context;
   const may = async ({ spec }: CertificateSigningRequest, { subresource }: ApprovalPermission): Promise<boolean> => {

@@ -5,7 +5,7 @@ import type {
 import type { RequestedCertificate } from '../certificate-request.ts';
 import { isDecided, kubeletClientProblem, signers } from '../csr-signing/plan.ts';
 
-/** A permission on certificatesigningrequests that allows automatic approval. */
+/** A CSR is approved automatically if its requester may create this subresource of certificatesigningrequests. */
 export interface ApprovalPermission {
   readonly subresource: 'selfnodeclient' | 'nodeclient';
   readonly message: string;

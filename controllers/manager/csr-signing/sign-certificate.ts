@@ -21,8 +21,8 @@ export interface SigningOrder {
 /** certificates are backdated by this much, to allow for clock skew */
 const backdateMs = 5 * 60_000;
 /**
- * If the requested lifetime is shorter than this, it counts from now. Otherwise it counts from the backdated start, so
- * the certificate expires five minutes earlier.
+ * A requested lifetime below this limit is measured from now. A longer one is measured from the backdated `notBefore`,
+ * so that certificate expires five minutes sooner.
  */
 const shortMs = 8 * 3_600_000;
 const san = '2.5.29.17';

@@ -28,18 +28,18 @@ void t.test('a DaemonSet has a pod on every node, even a new one, and rolls out 
     const isNew = list(pods).every((pod) => pod.spec?.containers[0]?.image === image);
     return isNew && status?.updatedNumberScheduled === count && status.numberAvailable === count;
   };
-  await eventually('up', rolledOut('web:1', 2));
+  await eventually('the pods run', rolledOut('web:1', 2));
   const spec = '{"containers":[{"image":"web:1","name":"c","ports":[{"containerPort":8080,"name":"http"}]}]}';
   const data = `{"spec":{"template":{"$patch":"replace","metadata":{"labels":{"app":"web"}},"spec":${spec}}}}`;
   test.equal(JSON.stringify(list(controllerRevisions)[0]?.data), data, 'the JSON is byte for byte that of Kubernetes');
   create(nodes, { metadata: { name: 'n3' } });
-  await eventually('on the new node too', rolledOut('web:1', 3));
+  await eventually('a pod runs on the new node too', rolledOut('web:1', 3));
   test.strictSame(new Set(list(pods).map(nodeOf)), new Set(['n1', 'n2', 'n3']));
   patch(daemonSets, 'agent', { spec: { template: template('web:2') } });
-  await eventually('rolled', rolledOut('web:2', 3));
+  await eventually('the new template is rolled out', rolledOut('web:2', 3));
 });
 
-void t.test('a new {} field makes a revision, unless an older Kuorum already observed the change', async (test) => {
+void t.test('adding a {} field creates a revision, unless an older Kuorum synced that generation', async (test) => {
   const controllers = ['daemonset-controller'];
   const { store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
   const selector = { matchLabels: { app: 'web' } };

@@ -51,7 +51,7 @@ function podsByNode({ set, pods, nodes, hash }: DaemonView): Place[] {
   });
 }
 
-/** Returns unscheduled pods whose node is gone. The pod garbage collector handles scheduled ones. */
+/** Returns unscheduled pods whose target node is gone. The pod garbage collector handles scheduled ones. */
 function strandedPods({ pods, nodes }: DaemonView): Pod[] {
   const names = new Set(nodes.map(({ metadata }) => metadata?.name));
   return pods.filter((pod) => {
@@ -72,7 +72,7 @@ function limitsOf({ set }: DaemonView, desired: number): { maxSurge: number; max
   return { maxSurge: surge, maxUnavailable: surge === 0 ? Math.max(1, unavailable) : unavailable };
 }
 
-/** Plans one pod per node. A surging update keeps the old pod until the new one is available. */
+/** Plans one pod per node. An update with `maxSurge` keeps the old pod until the new one is available. */
 export function planDaemons(view: DaemonView): DaemonPlan {
   if (view.set.metadata?.deletionTimestamp) return { create: [], delete: [] };
   const perNode = podsByNode(view);
@@ -95,7 +95,7 @@ export function planDaemons(view: DaemonView): DaemonPlan {
   };
 }
 
-/** Returns pods that must be deleted regardless of the strategy. */
+/** Returns the node's pods that must be deleted regardless of the update strategy. */
 function podsToDeleteOn(view: DaemonView, { mayRun, mayStay, pods, old, current }: Place, isSurging: boolean): Pod[] {
   const live = [...old, ...current];
   const finished = pods.filter((pod) => isPodFinished(pod) && !pod.metadata?.deletionTimestamp);
@@ -108,12 +108,12 @@ function podsToDeleteOn(view: DaemonView, { mayRun, mayStay, pods, old, current 
   return [
     ...finished,
     ...(isSurging ? [...allButBest(old), ...allButBest(current)] : allButBest(live)),
-    // The scheduler will never place these pods, and an update would wait for them.
+    // If the node accepts no new pods, its unscheduled pods would stay pending forever and block an update.
     ...(mayRun ? [] : live.filter(({ spec }) => !spec?.nodeName)),
   ];
 }
 
-/** Replaces unavailable old pods at once, and available ones as long as at most `mayMiss` nodes are unavailable. */
+/** Replaces unavailable old pods at once, and available ones while at most `mayMiss` nodes lack an available pod. */
 function planReplacement(view: DaemonView, perNode: readonly Place[], mayMiss: number): DaemonPlan {
   const isUp = isUpIn(view);
   const down = perNode.filter(({ mayRun, old, current }) => mayRun && ![...old, ...current].some(isUp));

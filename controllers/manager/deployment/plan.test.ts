@@ -46,7 +46,7 @@ function set(
 const sizes = (resizes: readonly Resize[]): Record<string, number> =>
   Object.fromEntries(resizes.map((r) => [r.set.metadata?.name ?? '', r.replicas]));
 
-void t.test('fenceposts round surge up and unavailable down, and never leave both at 0', (test) => {
+void t.test('fenceposts() rounds maxSurge up and maxUnavailable down, and never leaves both at 0', (test) => {
   const cases: [number, IntOrPercent, IntOrPercent, number, number][] = [
     [10, '25%', '25%', 3, 2],
     [3, '25%', '25%', 1, 0],
@@ -105,7 +105,7 @@ void t.test('planOldSets removes broken pods first and keeps the minimum availab
       { b: 3, a: 3 },
     ],
     [
-      'all old pods broken',
+      'broken old pods stay while the new pods are unavailable too',
       deployment(10, 0, 2),
       set('z', 2, { available: 0 }),
       [set('a', 8, { available: 0 })],
@@ -244,7 +244,7 @@ void t.test('newSetAnnotations sets a ReplicaSet’s revision, and records its e
   test.equal(newSetAnnotations(d, again, 5n, false)['deployment.kubernetes.io/revision-history'], '1,3');
   test.strictSame(newSetAnnotations(d, again, 2n, false), again, 'a lower revision changes nothing');
   const adopted = { metadata: { annotations: { 'deployment.kubernetes.io/revision': '3546343826724305832' } } };
-  test.equal(maxRevision([adopted as ReplicaSet]) + 1n, 3546343826724305833n, 'no digit is lost');
+  test.equal(maxRevision([adopted as ReplicaSet]) + 1n, 3546343826724305833n, 'a huge revision loses no precision');
   test.end();
 });
 
@@ -290,7 +290,7 @@ void t.test('rolloutStatus reports the progress of a rollout', (test) => {
     ['the rollout has progressed', d([before]), set('z', 3, { available: 1 }), 'True', 'ReplicaSetUpdated'],
     ['past its deadline', d([before], counts), set('z', 3, { available: 1 }), 'False', 'ProgressDeadlineExceeded'],
     [
-      'scaled after it was complete',
+      'scaling after a complete rollout does not exceed the deadline',
       d([{ ...before, reason: 'NewReplicaSetAvailable' }], counts),
       set('z', 3, { available: 1 }),
       'True',

@@ -138,7 +138,7 @@ function isSaturated(deployment: Deployment, newSet: ReplicaSet | undefined): bo
 }
 
 /**
- * Example: 10 replicas, maxSurge 3, 8 old and 5 new pods.
+ * Scales the sets in proportion to their size. Example: 10 replicas, maxSurge 3, 8 old and 5 new pods.
  * After scaling to 15, 18 pods are allowed: 8·18/13 ≈ 11 → +3, 5·18/13 ≈ 7 → +2.
  */
 function planProportional(deployment: Deployment, active: ReplicaSet[]): Resize[] {

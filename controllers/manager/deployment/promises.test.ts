@@ -141,7 +141,7 @@ class Simulation {
     }
   }
 
-  /** Advances a ReplicaSet: pods become available or fail, and the set scales. It deletes broken pods first. */
+  /** Simulates a ReplicaSet's next step: pods become available or fail. Scaling down deletes broken pods first. */
   follow(model: Model, mayBreak: boolean): void {
     const { set, isBad } = model;
     const starting = isBad ? 0 : mayBreak ? this.#random.below(model.broken + 1) : model.broken;

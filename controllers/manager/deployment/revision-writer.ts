@@ -155,7 +155,7 @@ export class RevisionWriter {
     if (!hasProgressDeadline(deployment)) return;
     const condition = { type: 'Progressing', status: 'False', reason: reasons.createFailed, message };
     const conditions = setCondition(deployment.status?.conditions ?? [], condition, this.#now());
-    // Ignore errors here, because the sync fails with the original error.
+    // Ignore a failed status update, because the caller throws the error of the ReplicaSet's creation anyway.
     await this.#deployments
       .updateStatus({ ...deployment, status: { ...deployment.status, conditions } })
       .catch(() => undefined);

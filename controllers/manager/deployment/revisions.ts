@@ -23,7 +23,7 @@ const notCopied = new Set([
 
 type Annotations = Record<string, string>;
 
-/** Reads a revision, which has 64 bits; 0 if there is none. */
+/** Parses the revision annotation, a 64-bit integer. Returns 0 if it is missing or invalid. */
 const revisionIn = (annotations: Annotations | undefined): bigint => {
   const text = annotations?.[revisionAnnotation] ?? '';
   return /^\d{1,19}$/.test(text) ? BigInt(text) : 0n;
@@ -32,7 +32,7 @@ export const revisionOf = ({ metadata }: Deployment | ReplicaSet): bigint => rev
 export const maxRevision = (sets: readonly ReplicaSet[]): bigint =>
   sets.map(revisionOf).reduce((max, revision) => (revision > max ? revision : max), 0n);
 
-/** The annotations for proportional scaling, written with each resize. */
+/** The annotations for proportional scaling. They are written whenever a ReplicaSet is scaled. */
 export function sizeAnnotations(deployment: Deployment): Annotations {
   const wanted = wantedReplicas(deployment);
   return {

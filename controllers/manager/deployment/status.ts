@@ -156,7 +156,7 @@ export function rolloutStatus(
   });
   if (!hasProgressDeadline(deployment)) conditions = without(conditions, 'Progressing');
   else if (!(status.replicas === status.updatedReplicas && current?.reason === reasons.available)) {
-    // The `else if` above skips a Deployment whose rollout has completed: scaling it must not change the condition.
+    // Not reached if an earlier sync completed the rollout: later scaling must not change `Progressing`.
     if (isComplete(deployment, status)) {
       conditions = setCondition(conditions, progress('True', reasons.available, 'has successfully progressed.'), now);
     } else if (isProgressing(deployment.status ?? {}, status)) {

@@ -34,7 +34,7 @@ const ends: Record<string, (informers: FakeInformers) => void> = {
 };
 
 for (const [title, end] of Object.entries(ends)) {
-  void t.test(`a rule reports no eviction in progress after the last pod to evict ${title}`, async (t) => {
+  void t.test(`a rule stops reporting an eviction in progress when the last affected pod ${title}`, async (t) => {
     const informers = new FakeInformers();
     const written: (string | undefined)[] = [];
     const updateStatus = async ({ status }: DeviceTaintRule) => written.push(status?.conditions?.[0]?.status);

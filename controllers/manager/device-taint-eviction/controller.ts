@@ -166,7 +166,7 @@ export class DeviceTaintEvictor {
     const nowMs = this.#clock.nowMs();
     const written = rule.status?.conditions?.find(({ observedGeneration: of }) => of === rule.metadata?.generation);
     const waitMs = Date.parse(written?.lastTransitionTime ?? '') + statusMs - nowMs;
-    // a wait longer than `statusMs` means that the clock was set back, so skip it
+    // if `waitMs` exceeds `statusMs`, the clock was set back, so do not wait
     if (waitMs > 0 && waitMs <= statusMs) return { requeueAfterMs: waitMs };
     const view = {
       ...this.#view,

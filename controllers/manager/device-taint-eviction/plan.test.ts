@@ -59,7 +59,7 @@ void t.test('evictionOf returns the time at which a pod is evicted because its d
     ['the driver taints the device', broken, claimOf(), [], 0],
     ['a rule taints the device', healthy, claimOf(), [ruleOf('NoExecute')], 0],
     ['a rule for another device', healthy, claimOf(), [ruleOf('NoExecute', 'gpu-2')], undefined],
-    ['another effect', healthy, claimOf(), [ruleOf('NoSchedule')], undefined],
+    ['a taint with the effect NoSchedule', healthy, claimOf(), [ruleOf('NoSchedule')], undefined],
     ['tolerated', broken, claimOf([exists()]), [], undefined],
     ['tolerated for a minute', broken, claimOf([exists({ tolerationSeconds: 60 })]), [], 60],
     ['another key is tolerated', broken, claimOf([exists({ key: 'slow' })]), [], 0],
@@ -93,6 +93,6 @@ void t.test('ruleStatus reports the eviction’s progress, and a forecast for a 
     message: /^2 published devices selected\. 1 allocated device selected\. 1 pod would be evicted in 1 namespace if/,
   });
   const done = { ...evicting, status: ruleStatus(evicting, viewOf([], claimOf(), [evicting]), now) };
-  t.equal(ruleStatus(done, viewOf([], claimOf(), [done]), now), undefined, 'written only once');
+  t.equal(ruleStatus(done, viewOf([], claimOf(), [done]), now), undefined, 'an unchanged status is not written again');
   t.end();
 });

@@ -24,7 +24,7 @@ export interface DeviceView {
 export interface Eviction {
   /** ms since 1970 */
   readonly dueMs: number;
-  /** the uids of the rules that cause the eviction; empty if only the driver has tainted the device */
+  /** the uids of the DeviceTaintRules that cause the eviction; empty if only the driver has tainted the device */
   readonly rules: ReadonlySet<string>;
 }
 

@@ -30,7 +30,7 @@ const selectionOf = ({ spec }: PodDisruptionBudget): ((pod: Pod) => boolean) => 
   return (pod) => matcher.matches(pod.metadata?.labels);
 };
 
-/** Updates the status of disruption budgets, which decides if a pod may be evicted. */
+/** Updates the status of disruption budgets. The API server uses that status to decide if a pod may be evicted. */
 function budgetController(context: ControllerContext): Controller {
   const budgets = context.informers.informer(podDisruptionBudgets).lister;
   const status = new BudgetStatus(context);

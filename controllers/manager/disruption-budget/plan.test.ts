@@ -25,9 +25,9 @@ const view = (spec: PodDisruptionBudgetSpec, pods: string, status?: PodDisruptio
 void t.test('planBudget computes how many pods a budget allows to be evicted', (test) => {
   const evicted = (time: string) => ({ disruptedPods: { a: time } });
   const cases: [string, BudgetView, expected: number, desired: number, healthy: number, allowed: number][] = [
-    ['minAvailable as a number: expects existing pods', view({ minAvailable: 1 }, 'a b cx'), 3, 1, 2, 1],
+    ['numeric minAvailable: expectedPods is the pod count', view({ minAvailable: 1 }, 'a b cx'), 3, 1, 2, 1],
     ['minAvailable as a percentage of the desired replicas', view({ minAvailable: '50%' }, 'a b c'), 4, 2, 3, 1],
-    ['maxUnavailable: missing pods are unavailable', view({ maxUnavailable: 1 }, 'a b c'), 4, 3, 3, 0],
+    ['maxUnavailable: missing pods count as unavailable', view({ maxUnavailable: 1 }, 'a b c'), 4, 3, 3, 0],
     ['terminating pods are not healthy', view({ maxUnavailable: 1 }, 'a b c d ed'), 4, 3, 3, 0],
     ['all desired pods are healthy', view({ maxUnavailable: 1 }, 'a b c e'), 4, 3, 4, 1],
     ['no pods, no evictions', view({ minAvailable: 0 }, ''), 0, 0, 0, 0],

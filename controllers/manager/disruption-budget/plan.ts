@@ -7,7 +7,7 @@ import { resolveIntOrPercent } from '../deployment/fenceposts.ts';
 import { isPodReady } from '../pod-state.ts';
 import type { OwnerScale } from './owner-scales.ts';
 
-/** A pod in `disruptedPods` that is not deleted within this time is removed from that list. */
+/** An entry of `disruptedPods` expires if its evicted pod is not deleted within this time. */
 const evictionMs = 2 * 60_000;
 const disruptionAllowed = 'DisruptionAllowed';
 

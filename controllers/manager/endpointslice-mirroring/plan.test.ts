@@ -73,7 +73,7 @@ void t.test('planMirror keeps one slice for each set of ports and address type',
   t.strictSame(
     [shapeOf(moved.create), shapeOf(moved.update), shapeOf(moved.remove)],
     [[], ['db-0 IPv4 90 2'], ['db-1 IPv6 5432 1', 'db-2 IPv4 80 1']],
-    'an obsolete slice is updated, and no new one is created',
+    'an obsolete slice is reused instead of creating a new one',
   );
   t.end();
 });

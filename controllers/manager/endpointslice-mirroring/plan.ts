@@ -35,7 +35,7 @@ const endpointOf = ({ ip, hostname, nodeName, targetRef }: EndpointAddress, read
 
 /**
  * Converts a subset's addresses. Drops addresses that EndpointSlices do not allow, and those beyond the limit. Ready
- * addresses come first, so that the limit drops them last.
+ * addresses come first, so that not-ready ones are cut off first.
  */
 const endpointsOf = ({ addresses = [], notReadyAddresses = [] }: EndpointSubset): Endpoint[] =>
   [

@@ -57,7 +57,7 @@ void t.test('an invalid address does not affect the other endpoints', (test) => 
   );
   const onHost = pod(1, { ip: '127.0.0.1' });
   const [alone] = plan(service(), [onHost]).create;
-  test.strictSame(alone?.endpoints, [], 'a service with only a loopback pod gets an empty slice');
+  test.strictSame(alone?.endpoints, [], 'the slice is empty if the only pod has a loopback address');
   const dual = { ...onHost, status: { ...onHost.status, podIPs: [{ ip: '127.0.0.1' }, { ip: '10.0.0.7' }] } };
   test.hasStrict(plan(service(), [dual]).create[0]?.endpoints, [{ addresses: ['10.0.0.7'] }]);
   test.end();
@@ -129,7 +129,7 @@ void t.test('planSlices sets labels and an owner reference on new slices', (test
   test.end();
 });
 
-void t.test('planSlices puts up to 100 endpoints in a slice, groups them by ports, and changes few slices', (test) => {
+void t.test('planSlices puts up to 100 endpoints in a slice, groups them by ports, and minimizes updates', (test) => {
   const pods = Array.from({ length: 250 }, (_, i) => pod(i));
   const first = plan(service(), pods);
   test.strictSame(

@@ -155,8 +155,8 @@ export function planSlices(
 }
 
 /**
- * Reuses leftover slices: instead of deleting one slice and creating another, it updates the leftover one. Clients thus
- * never see both slices at once, or neither.
+ * Reuses leftover slices: instead of deleting one slice and creating another, it updates the leftover one. This avoids
+ * a moment in which clients see both slices or none.
  */
 export function recycle(plan: SlicePlan, leftover: readonly EndpointSlice[]): void {
   for (const slice of leftover) {

@@ -47,7 +47,7 @@ export function ephemeralVolumeController(context: ControllerContext): Controlle
       recorder.event(pods, pod, 'Warning', 'FailedBinding', `ephemeral volume ${volume.name}: ${what}`);
       return;
     }
-    // this fails if the claim exists but is not cached yet; the retry then checks its owner
+    // the create fails if the claim exists but is not cached yet; the next reconcile checks the claim's owner
     await context.client.resource(persistentVolumeClaims).create(claim, pod.metadata?.namespace);
   };
 

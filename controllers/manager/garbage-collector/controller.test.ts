@@ -47,7 +47,7 @@ void t.test('a wrong reference from a cluster-scoped object does not block other
   test.ok(store.find(clusterRoles, '', 'role'));
 });
 
-void t.test('a failing list blocks foreground deletion, and delays other deletions by 30 s', async (test) => {
+void t.test('a failing list request blocks foreground deletion, and delays other deletions by 30 s', async (test) => {
   let aheadMs = 0;
   const clock = { ...systemClock, monotonicMs: () => systemClock.monotonicMs() + aheadMs };
   const { server, store, create } = await startCluster(test, { ...options, clock });
@@ -61,7 +61,7 @@ void t.test('a failing list blocks foreground deletion, and delays other deletio
   aheadMs = 30_000;
   await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
   await sleep(300);
-  test.ok(store.find(secrets, 'default', 'foreground'), 'the owner stays, as the failing list may hide dependents');
+  test.ok(store.find(secrets, 'default', 'foreground'), 'the owner stays, as unlisted objects may depend on it');
   server.intercept = () => undefined;
   await eventually('the owner is deleted', () => !store.find(secrets, 'default', 'foreground'));
 });
@@ -78,7 +78,7 @@ void t.test('an unknown owner kind triggers discovery at once', async (test) => 
   await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
 });
 
-void t.test('a reference with a wrong namespace, name or kind is dangling, and an event reports it', async (test) => {
+void t.test('an owner reference with a wrong namespace (which causes an event), name or kind dangles', async (test) => {
   const { store, create, patch } = await startCluster(test, options);
   store.create(namespaces, '', { metadata: { name: 'away' } });
   const uid = create(configMaps, { metadata: { name: 'owner' } }).metadata?.uid ?? '';
@@ -102,7 +102,7 @@ void t.test('a reference with a wrong namespace, name or kind is dangling, and a
   await eventually('the objects with wrong references are deleted', () =>
     ['misnamed', 'of-a-secret'].every((name) => !store.find(secrets, 'default', name)),
   );
-  await eventually('the one in another namespace is gone', () => !store.find(secrets, 'away', 'foreign'));
+  await eventually('the Secret in another namespace is gone', () => !store.find(secrets, 'away', 'foreign'));
   await eventually('only the right reference is left', () => ownersOf('twice').length === 1);
   test.hasStrict(ownersOf('twice'), [{ name: 'owner' }]);
   test.ok(store.find(secrets, 'default', 'right'));

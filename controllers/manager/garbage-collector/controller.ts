@@ -42,7 +42,7 @@ type Action = () => Promise<Requeue>;
 export const garbageCollectorController = (context: ControllerContext): Controller =>
   new GarbageCollector(context).controller;
 
-/** Tracks the owners of all objects in a graph. Both queues are keyed by uid. */
+/** Tracks the owners of all objects in a graph. The delete queue and the orphan queue are keyed by uid. */
 class GarbageCollector {
   readonly controller: Controller;
   readonly #context: ControllerContext;
@@ -147,8 +147,8 @@ class GarbageCollector {
     }
     if (!node.ref) return retryUnseen;
     if (node.isDeletingDependents) {
-      // `isSynced` is false here only if the foreground deletion began during the read above. In that case its event
-      // has queued the object again.
+      // `isSynced` is false here only if the foreground deletion began during the read above. In that case the watch
+      // event for the deletion has already requeued the object.
       if (isSynced) await this.#deleteDependentsFirst(node, ref, live);
       return;
     }

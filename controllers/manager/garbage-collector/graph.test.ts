@@ -51,7 +51,7 @@ void t.test('the graph: an unseen owner is examined, and is a virtual node until
 });
 
 void t.test(
-  'the graph: foreground deletion examines the dependents, and the owner whenever a dependent stops blocking it',
+  'the graph: foreground deletion queues the dependents, and requeues the owner whenever a dependent stops blocking it',
   (test) => {
     const { g, put } = graph();
     put(meta('r'));
@@ -151,7 +151,7 @@ void t.test('the graph: dependents with a wrong reference are examined, even if 
   const seen = last.put(meta('boss'));
   test.strictSame(examined(seen), wrong, 'the owner is seen last');
   test.strictSame(misplaced(seen), ['foreign', 'cluster-wide']);
-  test.strictSame(examined(last.put(meta('boss'))), [], 'they are examined only once');
+  test.strictSame(examined(last.put(meta('boss'))), [], 'the dependents are examined only once');
   test.end();
 });
 

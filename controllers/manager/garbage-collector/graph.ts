@@ -27,7 +27,7 @@ export interface GraphNode {
 
 /** Objects to check after a change. */
 export interface Effects {
-  /** uids of objects to check: whether they still exist, and whether their owners do */
+  /** uids of objects for which we must check that they and their owners still exist */
   readonly examine: Set<string>;
   /** uids of owners whose dependents must be orphaned */
   readonly orphan: Set<string>;
@@ -104,7 +104,7 @@ export class OwnerGraph {
     return effects;
   }
 
-  /** Removes a deleted object. Its dependents, and owners that waited for it, must be checked. */
+  /** Removes a deleted object. Returns the objects to check: its dependents, and its owners in foreground deletion. */
   remove(uid: string): Effects {
     const effects = noEffects();
     const node = this.#nodes.get(uid);

@@ -37,7 +37,7 @@ function ownPolicy(finalizers: readonly string[]): 'Foreground' | 'Background' |
   return finalizers.includes(foregroundFinalizer) ? 'Foreground' : 'Background';
 }
 
-/** Classifies an owner. `found` is read from the API, undefined for a 404. If its uid differs, the owner is gone. */
+/** Classifies an owner. `found` is the object with its name, if any. If that has another uid, the owner is gone. */
 export function ownerState(reference: OwnerReference, found: ObjectMeta | undefined): OwnerState {
   if (!found || found.uid !== reference.uid) return 'dangling';
   const isWaiting = found.deletionTimestamp !== undefined && (found.finalizers ?? []).includes(foregroundFinalizer);

@@ -1,6 +1,6 @@
 /**
- * An autoscaler's recent recommendations and changes. They are kept in memory only. A newly elected controller manager
- * starts from the current replica count, so it does not scale down for one stabilization window.
+ * An autoscaler's recent recommendations and changes. They are kept in memory only. A newly elected leader takes the
+ * current replica count as its first recommendation, so it waits one stabilization window before it scales down.
  */
 export interface History {
   /** the replica counts that the metrics proposed before limits were applied, oldest first */
@@ -37,7 +37,7 @@ export const withChange = (history: History, by: number, nowMs: number): History
   changes: [...recent(history.changes, nowMs), { by, atMs: nowMs }],
 });
 
-/** The current replicas count as the first recommendation. */
+/** Starts a history whose first recommendation is the current replica count. */
 export const newHistory = (replicas: number, nowMs: number): History => ({
   recommendations: [{ replicas, atMs: nowMs }],
   changes: [],

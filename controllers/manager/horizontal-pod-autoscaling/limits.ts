@@ -66,7 +66,7 @@ const tooFastDown: Reason = {
  * Scales up no further than the lowest recommendation in the scale-up window, and down no further than the highest in
  * the scale-down window:
  *
- *     recommended   5  9  7  2  (now 2, current 7)      highest in the scale-down window is 9 → stays at 7
+ *     7 replicas run, and the recommendations were 5, 9, 7 and now 2. The highest is 9, so the count stays at 7.
  */
 function stabilized(
   { current, desired }: Move,
@@ -95,7 +95,7 @@ function furthest(rules: HPAScalingRules, isUp: boolean, current: number, { chan
   const allowed = (rules.policies ?? []).map(({ type, value, periodSeconds }) => {
     const before = current - changeDuring(changes, periodSeconds, nowMs);
     if (type === 'Pods') return isUp ? before + value : before - value;
-    // Round up when scaling up, because one replica could otherwise never become two.
+    // Round up when scaling up. Otherwise a policy below 100 % could never turn one replica into two.
     return isUp ? Math.ceil(before * (1 + value / 100)) : Math.trunc(before * (1 - value / 100));
   });
   const isSmallest = rules.selectPolicy === 'Min';

@@ -28,7 +28,7 @@ function clientWith(answers: Readonly<Record<string, object>>): { metrics: Metri
 
 const fetchOne = async (metrics: MetricsClient, spec: MetricSpec) => (await metrics.fetch([spec], query)).get(spec);
 
-void t.test('the client adds up a pod’s containers, and leaves out partly measured pods', async (t) => {
+void t.test('the client sums the usage of a pod’s containers, and skips a pod if one has no metric', async (t) => {
   const measured = (name: string, ...cpu: (string | undefined)[]) => ({
     metadata: { name },
     timestamp,

@@ -24,7 +24,7 @@ const cases: Record<string, readonly [expected: number, situation: Situation]> =
     { pods: times(4, { use: 25 }), later: 301, history: { recommendations: [], changes: [] } },
   ],
   'recent higher recommendations prevent a scale-down': [4, { pods: times(4, { use: 25 }), later: 60 }],
-  'maxReplicas is a limit': [10, { pods: times(8, { use: 100 }) }],
+  'a scale-up stops at maxReplicas': [10, { pods: times(8, { use: 100 }) }],
   'one step at most doubles the replicas': [8, { pods: times(4, { use: 300 }), spec: { maxReplicas: 100 } }],
   'deleted and failed pods do not count': [
     2,
@@ -55,7 +55,7 @@ const cases: Record<string, readonly [expected: number, situation: Situation]> =
     { pods: [...times(2, { use: 40 }), {}] },
   ],
   'when scaling up, a pod without metrics is assumed to be idle': [4, { pods: [...times(2, { use: 100 }), {}] }],
-  'when scaling down, a pod without metrics is assumed to use the target, even a target above 100 %': [
+  'when scaling down, a pod without metrics counts as being at the target utilization, even above 100 %': [
     3,
     {
       pods: [...times(3, { use: 100 }), {}],
@@ -116,7 +116,7 @@ void t.test('the status and the events have the texts of kube-controller-manager
   t.end();
 });
 
-void t.test('kubernetes#79365: a missing request is an error that names the container', (t) => {
+void t.test('kubernetes#79365: a missing CPU request is an error that names the container', (t) => {
   const plan = planAutoscaler(viewOf({ pods: [{ use: 100, request: null }] }));
   t.equal(plan.rescale, undefined);
   const why = 'failed to get cpu utilization: missing request for cpu in container c of Pod p0';
@@ -217,7 +217,7 @@ void t.test('if one metric is unavailable, the others can cause a scale-up, but 
   t.end();
 });
 
-void t.test('an autoscaler scales up from zero only if it, not a user, set the replicas to zero', (t) => {
+void t.test('an autoscaler scales up from zero only if it scaled to zero itself, not if a user did', (t) => {
   const lag = { type: 'External', external: { metric: { name: 'lag' }, target: value } };
   const spec = { minReplicas: 0, metrics: [lag] };
   const history = { recommendations: [], changes: [] };

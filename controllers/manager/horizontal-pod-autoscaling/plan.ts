@@ -44,7 +44,7 @@ export interface AutoscalerView {
   readonly settings: AutoscalerSettings;
   readonly nowMs: number;
   readonly correct?: CorrectTime;
-  /** `nowMs` on the monotonic clock, for the history */
+  /** the current time on the monotonic clock, which timestamps the entries of `history` */
   readonly elapsedMs: number;
 }
 
@@ -64,7 +64,7 @@ export interface PlannedEvent {
 }
 
 export interface Plan {
-  /** the new number of replicas, with the reason; undefined if the scale stays */
+  /** the new number of replicas, with the reason; undefined if the number does not change */
   readonly rescale: { readonly replicas: number; readonly reason: string } | undefined;
   readonly status: HorizontalPodAutoscalerStatus;
   readonly events: readonly PlannedEvent[];
@@ -82,8 +82,8 @@ const canMeasureWithoutPods = ({ spec }: HorizontalPodAutoscaler): boolean =>
   spec?.metrics?.some(({ type }) => type === 'Object' || type === 'External') === true;
 
 /**
- * Zero replicas mean that a user has paused the target, unless the autoscaler scaled it to zero and can scale it up
- * again. It can scale up if `minReplicas` is above 0, or if it has a metric that needs no pods.
+ * A target with zero replicas counts as paused by a user, unless the autoscaler itself scaled it to zero and can scale
+ * it up again. Scaling up from zero needs a `minReplicas` above 0, or a metric that needs no pods.
  */
 const isPaused = (autoscaler: HorizontalPodAutoscaler, scale: Scale): boolean =>
   currentOf(scale) === 0 &&

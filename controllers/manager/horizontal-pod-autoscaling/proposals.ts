@@ -38,7 +38,7 @@ interface Measure {
   readonly isCpu: boolean;
   /** throws if the usage cannot be compared */
   measure(values: ReadonlyMap<string, bigint>): Measured;
-  /** the usage to assume for a pod without a sample, when the others use less than the target */
+  /** the usage to assume for a pod without a sample, when the measured pods use less than the target */
   assumed(pod: string): bigint;
 }
 

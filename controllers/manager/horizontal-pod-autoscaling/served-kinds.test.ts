@@ -14,7 +14,7 @@ function kindsWith(available: readonly string[]): ServedKinds {
   return new ServedKinds({ request } as unknown as KubeClient, systemClock);
 }
 
-void t.test('ServedKinds uses the best available version of a group', async (t) => {
+void t.test('ServedKinds uses an API group’s preferred version, or another one if that is unavailable', async (t) => {
   for (const available of [['v2', 'v1'], ['v2'], ['v1']]) {
     t.equal((await kindsWith(available).resourceOf('a.test', 'App')).version, available[0]);
     t.equal(await kindsWith(available).versionOf('a.test'), available[0]);

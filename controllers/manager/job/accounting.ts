@@ -11,7 +11,7 @@ import type { JobView } from './view.ts';
  *
  *     1. a status write adds the uids of ended pods to status.uncountedTerminatedPods
  *     2. the tracking finalizer is removed from these pods, so they can be deleted
- *     3. the next status write adds the pods without the finalizer to the counters, and drops their uids
+ *     3. the next status write counts these pods in status.succeeded or status.failed, and drops their uids
  *
  * Succeeded pods of an Indexed Job are not listed by uid, because completedIndexes already records them.
  */
@@ -95,7 +95,7 @@ const withoutEmpty = ({ succeeded, failed }: Required<UncountedTerminatedPods>):
   ...(failed.length > 0 ? { failed } : {}),
 });
 
-/** Step 3: moves pods without the finalizer from the lists to the counters. */
+/** Moves pods that have lost the finalizer from `uncountedTerminatedPods` to the counters (step 3 above). */
 export function countReleased(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
   const remaining = (list: 'succeeded' | 'failed'): string[] => uidsIn(status, list).filter((uid) => tracked.has(uid));
   const succeeded = remaining('succeeded');
@@ -141,7 +141,7 @@ export interface Suspension {
 }
 
 /**
- * The event and the status after a Job was suspended or resumed; undefined without a change. Resuming resets
+ * The event and the status after a Job was suspended or resumed; undefined if neither happened. Resuming resets
  * `startTime`, so `activeDeadlineSeconds` counts from zero again.
  */
 export function suspensionOf({ job }: JobView, now: string): Suspension | undefined {

@@ -36,7 +36,7 @@ export function nextBackoff(before: Backoff, succeeded: readonly Pod[], failed: 
 
 const parsed = (time: string | undefined): number | undefined => Date.parse(time ?? '') || undefined;
 
-/** Returns when the pod finished. Falls back from its containers' exit to loss of readiness, deletion, creation. */
+/** Returns when the pod's last container exited; if unknown, when it became unready, was deleted, or was created. */
 export function finishedMs(pod: Pod): number {
   const { creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata ?? {};
   const ready = podCondition(pod, 'Ready');

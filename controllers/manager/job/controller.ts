@@ -159,7 +159,7 @@ class JobRuns {
     return { counts: without(counts, deleted), error };
   }
 
-  /** See accounting.ts for the order of these writes. */
+  /** Counts finished pods in the Job's status, and removes their finalizers. accounting.ts explains the order. */
   async #account(view: JobView, { counts, verdict, status: noted }: Managed): Promise<void> {
     const key = keyOf(view.job);
     const now = this.#now();

@@ -47,7 +47,7 @@ function withIndexVariable(container: Container): Container {
   return { ...container, env: [...env, { name: indexVariable, valueFrom: { fieldRef } }] };
 }
 
-/** Returns annotations that count this index's failures: those recorded on the replaced pod, plus that pod's own. */
+/** Returns annotations that count this index's failures: the replaced pod's counts, plus that pod's failure. */
 function failureCounts(job: Job, replaces: Pod | undefined): Record<string, string> {
   if (job.spec?.backoffLimitPerIndex === undefined) return {};
   let { counted, ignored } = replaces ? failuresBefore(replaces) : { counted: 0, ignored: 0 };

@@ -273,7 +273,7 @@ void t.test('suspensionOf clears startTime on suspend and resets it on resume', 
 
 void t.test('only failures after the last success add to the backoff', (test) => {
   const cases: [string, Pod[], Pod[], number][] = [
-    ['none', [], [], 2],
+    ['no pod has ended', [], [], 2],
     ['another failure', [], [failed('a')], 3],
     ['a success', [done('a')], [], 0],
     ['a failure before the success', [done('a')], [failed('b', { endedAgo: 5 })], 0],

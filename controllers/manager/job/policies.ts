@@ -9,7 +9,7 @@ import type { ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { IndexSet } from './index-set.ts';
 
 /**
- * The verdict of a Job's podFailurePolicy on a failed pod. No action means that no rule matched: the failure counts.
+ * A podFailurePolicy's verdict on a failed pod. If no rule matches, it has no `action`, and backoffLimit applies.
  */
 export interface FailureVerdict {
   readonly action?: PodFailurePolicyAction;

@@ -19,7 +19,7 @@ const timeOf = (ms: number): string => new Date(ms).toISOString();
 /** Thrown to simulate a crash of the controller just before a write. */
 class ControllerCrash extends Error {}
 
-/** A Job whose pods finish at random and are deleted by others, and whose controller may die between any two writes. */
+/** A Job whose pods randomly finish or get deleted by other clients. Its controller may die between any two writes. */
 class Simulation {
   readonly log: string[] = [];
   readonly #random: Random;
@@ -29,7 +29,7 @@ class Simulation {
   #nowMs = 1e12;
   #writesLeft = Infinity;
   #backoff: Backoff = noBackoff;
-  /** the number of pods running right after the last creation */
+  /** the number of running pods right after the controller last created pods */
   #sideBySide = 0;
   /** the successes that the Job should count: pod indexes for an Indexed Job, otherwise pod uids */
   readonly #succeeded = new Set<string | number>();
@@ -172,7 +172,7 @@ class Simulation {
     if (!isJobFinished(job)) return undefined;
     const { succeeded } = job.status ?? {};
     const { completions = 1 } = job.spec ?? {};
-    if (this.#succeeded.size < completions) return `complete after ${this.#succeeded.size} of ${completions}`;
+    if (this.#succeeded.size < completions) return `complete with ${this.#succeeded.size} of ${completions} successes`;
     return succeeded === this.#succeeded.size ? undefined : `${succeeded} counted, ${this.#succeeded.size} succeeded`;
   }
 

@@ -33,7 +33,7 @@ export interface JobView extends JobFacts {
   /** the number of successes, including those that the Job's status has not counted yet */
   readonly succeeded: number;
   readonly failed: number;
-  /** `status.completedIndexes` of an Indexed Job. `succeededIndexes` also has successes not yet in the status */
+  /** `status.completedIndexes` of an Indexed Job; `succeededIndexes` below adds successes not yet in the status */
   readonly countedIndexes: IndexSet;
   readonly succeededIndexes: IndexSet;
   /** undefined unless the Job has a backoffLimitPerIndex */
@@ -62,7 +62,7 @@ const numberIn = (pod: Pod, annotation: string): number | undefined => {
   return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
 };
 
-/** The pod's index; undefined if the pod has none, or if it is not below `completions`. */
+/** The pod's completion index; undefined if it has none, or if the index is not below `spec.completions`. */
 export function indexOf(job: Job, pod: Pod): number | undefined {
   const index = numberIn(pod, indexAnnotation);
   return index !== undefined && index < (job.spec?.completions ?? 0) ? index : undefined;
@@ -79,7 +79,7 @@ export const isPodFailed = (job: Job, { status, metadata }: Pod): boolean =>
   status?.phase === 'Failed' ||
   (!waitsForFailure(job) && metadata?.deletionTimestamp !== undefined && status?.phase !== 'Succeeded');
 
-/** Earlier failures of the pod's index, from the pod's annotations: counted ones, and those that a policy ignores. */
+/** Reads from annotations how often earlier pods of this index failed. `ignored` means ignored by podFailurePolicy. */
 export const failuresBefore = (pod: Pod): { counted: number; ignored: number } => ({
   counted: numberIn(pod, failureCountAnnotation) ?? 0,
   ignored: numberIn(pod, ignoredCountAnnotation) ?? 0,

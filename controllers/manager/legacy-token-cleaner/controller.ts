@@ -12,8 +12,8 @@ import { planTokenCleanup, isTrackedLongEnough } from './plan.ts';
 const periodMs = 24 * 3_600_000;
 
 /**
- * Invalidates and later deletes unused legacy tokens. Old versions of Kubernetes created one such token Secret for each
- * service account.
+ * Invalidates unused legacy tokens, and deletes them later. Old versions of Kubernetes created one such token Secret
+ * for each service account.
  */
 export function legacyTokenCleanerController(context: ControllerContext): Controller {
   const { client, clock, informers, log, settings } = context;

@@ -22,7 +22,7 @@ void t.test('planTokenCleanup invalidates, and later deletes, only generated tok
     ['an unreadable date', secret(used('yesterday')), lister, false, 'keep'],
     ['created less than a year ago', secret({}, young), lister, false, 'keep'],
     ['another type', secret({}, { type: 'Opaque' }), lister, false, 'keep'],
-    ['created by a person', secret(), { metadata: { name: 'a' } }, false, 'keep'],
+    ['not generated: its service account does not list it', secret(), { metadata: { name: 'a' } }, false, 'keep'],
     ['without a service account', secret(), undefined, false, 'keep'],
     ['mounted by a pod', secret(), lister, true, 'keep'],
     ['invalid for less than a year', secret(invalid('2025-12-01')), lister, false, 'keep'],

@@ -14,7 +14,7 @@ import { watch } from '../watch.ts';
 import { growLocalVolume, wantedGrowth } from './expansion.ts';
 import { isOurs, planProvision, planRemoval, removerOf } from './plan.ts';
 
-/** The delay before a refused claim is retried. Provisioning may succeed later, for example after a node joins. */
+/** The delay before we retry a claim that we could not provision. A retry may succeed, for example on a new node. */
 const refusedRetryMs = 60_000;
 
 /** With 'remove', asks the node to delete the volume's folder. With null, removes that request. */
@@ -47,7 +47,7 @@ const hasWork = (claim: PersistentVolumeClaim): boolean => isOurs(claim) || want
 function volumeRemover({ client, informers }: ControllerContext): (name: string) => Promise<void> {
   const volumes = informers.informer(persistentVolumes).lister;
   const machines = informers.informer(nodes).lister;
-  // If a volume is deleted before its claim, it disappears on release. Keep its last state, to delete its folder.
+  // A volume that was deleted while bound disappears as soon as its claim does. Remember it, to delete its folder.
   const deleted = new Map<string, PersistentVolume>();
   informers.informer(persistentVolumes).addHandlers({
     added: (volume) => void deleted.delete(keyOf(volume)),

@@ -15,7 +15,7 @@ export function wantedGrowth({ spec, status }: PersistentVolumeClaim): string | 
   return isGrowing ? size : undefined;
 }
 
-/** Sets the new size in the volume and in its claim. The volume is a plain folder, so there is nothing to resize. */
+/** Writes the new capacity to the PV and the PVC. The storage is a plain folder, so nothing on disk is resized. */
 export async function growLocalVolume(
   client: KubeClient,
   claim: PersistentVolumeClaim,

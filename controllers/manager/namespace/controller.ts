@@ -13,8 +13,8 @@ import { isEmptied, namespaceConditions } from './plan.ts';
 
 const finalizerName = 'kubernetes';
 /**
- * The delays before a namespace is checked again. `soonMs` is the default, because objects that only wait for their
- * grace period disappear soon. `laterMs` applies if all remaining objects have finalizers.
+ * The delays before a namespace is checked again. `soonMs` is the usual one, because most objects disappear as soon as
+ * their grace period ends. `laterMs` applies if all remaining objects have finalizers.
  */
 const soonMs = 500;
 const laterMs = 2_000;

@@ -12,7 +12,7 @@ export interface Findings {
 export const isEmptied = (findings: Findings): boolean =>
   findings.discoveryFailures.length + findings.deleteFailures.length + findings.remaining.size === 0;
 
-/** A condition: its type, its [reason, message] if all is well, and the [reason, message] of its problem, if any. */
+/** A condition's type, its [reason, message] without a problem, and the current problem's [reason, message], if any. */
 type Row = readonly [string, readonly [string, string], readonly [string, string] | undefined];
 
 const byName = ([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number => (a < b ? -1 : 1);

@@ -34,7 +34,7 @@ export function rangeController(context: ControllerContext, choose: ChooseRanges
   });
 }
 
-/** Divides the cluster's ranges among the nodes, like `--cidr-allocator-type=RangeAllocator`. */
+/** Divides the cluster's pod CIDRs among the nodes, like `--cidr-allocator-type=RangeAllocator`. */
 function rangeAllocator(context: ControllerContext, ranges: NodeRanges): Controller {
   const pools = ranges.clusterCidrs.map((cidr, i) => new RangePool(cidr, ranges.maskSizes[i] ?? 0));
   const set = (owner: string, cidrs: readonly string[]): void => pools.forEach((pool) => pool.set(owner, cidrs));

@@ -3,7 +3,7 @@
  *
  *     10.244.0.0/16 in parts of /24  →  10.244.0.0/24, 10.244.1.0/24, …
  *
- * Parts of deleted nodes are reused last, because other programs may still remember their addresses.
+ * Parts of deleted nodes are reused last, because other programs may still have the old pods' addresses cached.
  */
 import { IpBlock } from '../../../base/net/ip-block.ts';
 

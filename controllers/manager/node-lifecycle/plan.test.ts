@@ -120,7 +120,7 @@ void t.test('planEvictions starts evictions node by node, and allows none if all
   test.end();
 });
 
-void t.test('evictionTimeMs adds the first matching toleration to the taint’s or pod’s start time', (test) => {
+void t.test('the first matching tolerationSeconds count from the taint, or from the pod if that is newer', (test) => {
   const taint: Taint = { key: 'k', value: 'v', effect: 'NoExecute', timeAdded: '2026-01-01T00:00:00Z' };
   const addedMs = Date.parse('2026-01-01T00:00:00Z');
   const cases: [string, object, boolean][] = [

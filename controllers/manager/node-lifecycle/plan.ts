@@ -69,7 +69,7 @@ export function silentConditions(
   return isChanged || never.length > 0 ? [...marked, ...never] : undefined;
 }
 
-/** Condition, status, and the key of the taint. */
+/** Each row has a condition type, its status, and the key of the taint that they cause. */
 const conditionTaints: readonly [string, string, string][] = [
   ['Ready', 'False', 'node.kubernetes.io/not-ready'],
   ['Ready', 'Unknown', 'node.kubernetes.io/unreachable'],
@@ -100,7 +100,7 @@ const isOwn = (taint: Taint): boolean =>
   ownKeys.has(taint.key) &&
   (taint.effect === 'NoSchedule' || (taint.effect === 'NoExecute' && readyKeys.includes(taint.key)));
 
-/** Returns the node's new taints, including those that other components set; undefined if they have not changed. */
+/** Returns the node's full new list of taints, which keeps those of other components; undefined if nothing changes. */
 export function planTaints(node: Node, mayEvict: boolean, now: string): Taint[] | undefined {
   const current = node.spec?.taints ?? [];
   const wanted = wantedTaints(node, mayEvict);

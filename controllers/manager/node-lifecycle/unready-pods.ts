@@ -16,8 +16,8 @@ export function unreadyPodsController(context: ControllerContext): Reconciler {
   const recorder = context.recorder('node-controller');
   const podsOn = podsByNode(informers);
   /**
-   * Nodes that reported themselves as not ready and whose pods we have not marked unready yet. We mark the pods only
-   * once, because the kubelet is alive and may report them as ready again.
+   * Nodes that reported themselves as not ready and whose pods we have not marked unready yet. We mark them only once:
+   * such a node's kubelet is still alive, and we must not override it if it reports them ready again.
    */
   const reported = new Set<string>();
 

@@ -18,7 +18,7 @@ export interface ZoneBudget {
 export interface EvictionInput {
   readonly nodes: readonly Node[];
   readonly budgets: ReadonlyMap<string, ZoneBudget>;
-  /** nodes whose eviction an earlier plan allowed; their taint may not be in the cache yet */
+  /** nodes that an earlier plan put in `mayEvict`; the cache may not show their NoExecute taint yet */
   readonly allowed: ReadonlySet<string>;
   readonly nowMs: number;
   /** nodes per second */

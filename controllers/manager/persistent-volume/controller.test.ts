@@ -5,7 +5,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';
 
-void t.test('a claim is bound although the first write of the volume failed with a conflict', async (test) => {
+void t.test('a claim is bound although the first update of its PersistentVolume had a conflict', async (test) => {
   const controllers = ['persistentvolume-binder-controller'];
   const { server, store, create } = await startCluster(test, { controllers, leaderElect: false });
   let conflicts = 0;

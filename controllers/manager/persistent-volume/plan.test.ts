@@ -51,7 +51,7 @@ const view = (
 const ref = (uid?: string, name = 'c') => ({ kind: 'PersistentVolumeClaim', namespace: 'ns', name, uid });
 const bound = { [bindCompleted]: 'yes' };
 
-void t.test('planClaim chooses the volume', (t) => {
+void t.test('planClaim chooses the right volume for a claim', (t) => {
   const cases: [
     title: string,
     claim: PersistentVolumeClaim,

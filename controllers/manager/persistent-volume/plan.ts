@@ -22,8 +22,8 @@ export interface VolumeEvent {
 }
 
 /**
- * The desired state of a volume and its claim. If either is absent, that object stays unchanged. The volume is written
- * before the claim, so if two claims compete for it, the first write of its claimRef wins.
+ * The desired state of a volume and its claim. An omitted object stays unchanged. The volume is written first, so if
+ * two claims compete for a volume, the claim that is written to its claimRef first wins.
  */
 export interface Binding {
   readonly volume?: PersistentVolume;

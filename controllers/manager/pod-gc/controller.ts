@@ -13,7 +13,7 @@ const forced: Disruption = { fail: true, gracePeriodSeconds: 0 };
 const orphaned: Disruption = { ...forced, reason: 'DeletionByPodGC', message: 'PodGC: node no longer exists' };
 
 /**
- * Deletes pods that no other component handles: pods on deleted nodes, terminating pods that are unscheduled or on
+ * Deletes pods that nothing else would remove: pods on deleted nodes, terminating pods that are unscheduled or on
  * out-of-service nodes, and finished pods in excess of `terminatedPodsMax`.
  */
 export function podGcController(context: ControllerContext): Controller {

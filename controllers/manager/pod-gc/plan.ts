@@ -16,7 +16,7 @@ export interface PodGcInput {
 export interface PodGcPlan {
   /** names of missing nodes that pods refer to */
   readonly missingNodes: Set<string>;
-  /** pods on nodes that have been missing long enough. The caller asks the API server if each node is really gone */
+  /** pods whose node has been missing for `quarantineMs`. The caller asks the API server whether it is really gone */
   readonly orphaned: Pod[];
   /** terminating pods that no kubelet will remove: they have no node, or their node is out of service */
   readonly abandoned: Pod[];

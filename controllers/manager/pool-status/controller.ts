@@ -13,7 +13,7 @@ import { reconciler } from '../reconciler.ts';
 import { watch } from '../watch.ts';
 import { endMsOf, failedStatus, poolsStatus } from './plan.ts';
 
-/** Answers each ResourcePoolStatusRequest once, and deletes it an hour after the answer. */
+/** Fills in the status of each ResourcePoolStatusRequest once, and deletes the request an hour later. */
 export function poolStatusController(context: ControllerContext): Controller {
   const { client, clock, informers } = context;
   const requests = informers.informer(resourcePoolStatusRequests, { mayBeForbidden: true });

@@ -9,7 +9,7 @@ export interface DevicePool {
   readonly slices: readonly ResourceSlice[];
   /** the names of the devices that are allocated to claims */
   readonly inUse: ReadonlySet<string>;
-  /** how much capacity the claims consume on shared devices, by the name of the capacity */
+  /** how much of each capacity, such as `memory`, the claims consume on shared devices */
   readonly consumed: QuantityList;
 }
 

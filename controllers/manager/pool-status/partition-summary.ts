@@ -39,7 +39,7 @@ const costOf = (device: Device): string =>
     .sort()
     .join(',');
 
-/** Groups counter-consuming devices by partition type. Returns a message if one has no type, or a type's costs vary. */
+/** Groups devices by partition type. Returns an error if one has no type, or two of a type use different counters. */
 function partitionsOf(
   { driver, name, slices }: DevicePool,
   attributeOf: (declared: string | undefined) => string | undefined,
@@ -69,9 +69,9 @@ function partitionsOf(
 }
 
 /**
- * Counts the partitions of each type, and how many of them can still be allocated, given the devices in use. A slice
- * names the device attribute that holds the partition type; `fallback` is the attribute for pools whose slices name
- * none. Returns an error message if the partitions cannot be counted, and undefined for a pool without types.
+ * Counts the partitions of each type, and how many of them can still be allocated, given the devices in use. Each
+ * ResourceSlice names the device attribute that holds the partition type. If no slice names one, `fallback` is used.
+ * Returns an error message if the partitions cannot be counted, and undefined for a pool without types.
  */
 export function partitionSummary(
   pool: DevicePool,

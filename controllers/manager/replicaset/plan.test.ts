@@ -63,7 +63,7 @@ void t.test('podsToDelete picks pods in the same order as Kubernetes', (test) =>
   test.strictSame(
     podsToDelete([pod('a'), crowded], related, 1, nowMs),
     [crowded],
-    'from the node with more related pods',
+    'a pod on the node with more related pods is deleted first',
   );
   test.end();
 });

@@ -6,7 +6,7 @@ import { isPodAvailable, isPodReady } from '../pod-state.ts';
 import { podsToDelete } from './ranking.ts';
 import type { ReplicaOwner } from './replica-kinds.ts';
 
-/** The limit of pods that one sync creates or deletes. */
+/** The maximum number of pods that one sync creates or deletes. */
 const burstReplicas = 500;
 
 export type ReplicaPlan =
@@ -15,8 +15,8 @@ export type ReplicaPlan =
   | { readonly action: 'delete'; readonly pods: Pod[] };
 
 /**
- * Plans the creations or deletions that bring the active pods to `spec.replicas`. `related` returns the pods of this
- * set and its sibling sets. Nodes with the most of those pods lose pods first.
+ * Plans the creations or deletions that bring the active pods to `spec.replicas`. `related` returns the pods of all
+ * sets with this set's owner. Deletions prefer the nodes that run the most of those pods.
  */
 export function planReplicas(
   set: ReplicaOwner,

@@ -63,8 +63,8 @@ const comparisons: readonly Comparison[] = [
 ];
 
 /**
- * Chooses `count` pods to delete. `related` are the active pods of all ReplicaSets with the same owner, or of this one
- * if it has no owner.
+ * Chooses `count` pods to delete. `related` holds the active pods of all ReplicaSets that share this ReplicaSet's
+ * owner, or only this ReplicaSet's pods if it has no owner.
  */
 export function podsToDelete(active: readonly Pod[], related: readonly Pod[], count: number, nowMs: number): Pod[] {
   if (count >= active.length) return [...active];

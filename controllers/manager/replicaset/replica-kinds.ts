@@ -33,7 +33,7 @@ export const replicationControllerKind: ReplicaKind = {
   countsTerminating: false,
   matcherOf: (owner) => {
     const { selector } = (owner as ReplicationController).spec ?? {};
-    // an empty selector selects no pods, because otherwise its owner would adopt all pods of the namespace
+    // treat an empty selector as matching no pods, or the ReplicationController would adopt the namespace's pods
     return selector === undefined || Object.keys(selector).length === 0
       ? matcherOfSelector(undefined)
       : matcherOfSet(selector);

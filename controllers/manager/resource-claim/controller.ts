@@ -59,7 +59,7 @@ export function resourceClaimController(context: ControllerContext): Controller 
 const claimKeysOf = (pod: Pod): string[] =>
   claimsOfPod(pod).map(({ name }) => `claim:${pod.metadata?.namespace}/${name}`);
 
-/** Returns the keys to reconcile: those of the pod's claims if it has finished, or its own if it may need claims. */
+/** Returns the keys to reconcile: the claims' keys for a finished pod, or the pod's key if it may need claims. */
 function workFor(pod: Pod): string[] {
   if (isPodOver(pod)) return claimKeysOf(pod);
   return pod.spec?.resourceClaims?.length && !pod.metadata?.deletionTimestamp ? [`pod:${keyOf(pod)}`] : [];
@@ -117,7 +117,7 @@ class PodClaims {
       }
     }
     if (created.size > 0) await this.#writeNames(pod, created);
-    // Usually the scheduler has reserved the claims. This covers pods that were bound without it.
+    // Usually the scheduler reserves the claims. Reserve them here for pods that were bound without the scheduler.
     if (pod.spec?.nodeName) await this.#reserveClaims(pod);
   }
 

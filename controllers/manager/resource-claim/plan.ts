@@ -9,7 +9,7 @@ import type {
 import { controllerOf } from '../../../client/types.ts';
 import { isPodFinished } from '../pod-state.ts';
 
-/** names the entry of the pod's `spec.resourceClaims` for which a claim was created */
+/** a claim's annotation that names the entry in the pod's `spec.resourceClaims` for which it was created */
 export const entryAnnotation = 'resource.kubernetes.io/pod-claim-name';
 /** the maximum length of a claim's `generateName`, which leaves room for the random suffix */
 const baseLengthMax = 57;
@@ -52,7 +52,7 @@ export interface ClaimPlan {
   readonly release: boolean;
 }
 
-/** Plans the changes to a claim whose only consumers are now `remaining`; undefined if it needs no change. */
+/** Plans the changes to a claim, given the consumers that still use it. Undefined if it needs no change. */
 export function planClaim(
   claim: ResourceClaim,
   remaining: readonly ResourceClaimConsumerReference[],

@@ -36,7 +36,7 @@ void t.test('a kind that cannot be listed does not delay other quotas', async (t
   create(resourceQuotas, { metadata: { name: 'other' }, spec: { hard: { pods: '1' } } });
   await eventually('the other quota has its usage', () => used('other') !== undefined, 20_000);
   server.intercept = () => undefined;
-  await eventually('counted once the list succeeds', () => JSON.stringify(used('q1')) === '{"count/configmaps":"0"}');
+  await eventually('q1 has its usage after the list', () => JSON.stringify(used('q1')) === '{"count/configmaps":"0"}');
 });
 
 void t.test('a deleted pod’s quota usage is released, even if a late write charges it again', async (test) => {
@@ -46,11 +46,11 @@ void t.test('a deleted pod’s quota usage is released, even if a late write cha
   const used = (): string | undefined => quota().status?.used?.['pods'];
   create(resourceQuotas, { metadata: { name: 'q' }, spec: { hard: { pods: '1' } } });
   create(pods, { metadata: { name: 'p' }, spec: { containers: [] } });
-  await eventually('counted', () => used() === '1');
+  await eventually('the pod is counted', () => used() === '1');
   await sleep(quietMs);
   patch(resourceQuotas, 'q', { status: { used: { pods: '0' } } });
   store.delete(pods, 'default', 'p', undefined);
   await sleep(300);
   patch(resourceQuotas, 'q', { status: { used: { pods: '1' } } });
-  await eventually('freed', () => used() === '0');
+  await eventually('the usage is released', () => used() === '0');
 });

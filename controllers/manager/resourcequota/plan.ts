@@ -8,8 +8,8 @@ import {
 import type { ResourceQuota, ResourceQuotaStatus } from '../../../api/types/core-v1.ts';
 
 /**
- * Computes a quota's status; undefined if it has not changed. `counted` has the usage of each resource that could be
- * counted; the other resources keep their last value.
+ * Computes a quota's status; undefined if it has not changed. `counted` has the current usage by resource. A resource
+ * that is missing from it keeps its previous `status.used`.
  */
 export function plannedStatus(quota: ResourceQuota, counted: QuantityList): ResourceQuotaStatus | undefined {
   const hard = quantityList(quota.spec?.hard);

@@ -15,7 +15,7 @@ import type { Enqueue, Source } from '../watch.ts';
 import { CountedResources } from './counted-resources.ts';
 import { countedResource } from './plan.ts';
 
-/** Usage is counted again after this delay, as our caches may not yet have objects that admission has charged. */
+/** Usage is recounted after this delay, as our caches may still lack objects that quota admission has counted. */
 export const secondCheckMs = 2_000;
 
 /**
@@ -25,7 +25,7 @@ export class QuotaUsage implements Source {
   readonly #context: ControllerContext;
   readonly #quotas: Lister<ResourceQuota>;
   readonly #counted: CountedResources;
-  /** caches of kinds whose quota usage is more than an object count */
+  /** caches of the kinds whose quota usage depends on the objects' contents, not just on their number */
   readonly #listed = new Map<string, Lister<KubeObject>>();
   #enqueue: Enqueue = () => {};
 

@@ -21,7 +21,7 @@ function wantedMap(namespace: string, rootCa: string, existing: ConfigMap | unde
   return { ...existing, metadata: { name: mapName, namespace, ...existing?.metadata, annotations }, data };
 }
 
-/** Publishes the cluster's CA in each namespace, for pods to trust the API server. */
+/** Publishes the cluster's CA in each namespace, so that pods can verify the API server's certificate. */
 export function rootCaController(context: ControllerContext): Controller {
   const { rootCa } = context.settings;
   if (rootCa === undefined) return idleController;

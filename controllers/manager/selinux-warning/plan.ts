@@ -18,8 +18,8 @@ export interface Conflict {
 }
 
 /**
- * Returns an id of a volume's backing storage. Undefined if the driver cannot apply an SELinux label as a mount option,
- * so that the volume's files are labelled one by one.
+ * Returns an id of a volume's backing storage. Undefined if the driver cannot apply an SELinux label as a mount option;
+ * such a volume's files are labelled one by one.
  */
 export function labelledVolume(
   { spec }: PersistentVolume,

@@ -12,7 +12,7 @@ import type { RangeStep } from './plan.ts';
 const isLeaving = ({ metadata }: ServiceCIDR): boolean => metadata?.deletionTimestamp !== undefined;
 
 /**
- * Sets each ServiceCIDR's Ready condition, which lets API servers allocate Service addresses from it. A finalizer
+ * Sets each ServiceCIDR's Ready condition, which tells API servers that they may allocate from that range. A finalizer
  * delays the deletion of a ServiceCIDR while a Service needs it.
  */
 export function serviceCidrController(context: ControllerContext): Controller {

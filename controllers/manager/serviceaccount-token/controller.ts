@@ -77,7 +77,7 @@ class AccountTokens {
     }
   }
 
-  /** If the cache does not have the account, asks the server, so that we never delete the Secret of a new account. */
+  /** Asks the server on a cache miss. Otherwise we could mistake a new account for deleted, and delete its Secret. */
   async #account({ name, uid }: ReturnType<typeof accountOf>, namespace: string): Promise<ServiceAccount | undefined> {
     if (name === '') return undefined;
     const cached = this.#accounts.get(name, namespace);

@@ -20,7 +20,7 @@ void t.test('planToken fills in a token Secret, or deletes it if its account is 
     secret: { metadata: { annotations: full }, data: { namespace: data.namespace, 'ca.crt': data['ca.crt'] } },
   });
   t.strictSame(planToken(secret(full, data), account, 'CA'), { action: 'none' }, 'already complete');
-  t.hasStrict(planToken(secret(full, data), account, 'CB'), { action: 'fill', needsToken: false }, 'another CA');
+  t.hasStrict(planToken(secret(full, data), account, 'CB'), { action: 'fill', needsToken: false }, 'CA changed');
   t.strictSame(planToken(secret(full), undefined, 'CA'), { action: 'delete' }, 'its account is gone');
   t.strictSame(planToken(secret({ ...full, 'kubernetes.io/service-account.uid': 'old' }), account, 'CA'), {
     action: 'delete',

@@ -164,7 +164,7 @@ class Members {
   async #keepClaimOwners(set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
     const deletes = Object.values(set.spec?.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete');
     for (const { metadata: { name = '', namespace } = {} } of memberClaims(set, ordinal)) {
-      // if the cache lacks the claim, ask the server: the claim may be new, and caching it later triggers no sync
+      // if the cache lacks the claim, ask the server, because no sync runs when a new claim reaches the cache
       const claim =
         this.#claims.get(name, namespace) ??
         (deletes ? await ifFound(this.#claimClient.get(name, namespace)) : undefined);

@@ -12,7 +12,7 @@ const setOf = (spec: Partial<StatefulSetSpec> = {}): StatefulSet => ({
   spec: { replicas: 3, template: {}, serviceName: 'svc', ...spec },
 });
 
-/** `text` is an ordinal plus flags: `0` ready and updated, `1o` old, `2x` not ready, `3d` terminating, `4f` failed */
+/** `text` is an ordinal plus flags: `o` old revision, `x` unready, `d` terminating, `f` failed. For example `1ox`. */
 const podOf = (text: string): Pod => ({
   metadata: {
     name: `web-${Number.parseInt(text, 10)}`,
@@ -49,7 +49,7 @@ void t.test('planPods changes a StatefulSet’s pods one at a time, or all at on
     ['a failed pod is removed first', {}, '0 1f 2', '-1f'],
     ['scale-down deletes the highest ordinal first', { replicas: 1 }, '0 1 2', '-2'],
     ['scale-down waits for a terminating pod', { replicas: 1 }, '0 1 2d', ''],
-    ['scale-down goes on while another excess pod is not ready', { replicas: 1 }, '0 1x 2', '-2'],
+    ['scale-down does not wait for another excess pod to be ready', { replicas: 1 }, '0 1x 2', '-2'],
     ['parallel: all excess pods at once', { ...parallel, replicas: 1 }, '0 1 2', '-2 -1'],
     ['an update begins at the highest ordinal', {}, '0o 1o 2o', '-2o'],
     ['an update waits until the updated pod is ready', {}, '0o 1o 2x', ''],
@@ -77,7 +77,7 @@ void t.test('statefulSetStatus sets currentRevision to updateRevision once all p
   const onDelete = setOf({ updateStrategy: { type: 'OnDelete' } });
   for (const set of [setOf(), onDelete])
     test.hasStrict(statefulSetStatus(view(set, '0 1 2'), 0), { currentRevision: 'new', currentReplicas: 3 });
-  test.hasStrict(statefulSetStatus(view(setOf(), '0 1'), 0), { currentRevision: 'old' }, 'one pod is missing');
+  test.hasStrict(statefulSetStatus(view(setOf(), '0 1'), 0), { currentRevision: 'old' }, 'not while a pod is missing');
   test.end();
 });
 

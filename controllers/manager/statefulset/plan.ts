@@ -36,8 +36,8 @@ export function isWanted(set: StatefulSet, ordinal: number): boolean {
 }
 
 /**
- * Plans the next steps. An ordered set makes one change at a time, starting with the first ordinal, and waits until
- * each pod is available. A parallel set makes all changes at once. Scaling comes before updating.
+ * Plans the next steps. An OrderedReady set makes one change at a time, starting with the first ordinal, and waits
+ * until each pod is available. A Parallel set makes all changes at once. Scaling comes before updating.
  */
 export function planPods(view: SetView): Step[] {
   const { set, pods, nowMs, correct } = view;
@@ -70,7 +70,7 @@ const revisionFor = ({ set, current, update }: SetView, ordinal: number): string
 
 /**
  * Plans the deletion of surplus pods, the highest ordinal first.
- * An ordered set deletes only the highest one, and waits if both that pod and a lower surplus pod are unhealthy.
+ * An OrderedReady set deletes only the highest pod, or none if that pod and a lower surplus pod are both unhealthy.
  */
 function planSurplus(set: StatefulSet, surplus: readonly Pod[], isUp: (pod: Pod) => boolean): Step[] {
   const stay = surplus.filter((pod) => !isLeaving(pod));

@@ -132,7 +132,7 @@ function faultOf(seed: number): string | undefined {
   return simulation.isRolledOut ? undefined : explain('the rollout does not finish');
 }
 
-void t.test('a StatefulSet keeps its guarantees in random histories, and finally rolls out', (t) => {
+void t.test('a StatefulSet keeps its guarantees during random changes and failures, and completes its rollout', (t) => {
   const seeds = Array.from({ length: 1500 }, (_, i) => i + 1);
   t.equal(
     seeds.map(faultOf).find((fault) => fault !== undefined),

@@ -22,7 +22,7 @@ export function claimProtectionController(context: ControllerContext): Controlle
     async isUsed(claim) {
       const namespace = claim.metadata?.namespace;
       if (running.list(namespace).some((pod) => uses(pod, claim))) return true;
-      // read the pods live, because the cache may not show a pod that was just scheduled
+      // list the pods from the API server, because the cache may not show a pod that was just scheduled
       const { items } = await context.client.resource(pods).list({ namespace });
       return items.some((pod) => uses(pod, claim));
     },

@@ -25,7 +25,7 @@ const classesOfClaim = ({ spec, status }: PersistentVolumeClaim): (string | unde
   status?.modifyVolumeStatus?.targetVolumeAttributesClassName,
 ];
 
-/** True if a volume or a claim uses the class. */
+/** True if a volume or a claim uses the VolumeAttributesClass. */
 export function isClassUsed(
   { metadata }: VolumeAttributesClass,
   volumes: readonly PersistentVolume[],

@@ -14,7 +14,7 @@ export function storageVersionCleanerController(context: ControllerContext): Con
   const { client, clock, informers } = context;
   const { lister } = informers.informer(storageVersions, { mayBeForbidden: true });
   return periodicController(context, periodMs, async () => {
-    // list the Leases last: a server creates its Lease before its entries, so a new server is never taken for dead
+    // list StorageVersions before Leases: a new server creates its Lease first, so it is never mistaken for dead
     const versions = lister.list();
     if (versions.length === 0) return;
     const { items } = await client.resource(leases).list(servers);

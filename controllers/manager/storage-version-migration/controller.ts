@@ -12,7 +12,7 @@ import { finalStatus, nextMigration, resourceKey, runningStatus, type Outcome } 
 
 const pageItems = 500;
 /**
- * A migration fails if the API server still does not serve its resource this long after the migration was created.
+ * How long after its creation a migration waits for the API server to serve the resource, before it fails.
  */
 const unservedMsMax = 60_000;
 

@@ -9,8 +9,8 @@ export const noExecuteTaints = (node: Node | undefined): Taint[] =>
 /**
  * The time (ms since 1970) at which the pod must be evicted; undefined if it may stay. `seenMs` is used if a taint has
  * no `timeAdded`. A pod without a toleration is evicted now. Otherwise the first toleration that matches a taint
- * decides. Its `tolerationSeconds` start when the taint was added or when the pod was scheduled, whichever is later, so
- * that replacement pods are not evicted at once.
+ * decides. Its `tolerationSeconds` count from when the taint was added or when the pod was scheduled, whichever is
+ * later, so that replacement pods are not evicted at once.
  */
 export function evictionTimeMs(
   pod: Pod,

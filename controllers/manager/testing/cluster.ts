@@ -44,7 +44,7 @@ export async function startCluster(test: Test, { nodeMonitorGraceMs = 60_000, ..
     store.create(ref, ref.namespaced ? 'default' : '', object);
   const patch = (ref: ResourceRef, name: string, change: object): KubeObject =>
     store.patch(ref, ref.namespaced ? 'default' : '', name, change, '');
-  /** acts as scheduler and kubelet: each pod runs and becomes ready */
+  /** acts as scheduler and kubelet: assigns each pod to a node, and marks it as running and ready */
   const runPods = (): void => {
     list(pods).forEach((pod, i) => {
       if (pod.status?.phase === 'Running') return;

@@ -24,7 +24,7 @@ export function volumeExpanderController(context: ControllerContext): Controller
     when: changed(wantedGrowth),
     async reconcile(claim) {
       const volume = volumes.get(claim.spec?.volumeName ?? '');
-      // `local-volume-provisioner-controller` expands its own volumes.
+      // Skip local volumes: `local-volume-provisioner-controller` expands them.
       const isLocal = volume?.metadata?.annotations?.[provisionedBy] === localProvisioner;
       if (volume === undefined || isLocal || !isVolumeFor(volume, claim)) return;
       const { message, driver } = expanderOf(volume);

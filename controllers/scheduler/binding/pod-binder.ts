@@ -73,7 +73,7 @@ export class PodBinder {
     await this.#preparing.below(1);
   }
 
-  /** Ends the pod's reservations: they are either committed or released. */
+  /** Commits the pod's reservations if the pod is bound, and releases them otherwise. */
   #endReservations(uid: string, isBound: boolean): void {
     const reserved = this.#reserved.get(uid);
     this.#reserved.delete(uid);

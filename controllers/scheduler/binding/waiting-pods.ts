@@ -17,7 +17,7 @@ export interface WaitingPodsOptions {
 /** Pods without a node. A pod group is queued as a whole once `isGroupReady` is true; other pods are queued singly. */
 export class WaitingPods {
   readonly #options: WaitingPodsOptions;
-  /** the waiting pods of each group, by uid, in the order of their arrival; includes pods that are being bound */
+  /** group key → pod uid → waiting pod, in the order of arrival; includes pods that are being bound */
   readonly #members = new Map<string, Map<string, Pod>>();
 
   constructor(options: WaitingPodsOptions) {

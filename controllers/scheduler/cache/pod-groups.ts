@@ -14,7 +14,7 @@ export function groupKeyOf({ metadata, spec }: Pod): string | undefined {
 export const isPodGroup = (object: Pod | PodGroup): object is PodGroup =>
   object.spec !== undefined && 'schedulingPolicy' in object.spec;
 
-/** The number of pods that must have nodes before any of them is bound. */
+/** How many of the group's pods the scheduler must find nodes for before it binds any of them. */
 export const minCountOf = ({ spec }: PodGroup): number => spec.schedulingPolicy.gang?.minCount ?? 1;
 
 /**

@@ -42,7 +42,7 @@ export class TopologyCounts {
     return this.#onNode.get(node) ?? 0;
   }
 
-  /** Returns the pod count for each value of the node label `key`. The result is updated as pods and labels change. */
+  /** Returns the pod count for each value of the node label `key`. The returned map stays up to date. */
   by(key: string): DomainCounts {
     const known = this.#byKey.get(key);
     if (known) return known;

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
 import type { Section } from './section.ts';
 
-/** An HTTP server that takes part in scheduling decisions. It is called only for the steps whose verb is set. */
+/** An HTTP server that takes part in scheduling decisions. It is called for a step only if its `…Verb` is set. */
 export interface ExtenderSettings {
   readonly urlPrefix: string;
   readonly filterVerb?: string;

@@ -34,7 +34,7 @@ export interface ConfiguredPlugin {
 /** `ignored` lists the resources that an extender manages and marks as `ignoredByScheduler`. */
 type Configure = (args: Section, ignored: readonly string[]) => ConfiguredPlugin;
 
-/** Casts the plugins to the common type, because each plugin has its own type of state. */
+/** Casts plugins to `ConfiguredPlugin`. The cast is needed because each plugin has its own state type. */
 const configured = ({ filter, score }: { filter?: unknown; score?: unknown }): ConfiguredPlugin =>
   ({ ...(filter !== undefined && { filter }), ...(score !== undefined && { score }) }) as ConfiguredPlugin;
 const plain =

@@ -9,7 +9,7 @@ interface Choice {
   readonly name: string;
   readonly weight: number | undefined;
 }
-/** The plugins of one extension point that the file turns on and off. */
+/** The plugins that the scheduler's configuration file enables and disables at one extension point. */
 interface PluginSet {
   readonly enabled: readonly Choice[];
   readonly disabled: ReadonlySet<string>;
@@ -54,7 +54,7 @@ function chosenAt(everywhere: readonly Choice[], { enabled, disabled }: PluginSe
 }
 
 /**
- * Extension points that a file cannot change, each mapped to the one to configure instead. For example, a plugin that
+ * Maps each extension point that cannot be configured to the one to configure instead. For example, a plugin that
  * is enabled at `filter` also runs its preFilter.
  */
 const coveredBy: Readonly<Record<string, string>> = {

@@ -55,7 +55,7 @@ function readConnection(section: Section): string | undefined {
 }
 
 /**
- * Relative paths in the file are resolved against `folder`, by default the working directory, as in Kubernetes.
+ * Relative paths in the file are resolved against `folder`. Its default is the working directory, as in Kubernetes.
  * Throws an error that names the first wrong, unknown or unsupported field.
  */
 export function readSchedulerConfiguration(source: string, folder = ''): SchedulerConfiguration {

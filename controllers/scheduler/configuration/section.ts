@@ -1,7 +1,7 @@
 import { goDurationMs } from '../../../base/time/go-duration.ts';
 import { isObject } from '../../../base/json-object.ts';
 
-/** Reports an invalid field of a KubeSchedulerConfiguration. */
+/** Thrown for an invalid field of a KubeSchedulerConfiguration. */
 export class ConfigurationError extends Error {
   override name = 'ConfigurationError';
 }

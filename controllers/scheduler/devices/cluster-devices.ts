@@ -72,7 +72,7 @@ export class ClusterDevices {
     return (pod.spec?.resourceClaims ?? []).flatMap(({ name, resourceClaimName }) => {
       const made = pod.status?.resourceClaimStatuses?.find((status) => status.name === name);
       const claimName = resourceClaimName ?? made?.resourceClaimName;
-      // without a name, the ResourceClaim controller has decided that this entry needs no claim
+      // a missing claim name means that the ResourceClaim controller found that this entry needs no claim
       if (claimName === undefined) return [];
       const claim = this.#listers.deviceClaims.get(claimName, namespace);
       if (claim === undefined) throw new Error(`resourceclaim.resource.k8s.io "${claimName}" not found`);

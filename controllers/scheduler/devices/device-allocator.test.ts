@@ -36,7 +36,7 @@ const claim = (...requests: DeviceRequest[]): ResourceClaim => ({
 interface Case {
   readonly slices: ResourceSlice[];
   readonly claims: ResourceClaim[];
-  /** the ids of devices that other claims have */
+  /** the names of the devices that are allocated to other claims */
   readonly taken?: string[];
   /** `request=device` for each device */
   readonly expected: string;

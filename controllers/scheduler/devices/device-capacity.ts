@@ -14,7 +14,7 @@ const nanoPerUnit = 1_000_000_000n;
 
 /**
  * Rounds a request up to the next step of the range.
- * Throws if the step is below 1, or below 0.001 when any of min, max, step and the request is fractional.
+ * Throws if the step is below the precision: 1 if min, max, step and the request are all whole numbers, else 0.001.
  */
 function roundedUp(asked: Quantity, range: CapacityRequestPolicyRange): Quantity {
   const min = parseQuantity(range.min ?? '0');

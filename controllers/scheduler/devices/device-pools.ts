@@ -12,15 +12,15 @@ export interface OfferedDevice {
   readonly pool: DevicePool;
 }
 
-/** The devices of a driver's pool that a node can use. */
+/** A driver's pool of devices, as seen from one node. */
 export interface DevicePool {
   /** driver/name */
   readonly id: string;
   /** `updating` while slices are missing; `invalid` if they contradict each other */
   readonly state: 'usable' | 'updating' | 'invalid';
-  /** the slices with devices that the node can use */
+  /** the slices that offer devices to this node */
   readonly slices: readonly ResourceSlice[];
-  /** the pool's slices with devices, on all nodes. Devices allocated on other nodes also consume the pool's counters */
+  /** like `slices`, but for all nodes, because devices allocated on other nodes also consume the pool's counters */
   readonly allSlices: readonly ResourceSlice[];
   readonly counterSets: ReadonlyMap<string, CounterSet>;
 }

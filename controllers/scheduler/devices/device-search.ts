@@ -99,7 +99,7 @@ export class DeviceSearch {
     return false;
   }
 
-  /** A request with admin access may get a device that other claims have, but only once per claim. */
+  /** A request with admin access may get a device that other claims have, but not one that its own claim has. */
   #isFree(claim: number, { spec }: RequestAlternative, { id }: OfferedDevice): boolean {
     const owners = this.#owners.get(id) ?? [];
     return spec.adminAccess ? !owners.includes(claim) : owners.length === 0 && !this.#allocated.isTaken(id);

@@ -6,7 +6,7 @@ const selectsSlice = ({ deviceSelector: selector }: DeviceTaintRule['spec'], { s
   (selector.driver === undefined || selector.driver === spec.driver) &&
   (selector.pool === undefined || selector.pool === spec.pool.name);
 
-/** Adds the taints of rules to the devices that they select. */
+/** Adds the taint of each DeviceTaintRule to the devices that the rule selects. */
 export function withRules(slice: ResourceSlice, rules: readonly DeviceTaintRule[]): ResourceSlice {
   const own = rules.filter(({ spec }) => selectsSlice(spec, slice));
   if (own.length === 0) return slice;

@@ -39,8 +39,7 @@ function needsFor(pod: Pod, resource: string, deviceClass: DeviceClass): Extende
     own.set(i, device);
     map(container, device.name);
   }
-  // init containers reuse the devices of later containers, and share one extra request if they need more devices than
-  // that
+  // Init containers reuse the devices of later containers. Those that need more share one extra request.
   let extra: Device | undefined;
   const sharing: ContainerExtendedResourceRequest[] = [];
   for (const [i, container] of containers.entries()) {

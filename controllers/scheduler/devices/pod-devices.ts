@@ -16,7 +16,7 @@ import type { ExtendedNeeds } from './extended-resources.ts';
 export interface DeviceGrant {
   /** new allocations, by claim */
   readonly allocations: readonly { readonly claim: ResourceClaim; readonly allocation: AllocationResult }[];
-  /** the pod's extended resources that these devices provide, for the pod's status */
+  /** which of the pod's extended resources these devices provide; this is recorded in the pod's status */
   readonly extended: ExtendedNeeds | undefined;
 }
 
@@ -31,7 +31,7 @@ export interface PodDevices {
   readonly extended: ReadonlyMap<string, DeviceClass>;
   /** extended resources that only device plugins provide */
   readonly pluginsOnly: readonly string[];
-  /** a claim for extended resources from an earlier attempt, which must be deleted first */
+  /** an extended-resource claim left over from an earlier scheduling attempt. It must be deleted first */
   readonly left?: ResourceClaim;
   readonly allocator?: DeviceAllocator;
 }

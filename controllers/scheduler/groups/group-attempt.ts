@@ -23,8 +23,8 @@ function shortfall({ minCount, scheduled }: GroupCounts, remaining: number): str
 }
 
 /**
- * Yields one pod after another. The caller reserves room for the pod on a node, or else calls `next()` with the reason
- * why no node fits. The attempt ends as soon as the group can no longer reach `minCount`:
+ * Yields one pod after another. The caller reserves a node for the pod and calls `next()`, or calls `next(reason)` if
+ * no node fits. The attempt ends as soon as the group can no longer reach `minCount`:
  *
  *     minCount 3, room for one:  a → node, b → no room, c → no room, d is not tried
  */

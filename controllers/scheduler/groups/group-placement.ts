@@ -35,7 +35,7 @@ export interface GroupPlacementOptions extends DraftPlacementOptions {
   readonly log: Log;
 }
 
-/** An error about one pod, which ends the attempt for its group. */
+/** An error in placing one pod. It ends the scheduling attempt for the pod's whole group. */
 export class MemberError extends Error {
   readonly pod: PodInfo;
 

@@ -12,7 +12,7 @@ export interface PlannedPod {
 }
 
 export interface GroupPreemption {
-  /** most important first */
+  /** the pods to evict, the most important first */
   readonly victims: readonly Pod[];
   /** the nodes that the pods of the group will get */
   readonly planned: readonly PlannedPod[];
@@ -27,8 +27,8 @@ export interface GroupProbe {
 }
 
 /**
- * Removes all pods of lower priority from the cache, places the group, and then puts back as many of these pods as
- * still fit. The others are the victims. Restores the cache at the end. Returns a message if evictions do not help.
+ * Removes all pods of lower priority from the cache, places the group, and then puts back each removed pod that leaves
+ * room for the group. The others are the victims. Restores the cache at the end. Returns why if no eviction helps.
  */
 export function planGroupPreemption(
   cache: ClusterCache,

@@ -94,8 +94,8 @@ export class GroupScheduler {
     }
     const placed = new Set(draft.placed.map(({ info }) => info));
     draft.undo();
-    // No preemption with extenders: the dry run of preemption takes victims out of the live cache, so it must be
-    // synchronous and cannot wait for an extender's answer.
+    // Skip preemption if an extender is involved. The preemption dry run temporarily removes victims from the live
+    // cache, so it must be synchronous and cannot wait for an extender's answer.
     await this.#refuse(attempt, placed, outcome, interested.length === 0 ? placement : undefined);
   }
 

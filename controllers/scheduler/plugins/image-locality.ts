@@ -19,7 +19,7 @@ const sizeOn = ({ node }: NodeInfo, image: string): number | undefined =>
 const imagesOf = ({ spec }: Pod): string[] =>
   [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].map(({ image }) => tagged(image ?? ''));
 
-/** Prefers nodes that have the pod's images. An image that few nodes have scores less, or they would get all pods. */
+/** Prefers nodes that have the pod's images. Rare images count less, so that their few nodes do not get all pods. */
 export const imageLocality: ScorePlugin<State> = {
   name: 'ImageLocality',
   weight: 1,

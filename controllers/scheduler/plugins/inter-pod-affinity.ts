@@ -91,7 +91,7 @@ interface Draw {
 }
 
 export interface AffinityScoring {
-  /** if an existing pod's required affinity matches the new pod, this score is added to that existing pod's domain */
+  /** the score that a topology domain gets for each of its pods whose required affinity matches the new pod */
   readonly requiredWeight: number;
   /** true to ignore the preferred terms of existing pods, unless the new pod has preferred terms too */
   readonly ignoresOthers: boolean;

@@ -46,7 +46,7 @@ export const resourcesFitScore = (
 ): ScorePlugin<readonly CountedResource[]> => ({
   name: 'NodeResourcesFit',
   weight: 1,
-  /** Like Kubernetes, counts the containers' requests, even if the pod has pod-level requests. */
+  /** Like Kubernetes, ignores pod-level requests for scoring, and counts only the containers' requests. */
   prepareScore: (info) => {
     const { spec, ...pod } = info.pod;
     const counted = spec?.resources ? podInfoOf({ ...pod, spec: { ...spec, resources: undefined } }) : info;

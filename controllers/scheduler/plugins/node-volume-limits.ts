@@ -4,7 +4,7 @@ import type { FilterPlugin, NodeInfo } from '../framework.ts';
 import { claimNamesOf } from '../../../api/pods/pod-references.ts';
 import type { StorageListers } from '../pod-volumes.ts';
 
-/** Volumes by CSI driver. A volume that several pods of a node use counts once. */
+/** Volumes by CSI driver. A volume counts only once, even if several pods on the node use it. */
 type VolumesByDriver = Map<string, Set<string>>;
 
 interface State {

@@ -33,7 +33,7 @@ const selectorOf = ({ labelSelector, matchLabelKeys = [] }: TopologySpreadConstr
   );
 };
 
-/** Selects the pods to count, except terminating ones. An empty selector matches no pod, as in Kubernetes. */
+/** Selects the pods to count. Terminating pods do not count. An empty selector matches no pod, as in Kubernetes. */
 const queryOf = (selector: LabelMatcher, pod: Pod): PodQuery =>
   podQuery([{ namespaces: [pod.metadata?.namespace ?? ''], selector: selector.empty ? nothing : selector }], true);
 
@@ -61,7 +61,7 @@ const systemDefaults: readonly TopologySpreadConstraint[] = [
   { topologyKey: zoneLabel, maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
-/** Returns the pod's constraints, or else the defaults with the selectors of the pod's Services and owner. */
+/** Returns the pod's constraints. If it has none, returns the defaults with the selectors of its Services and owner. */
 function constraintsFor(
   pod: Pod,
   when: string,

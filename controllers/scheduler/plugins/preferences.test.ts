@@ -78,7 +78,7 @@ void t.test('a pod prefers the node that satisfies the first subrequest of its c
   t.end();
 });
 
-void t.test('the weight of default topology spreading counts nodes without a zone as one more zone', (t) => {
+void t.test('when default topology spreading counts the zones, nodes without a zone form one more', (t) => {
   const stored = new StoredObjects();
   stored.add(refs.services, {
     metadata: { name: 's', namespace: 'd' },
@@ -95,7 +95,7 @@ void t.test('the weight of default topology spreading counts nodes without a zon
   for (let i = 0; i < 10; i++) cache.setPod(podOf(`p${i}`, 'b'));
   const plugin = podTopologySpreadScore();
   const state = plugin.prepareScore(podInfoOf(podOf('new')), cache, cache.nodes)!;
-  // zone: 10 pods · ln(3 zones + 2) + (maxSkew 5 - 1); host: no pods + (maxSkew 3 - 1)
+  // a constraint scores pods × ln(domains + 2) + maxSkew - 1. Zone: 10 × ln(3 + 2) + 5 - 1. Host: 0 + 3 - 1
   t.equal(plugin.score(state, cache.nodeNamed('a')!), 22);
   t.end();
 });

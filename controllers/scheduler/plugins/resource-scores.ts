@@ -47,7 +47,7 @@ function scoreOf(strategy: ScoringStrategy, used: number, capacity: number): num
   }
 }
 
-/** A resource that is included in the score of nodes for a pod. */
+/** A resource that the scheduler considers when it scores the nodes for a pod. */
 export interface CountedResource extends WeightedResource {
   readonly wanted: number;
   /**

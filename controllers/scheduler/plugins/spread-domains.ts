@@ -36,7 +36,7 @@ export class SpreadDomains {
     this.#counts.set(value, before + by);
     this.#countDomain(before, -1);
     this.#countDomain(before + by, 1);
-    // this domain's count is the new minimum if it fell below the old minimum, or if no domain has the old one any more
+    // this domain's count is the new minimum if it fell below the old minimum, or if no domain is left at that minimum
     if (before + by < this.#least || !this.#domainsWith.has(this.#least)) this.#least = before + by;
   }
 

@@ -8,7 +8,7 @@ import type { PodVolumes } from '../pod-volumes.ts';
 import { shapeScore } from './resource-scores.ts';
 import type { ShapePoint } from './resource-scores.ts';
 
-/** Accepts a node if it can reach the pod's bound volumes and can get a volume for each unbound claim. */
+/** Accepts a node if the pod's bound volumes are accessible there, and each unbound claim can get a volume there. */
 export const volumeBinding: FilterPlugin<PodVolumes> = {
   name: 'VolumeBinding',
   wakenBy: ['node-added', 'node-changed', 'storage-changed'],

@@ -33,7 +33,7 @@ const retryMs = 5000;
  */
 const slowKindMs = 10_000;
 
-/** Imports the objects of one kind into the record. */
+/** Imports the objects of one kind into the record, the dashboard's history of the cluster's objects. */
 class KindFeed implements Follower<AnyObject> {
   /** the resource version of the first list */
   version = '';
@@ -103,7 +103,7 @@ export interface FeedState {
   /** false until all kinds are listed or have timed out */
   readonly isReady: boolean;
   readonly knows: HasAllObjects;
-  /** false until the feed has read the history from before the dashboard's start, or has found it unavailable */
+  /** true once the feed has read the changes made before the dashboard started, or has found them unavailable */
   readonly hasPast: boolean;
   /** the number of pods; 0 until the first page of pods has arrived */
   readonly pods: number;

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { oldestOf } from './oldest-version.ts';
 
-void t.test('oldestOf finds the oldest uncompacted version in few steps, off by at most about 10%', async (t) => {
+void t.test('oldestOf finds the oldest uncompacted resourceVersion in few steps, to within about 10%', async (t) => {
   for (const [newest, oldest] of [
     [50, 1],
     [1000, 700],

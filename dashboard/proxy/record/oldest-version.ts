@@ -2,13 +2,13 @@ import { isExpired } from '../../../client/api-errors.ts';
 import type { KubeList, KubeObject } from '../../../client/types.ts';
 import type { ApiAccess } from '../api-access.ts';
 
-/** The fraction of the history that we skip at its old end, because the store may compact that part while we read. */
+/** The fraction of the history's versions to skip. We skip the oldest, which the store may compact while we read. */
 const spare = 0.15;
 const stepsMax = 40;
 
 /**
  * Finds roughly the oldest version up to `high` for which `isThere` is true, in a logarithmic number of steps.
- * It searches back from the newest version in growing steps, because all but the recent versions are compacted.
+ * It searches back from `high` in growing steps, because the result is usually near: older versions are compacted.
  */
 export async function oldestOf(high: number, isThere: (version: number) => Promise<boolean>): Promise<number> {
   let known = high;
@@ -30,7 +30,7 @@ export async function oldestOf(high: number, isThere: (version: number) => Promi
 
 /**
  * Returns a resource version slightly newer than the oldest that the API server can still list (usually five minutes
- * old); 0 if it has no history. This assumes numeric versions, which every server backed by etcd has.
+ * old); 0 if it cannot list past versions. This assumes numeric versions, which every server backed by etcd has.
  */
 export async function oldestVersion({ client }: ApiAccess): Promise<number> {
   const list = (version: string): Promise<KubeList<KubeObject>> =>

@@ -39,12 +39,12 @@ export interface PastRequest {
   readonly path: string;
   /** adds apiVersion and kind, which the items of a list lack */
   readonly typed: (item: AnyObject) => AnyObject;
-  /** resource versions: `from` is the oldest that the store still has, `until` is that of the first list */
+  /** `from` is the oldest resource version that the store still has; `until` is that of the dashboard's first list */
   readonly from: number;
   readonly until: number;
   /**
-   * the resource versions in the first list that are newer than `from`.
-   * The replayed history is complete once all of them have arrived
+   * the resource versions of the first list's objects that are newer than `from`. The replay is complete once the watch
+   * has delivered all of them
    */
   readonly wanted: readonly number[];
   /** awaited between events and pages, so that reading does not block other work */

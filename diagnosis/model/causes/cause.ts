@@ -5,7 +5,7 @@ export interface Cause {
   /** causes with the same id, on objects with the same top owner, are reported as one problem */
   readonly id: string;
   /**
-   * `good` marks a note: a state that is probably intended, or a suspicious setting that causes no visible failure
+   * level `good` means only a note: the state is probably intended, or a suspicious setting does no visible harm
    */
   readonly level: Level;
   /** the text printed after the object's name, such as `cannot start: its image does not exist` */
@@ -26,18 +26,18 @@ export interface Cause {
   readonly lastAdvice?: string;
   /** RFC 3339; when the problem began, if the object's conditions do not show that */
   readonly since?: string;
-  /** true for an unscheduled pod, so that the report adds why each node rejects it */
+  /** true for an unscheduled pod. The report then lists why each node rejects the pod */
   readonly wantsNode?: boolean;
   /**
-   * Marks the cause as a symptom. The object is then reported under the problem of an object that it owns, or of an
-   * object with one of these uids. With `[]`, only the objects that it owns count.
+   * If set, this cause is only a symptom, and is reported under the problem of another object: one that this object
+   * owns, or one whose uid is listed here. With `[]`, only owned objects are considered.
    */
   readonly follows?: readonly string[];
   /** the uid of another object that fails for the same reason, and is reported under this problem */
   readonly explains?: string;
 }
 
-/** The id of all causes that only repeat an object's state. */
+/** The id of a cause whose reason is unknown, so that it only restates the object's status. */
 export const unknownId = 'unknown';
 
 const ofLevel =

@@ -108,7 +108,7 @@ export function roleBindingCause(binding: RoleBinding, cluster: ClusterView): Ca
     firstCause(binding.subjects, ({ kind: subject, namespace = own, name: account }, i) =>
       subject === 'ServiceAccount' && namespace !== 'kube-system'
         ? missingCause(
-            'grants its role to nobody',
+            'names a missing subject',
             { kind: subject, namespace, name: account, field: `subjects.${i}` },
             cluster,
           )

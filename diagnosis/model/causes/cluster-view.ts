@@ -16,7 +16,7 @@ export interface WithMetadata {
  */
 export interface ClusterView {
   readonly nowMs: number;
-  /** False if the objects of this kind could not be read. If so, an object that `get` does not find may exist. */
+  /** False if the objects of this kind could not be read, so that an object may exist although `get` misses it. */
   knows(kind: string, namespace: string): boolean;
   links(kind: string, namespace: string): readonly ObjectLink[];
   // oxlint-disable-next-line no-unnecessary-type-parameters -- the kind decides the type
@@ -134,8 +134,8 @@ export function missingCause(effect: string, reference: Reference, cluster: Clus
 }
 
 /**
- * If `cause` reports a missing object that exists by now, returns a cause that says so; otherwise returns `cause`. The
- * event or status from which a cause is derived may be outdated.
+ * A cause may come from an outdated event or status. If `cause` reports a missing object that now exists, returns a
+ * cause that says so; otherwise returns `cause`.
  */
 export function rechecked(cause: Cause, namespace: string, cluster: ClusterView): Cause {
   const [, word = '', name = ''] = /the (\w+) (\S+) does not exist$/.exec(cause.what) ?? [];

@@ -102,7 +102,7 @@ const startRules: readonly Rule[] = [
   ],
 ];
 
-/** The program's name in errors of runc and crun. We remove it, or a name like `mount-helper` would match a rule. */
+/** The program's name in errors of runc and crun. We strip it, so that e.g. `mount-helper` does not match /mount/. */
 const programName = /(?<=exec: )"[^"]*"(: stat [^:]*)?|(?<=executable file )`[^`]*`/;
 
 function startCause({ pod, path, cluster }: PodContainer, message: string): Cause {

@@ -12,8 +12,8 @@ import { usersOf } from './volume-causes.ts';
 /** A deletion is not reported until it has taken this long. For a pod, this time starts after its grace period. */
 export const deletionMsMax = 10_000;
 /**
- * A deletion is reported as slow if more than this much of its grace period remains, and as stuck once it is overdue by
- * this much.
+ * Used for two limits: a deletion is reported as slow while more than this time remains of its grace period, and as
+ * stuck once it is overdue by this time.
  */
 const graceMsMax = 120_000;
 const effect = 'cannot be deleted';

@@ -76,7 +76,7 @@ export function imageCause(pod: Pod, image: string, field: string, status: strin
       cluster,
     ),
   );
-  // the node ignores a missing pull Secret, so it matters only if the registry requires a login
+  // the node pulls even if a pull Secret is missing, so report that Secret only if the registry requires a login
   const wantsLogin = cause.advice.includes('imagePullSecrets');
   if (wantsLogin && login !== undefined) return { ...login, why: `${login.why} ${why}` };
   const logins = abbreviatedList((pod.spec?.imagePullSecrets ?? []).map(({ name = '' }) => name));

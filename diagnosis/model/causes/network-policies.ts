@@ -31,7 +31,7 @@ const allows = (ports: readonly NetworkPolicyPort[] = [], { number, name, protoc
       : port === undefined || port === name;
   });
 
-/** True unless we can be sure that this `from` entry of a NetworkPolicy selects no pod. */
+/** True if this `from` entry of a NetworkPolicy selects a client, or if we cannot tell. */
 function mayExist(
   { ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer,
   own: string,
@@ -91,7 +91,7 @@ export function blocksDns(pod: Pod, cluster: ClusterView): boolean {
 
 function dnsCause(pod: Pod, policy: NetworkPolicy, cluster: ClusterView): Cause | undefined {
   const policies = policiesOf(pod, 'Egress', cluster);
-  // report the problem only once, for the first policy
+  // several policies may select the pod, so report the problem only for the first of them
   if (nameOf(policies[0] ?? {}) !== nameOf(policy) || !blocksDns(pod, cluster)) return undefined;
   const rules = policies.flatMap(({ spec }) => spec?.egress ?? []);
   const why =

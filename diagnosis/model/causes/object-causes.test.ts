@@ -49,7 +49,7 @@ const failedJob = objectOf('batch/v1/Job', 'backup-1', {
   status: condition('Failed', 'True'),
 });
 
-/** Each case lists its objects, followed by the expected problems as `level subject what`. */
+/** Each case lists its objects, then the expected problems as `level name text`. Level `good` marks a mere note. */
 const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]]>> = {
   'a Service with a ready pod': [[service(), pod()]],
   'a target port that appears only in the container arguments': [
@@ -60,7 +60,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [service({ protocol: 'UDP' }), pod()],
     'good web sends to port 8080/UDP, which its pods do not declare',
   ],
-  'a selector that is too wide': [
+  'a selector that also matches pods of another app': [
     [service(), pod(), pod('db', { ports: [{ containerPort: 5432 }] })],
     'good web also selects the pods of db, which lack its port',
   ],
@@ -112,7 +112,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [service(), pod(), policy({ policyTypes: ['Ingress'], ingress: [{ ports: [{ port: 80 }] }] })],
     'good web is blocked by the NetworkPolicy fence',
   ],
-  'a policy for clients that do not exist': [
+  'a policy that allows only nonexistent clients': [
     [
       service(),
       pod(),
@@ -137,7 +137,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [service(), pod(), ingress({ defaultBackend: { service: { name: 'web', port: { number: 8080 } } } })],
     'bad web cannot route requests: the Service web has no port 8080',
   ],
-  'an Ingress of another class': [
+  'an Ingress whose class does not exist': [
     [ingress({ ingressClassName: 'nginx' }), objectOf('networking.k8s.io/v1/IngressClass', 'traefik')],
     'bad web has no controller: the IngressClass nginx does not exist',
   ],
@@ -145,7 +145,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [objectOf('gateway.networking.k8s.io/v1/HTTPRoute', 'web', { spec: { parentRefs: [{ name: 'edge' }] } })],
     'bad web cannot route requests: the Gateway edge does not exist',
   ],
-  'a taint': [
+  'an untolerated taint': [
     [node({ taints: [{ key: 'gpu', effect: 'NoSchedule' }] }), pending('1 node(s) had untolerated taint(s)')],
     'bad web cannot start: it does not tolerate the taint gpu:NoSchedule',
   ],
@@ -156,7 +156,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     ],
     'bad node-1 does not answer',
   ],
-  'a host port': [
+  'a host port that is in use': [
     [node(), pending("1 node(s) didn't have free ports for the requested pod ports")],
     'bad web cannot start: its host port is in use on each node',
   ],
@@ -212,7 +212,7 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     ],
     'bad one reports a failure: NoLicense',
   ],
-  'a custom resource with an odd status': [
+  'a custom resource with malformed conditions': [
     [objectOf('example.com/v1/Shop', 'one', { status: { conditions: [null, 'x'] } })],
   ],
 };

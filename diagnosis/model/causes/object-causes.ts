@@ -73,7 +73,7 @@ export function needsCheck(object: AnyObject): boolean {
   return [...containerStatuses, ...initContainerStatuses].some(({ restartCount }) => restartCount > 0);
 }
 
-/** Returns when an object broke, as far as its fields show. */
+/** Estimates from an object's fields the time at which it broke. */
 export function brokenSince(object: AnyObject): string {
   const { deletionTimestamp, creationTimestamp, managedFields = [] } = object.metadata ?? {};
   const written = managedFields.filter(({ subresource }) => subresource !== 'status').map(({ time }) => time ?? '');
@@ -138,8 +138,8 @@ function knownCause(object: AnyObject, cluster: ClusterView): Cause | undefined 
 
 /**
  * Returns why an object does not work. An object whose state (`briefOf`) is not `good` always gets a cause of level
- * `wait` or `bad`, except in three cases: `isAtRest` holds, a note explains its state, or it is being deleted and is
- * not overdue.
+ * `wait` or `bad`, except in three cases: `isAtRest` holds, its known cause has `explainsState` set, or it is being
+ * deleted and the deletion is not overdue.
  */
 export function causeOf(object: AnyObject, cluster: ClusterView): Cause | undefined {
   if (object.metadata?.deletionTimestamp !== undefined) return deletionCause(object, cluster);

@@ -12,7 +12,7 @@ const valueAt = (object: unknown, path: string): unknown =>
 /** Container fields that a pod usually copies from its template, unchanged by admission or the controller. */
 const programFields = ['image', 'command', 'args', 'env', 'envFrom', 'workingDir', 'securityContext'];
 
-/** True if the template differs from the pod in the part that the cause blames. */
+/** True if the template differs from the pod in the field or container that the diagnosis found to be faulty. */
 function isChanged({ field, log }: Cause, pod: Pod, template: PodTemplateSpec): boolean {
   const blamed = field ?? containersIn(pod.spec).find(([{ name }]) => name === log?.container)?.[1];
   if (blamed === undefined) return false;

@@ -140,7 +140,7 @@ const cases: readonly Case[] = [
     field: 'spec.resourceClaims',
   },
   {
-    name: 'no node with room',
+    name: 'no node with enough free CPU',
     pod: pending('0/2 nodes are available: 2 Insufficient cpu. preemption: 0/2 nodes are available'),
     what: 'cannot start: no node has enough free cpu',
   },

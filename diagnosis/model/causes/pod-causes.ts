@@ -26,8 +26,8 @@ import { mountCause, podClaimCause } from './volume-causes.ts';
 /** Once one container of a Job's pod has exited, the others usually exit within this time. */
 const sidecarMsMax = 30_000;
 /**
- * A failed pod counts as replaced after this time.
- * If its replacements kept failing, there would be a more recent failed pod to report.
+ * This long after its failure, a pod counts as replaced. That hides no ongoing problem: if its replacements failed too,
+ * they would be reported instead.
  */
 const replacedMsMin = 600_000;
 
@@ -97,7 +97,7 @@ const sandboxRules: readonly Rule[] = [
   ],
 ];
 
-/** Returns a cause if the pod's node is not ready. It is reported as a symptom of the node's problem. */
+/** Returns a cause if the pod's node is not ready. The cause is reported as a symptom of the node's problem. */
 export function nodeDownCause({ spec }: Pod, cluster: ClusterView): Cause | undefined {
   const node = cluster.get(kindIds.Node, '', spec?.nodeName ?? '');
   if (node === undefined || conditionOf(node, 'Ready')?.status === 'True') return undefined;
@@ -196,9 +196,8 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
 }
 
 /**
- * If the pod fails for lack of memory or disk, and a size in its spec seems to lack its unit, reports that size as the
- * cause.
- * If the pod has no problem, the suspicious size is reported only as a note.
+ * If the pod fails for lack of memory or disk, and a quantity in its spec seems to lack its unit, reports that quantity
+ * as the cause. If the pod has no problem, the suspicious quantity is reported only as a note.
  */
 function withSizeCause(cause: Cause | undefined, { spec, status }: Pod): Cause | undefined {
   const size = status?.phase === 'Succeeded' ? undefined : podSizeCause(spec);

@@ -67,7 +67,7 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
   const namespace = namespaceOf(ingress);
   const { ingressClassName = '', tls = [] } = ingress.spec ?? {};
   const backends = routesOf(ingress).map(({ backend: { service }, field }) =>
-    // with AWS's controller, the port name `use-annotation` marks an action and not a Service
+    // with AWS's controller, the port name `use-annotation` means that the backend is an action, not a Service
     service && service.port?.name !== 'use-annotation'
       ? backendCause(
           effect,

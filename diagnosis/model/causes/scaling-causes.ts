@@ -47,7 +47,7 @@ const scalingRules: readonly Rule[] = [
 const apiServiceKind = 'apiservices.apiregistration.k8s.io';
 
 /**
- * If no APIService serves the missing metric's API (custom or external), returns advice to install a metrics adapter.
+ * Advises installing a metrics adapter if a custom or external metric is missing and no APIService serves its API.
  */
 function adapterAdvice(reason: string | undefined, cluster: ClusterView): string | undefined {
   const type = /^FailedGet(External|Pods|Object)Metric/.exec(reason ?? '')?.[1];

@@ -38,8 +38,8 @@ export function refusalText(reason: string): string {
 }
 
 /**
- * Rules for the filters that the scheduler runs last. They take priority, because a node that fails one of them has
- * passed the other filters, and so is the closest to fitting.
+ * Rules that explain failures of the filters that the scheduler runs last. These rules are tried first, because a node
+ * that fails such a filter has passed the earlier ones, and so is the closest to fitting.
  */
 const lateRules: readonly Rule[] = [
   [
@@ -166,7 +166,7 @@ export function selectionCause(pod: Pod, nodes: readonly Node[]): Cause | undefi
     : ['nodeSelector', 'spec.nodeSelector'];
   return bad(
     `${effect}no node matches its ${part}`,
-    wanted ? `It requires ${wanted.join(', or ')}.` : 'No node has all of its labels.',
+    wanted ? `It requires ${wanted.join(', or ')}.` : 'No node has all labels of the nodeSelector.',
     `Correct the ${part}, or label a node.`,
     { field },
   );

@@ -47,10 +47,10 @@ export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: 
       return selector.matches(spec?.template?.metadata?.labels);
     });
 
-/** Matches label keys such as `role` or `leader`. Operators set them on running pods, so at times no pod matches. */
+/** Matches label keys such as `role` or `leader`. Operators move these between pods, so at times no pod has one. */
 const roleLabel = /role|active|standby|leader|primary|master/i;
 
-/** True if the Service looks like one that often has no pods on purpose. */
+/** True if the Service may have no pods on purpose, judging by its namespace, owner and selector. */
 function mayBeEmpty(service: Service, cluster: ClusterView): boolean {
   const { selector = {}, clusterIP } = service.spec ?? {};
   // monitoring tools create headless Services in kube-system for control plane components, which need not be pods
@@ -98,7 +98,7 @@ const portsOf = ({ spec }: Pod): PodPort[] =>
     ports.map(({ containerPort, name, protocol = 'TCP' }) => ({ number: containerPort, name, protocol })),
   );
 
-/** Returns the port of a pod that a Service targets; undefined for a name that the pod lacks. */
+/** Resolves a Service's targetPort to a port of this pod; undefined if it is a port name that the pod lacks. */
 function targetIn(pod: Pod, { port, targetPort = port, protocol = 'TCP' }: ServicePort): PodPort | undefined {
   const declared = portsOf(pod).find(
     (own) => own.protocol === protocol && (own.name === targetPort || own.number === targetPort),
@@ -234,7 +234,7 @@ export interface Backend {
   /** the Service's port, by number or name; undefined for any port */
   readonly port: number | string | undefined;
   readonly field: string;
-  /** true if requests arrive even while the workload is scaled to 0 on purpose, as the API server's requests do */
+  /** true if the API server calls this Service, so that having no pods is a problem even if it is intended */
   readonly isAlwaysCalled?: boolean;
 }
 

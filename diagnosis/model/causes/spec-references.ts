@@ -33,7 +33,7 @@ export function requiredBy(spec: PodSpec | undefined, namespace: string, withOpt
     add('Secret', field, { ...secret, name: secret?.secretName });
     add('PersistentVolumeClaim', field, { name: persistentVolumeClaim?.claimName });
     for (const source of projected?.sources ?? []) {
-      // skip kube-root-ca.crt, which a controller publishes a moment after the namespace is created
+      // skip kube-root-ca.crt: it is briefly missing from every new namespace, until a controller publishes it
       if (source.configMap?.name !== 'kube-root-ca.crt') add('ConfigMap', field, source.configMap);
       add('Secret', field, source.secret);
     }

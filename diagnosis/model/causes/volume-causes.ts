@@ -197,7 +197,7 @@ const mountRules: readonly Rule[] = [
 ];
 
 export function mountCause(pod: Pod, cluster: ClusterView): Cause | undefined {
-  // the kubelet emits these events only after it has mounted all volumes, so earlier mount failures are outdated
+  // `Pulling` and `Started` come only after all volumes are mounted, so mount failures before them are outdated
   const later = ['Pulling', 'Started'];
   const event = lastEvent(cluster.events(pod), 'FailedMount', 'FailedAttachVolume', 'FailedMapVolume', ...later);
   if (event === undefined || later.includes(event.reason)) return undefined;

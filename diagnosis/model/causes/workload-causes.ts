@@ -13,7 +13,7 @@ import { containersIn, requiredBy, servicesIn, settingsOf } from './spec-referen
 import { podSubPathCause } from './sub-path-causes.ts';
 
 /**
- * A pod counts as failing once its controller has replaced it this many times. No rollout replaces a pod that often.
+ * A pod counts as failing once its controller has replaced it this many times, which is more than any rollout needs.
  */
 const replacementsMax = 10;
 

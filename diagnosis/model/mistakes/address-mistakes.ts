@@ -61,7 +61,7 @@ function hasReadyPod(service: Service, { cluster }: Suspect): boolean | undefine
     .some((pod) => publishNotReadyAddresses === true || briefOf(pod as AnyObject).level === 'good');
 }
 
-/** Returns advice for an unresolvable host name in which `hostMistakes` found no mistake. */
+/** Returns advice for a host name that does not resolve, if `hostMistakes` could not explain why. */
 export function unresolvedAdvice(suspect: Suspect): string {
   const { pod, cluster } = suspect;
   const [host = ''] = unresolvedHosts(suspect);
@@ -91,8 +91,7 @@ export function refusedAdvice(suspect: Suspect, line: string): string {
 }
 
 /**
- * Returns a mistake for each Service name that does not resolve because it is misspelt, missing, or in another
- * namespace.
+ * Explains host names that do not resolve because the Service is misspelt, missing, or in another namespace.
  */
 export function hostMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;

@@ -5,7 +5,7 @@ import type { Mistake, Suspect } from './suspect.ts';
 const shell = /(^|\/)(ba|a|da|z|k)?sh$/;
 const withShell = 'command: ["sh", "-c", "THE WHOLE LINE"]';
 
-/** Returns mistakes in the way that a command line is split into the items of `command` and `args`. */
+/** Checks whether the failing container (`suspect`) has its command line wrongly split into `command` and `args`. */
 export function splitMistakes(suspect: Suspect): Mistake[] {
   const { container, path } = suspect;
   const words = wordsOf(container);

@@ -8,7 +8,7 @@ import type { Mistake, Suspect } from './suspect.ts';
 const absence = /no such file|ENOENT|not found|not exist|(cannot|can't|could not|unable to) (find|open|access)/i;
 const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
 
-/** Returns mistakes in mounted scripts. It checks the scripts that the container's command or log mentions. */
+/** Diagnoses CRLF line endings or a bad `#!` line in mounted scripts that the container's command or log mentions. */
 export function scriptMistakes(suspect: Suspect): Mistake[] {
   const words = wordsOf(suspect.container);
   const isShell = /(^|\/)(ba|a|da|z|k)?sh$/.test(words[0] ?? '');
@@ -54,7 +54,7 @@ function absentPaths({ lines, container }: Suspect): string[] {
   return paths.map((path) => (path.startsWith('.') ? (container.workingDir ?? '.') + path.slice(1) : path));
 }
 
-/** Returns mistakes in volume mounts that explain a file error in the container's log. */
+/** Diagnoses misconfigured volume mounts that explain a file error in the container's log. */
 export function mountMistakes(suspect: Suspect): Mistake[] {
   const absent = absentPaths(suspect);
   const isInInner = (path: string, outer: string): boolean =>
@@ -106,7 +106,7 @@ export function mountMistakes(suspect: Suspect): Mistake[] {
   });
 }
 
-/** Returns a mistake if the program cannot find a file that is mounted elsewhere, or not mounted at all. */
+/** Diagnoses a missing file that is mounted at another path, or may be in a volume that no container mounts. */
 export function placeMistakes(suspect: Suspect): Mistake[] {
   const files = mountedFilesOf(suspect);
   const absent = absentPaths(suspect).filter((path) => !files.some(({ name }) => name === path));
@@ -131,7 +131,7 @@ export function placeMistakes(suspect: Suspect): Mistake[] {
   });
 }
 
-/** Returns a mistake if the mode of a mounted file keeps the program from using it. */
+/** Diagnoses a "permission denied" error that the mode of a mounted file may have caused. */
 export const modeMistakes = (suspect: Suspect): Mistake[] =>
   mountsOf(suspect).flatMap(({ mount: { mountPath }, title, volume }) => {
     const type = (['configMap', 'secret'] as const).find((each) => volume?.[each] !== undefined);

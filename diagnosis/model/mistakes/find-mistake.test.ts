@@ -144,7 +144,7 @@ const mistakes: readonly (readonly [RegExp, Case])[] = [
   [/another kind of processor/, { log: 'exec /web: exec format error' }],
 ];
 
-void t.test('diagnose names the mistake of a failing container', async (t) => {
+void t.test('diagnose names the configuration mistake that makes a container fail', async (t) => {
   for (const [wanted, each] of mistakes) {
     const finding = (await findingsOf(each)).find(({ kind }) => kind === 'Pod');
     t.match(`${finding?.why} ${finding?.advice}`, wanted);
@@ -176,7 +176,7 @@ const forbidden = 'User "system:serviceaccount:shop:web" cannot list resource "p
 const noHost = 'lookup db: no such host';
 const noAnswer = 'dial tcp 10.96.0.7:5432: connection refused';
 
-void t.test('advice based on a log agrees with the objects in the API, and is marked as a guess', async (t) => {
+void t.test('advice for a logged error takes the related objects into account, and is marked as a guess', async (t) => {
   const cases: readonly (readonly [RegExp, Case])[] = [
     [/nameserver does not answer\. The Service db exists/, { log: noHost, objects: [db({})] }],
     [/NetworkPolicies of the pod block/, { log: noHost, objects: [db({}), noEgress] }],
@@ -253,7 +253,7 @@ void t.test('diagnose does not report a correct setting as a mistake', async (t)
   t.strictSame(await findingsOf({ ...secret('hunter2\n'), status: running }), []);
 });
 
-void t.test('diagnose notes a wrong subPath of a running workload', async (t) => {
+void t.test('diagnose reports a wrong subPath even if the workload is running', async (t) => {
   for (const [subPath, wanted] of [
     ['config.yml', ['gets an empty folder at /c']],
     ['config.yaml', []],

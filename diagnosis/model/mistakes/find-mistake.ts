@@ -32,8 +32,8 @@ const checks = [
 ];
 
 /**
- * Returns the mistake that best explains why a container fails.
- * If no check finds one and the container has started, returns a suspicious setting, a logged error, or both.
+ * Returns the most likely cause of a container's failure. If none of `checks` finds one and the container has started,
+ * falls back to a suspicious setting, an error from its log, or both combined.
  */
 export function findMistake(whole: Suspect, hasStarted: boolean): Mistake | undefined {
   const lines = whole.lines.filter((line) => !isStackFrame(line)).slice(-linesMax);

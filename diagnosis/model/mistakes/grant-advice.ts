@@ -8,7 +8,7 @@ const refusal =
 const has = (list: readonly string[] | undefined, wanted: string): boolean =>
   list?.some((each) => each === wanted || each === '*') ?? false;
 
-/** Returns advice for a log line in which a ServiceAccount was denied access. It checks the current RBAC bindings. */
+/** Returns advice for a logged RBAC denial of a ServiceAccount: grant the access, or wait if it is granted now. */
 export function grantAdvice({ cluster }: Suspect, line: string): string | undefined {
   const [, home, account, verb = '', resource = '', group = '', namespace] =
     refusal.exec(line.replaceAll('\\"', '"')) ?? [];

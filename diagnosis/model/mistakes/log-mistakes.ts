@@ -4,7 +4,7 @@ import { grantAdvice } from './grant-advice.ts';
 import { wordsOf } from './suspect.ts';
 import type { Mistake, Suspect } from './suspect.ts';
 
-/** Advice that depends on the pod or the cluster. Returns undefined if the rule does not apply to this pod. */
+/** Computes the advice for a failing container (`suspect`). Returns undefined if the rule does not apply to it. */
 type Advise = (suspect: Suspect, line: string) => string | undefined;
 
 /** A pattern for a log line, its meaning, and advice. The meaning may refer to capture groups, such as `$1`. */
@@ -140,8 +140,8 @@ const rules: readonly Rule[] = [
 ];
 
 /**
- * Returns the common failures that appear in the log, the most recent first. The advice is only a guess, because a
- * logged failure may not be what stopped the program.
+ * Returns the well-known errors that appear in the container's log, the most recent first. The advice is only a guess,
+ * because a logged failure may not be what stopped the program.
  */
 export const logMistakes = (suspect: Suspect): Mistake[] =>
   suspect.lines.toReversed().flatMap((line) =>

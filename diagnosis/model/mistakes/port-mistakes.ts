@@ -4,7 +4,7 @@ import type { Mistake, Suspect } from './suspect.ts';
 const announcement =
   /\b(?:listen(?:s|ing)?|running|serving|started|bound)\b.{0,40}?(?:([\w.]*):|\bport:? )(\d{2,5})\b(?!:)/i;
 
-/** Returns a mistake if a probe cannot connect, and the log says the program uses another port or only loopback. */
+/** Explains a probe's refused connection, if the log says that the program listens on another port or on loopback. */
 export function portMistakes({ pod, container, path, lines, cluster }: Suspect): Mistake[] {
   const listeners = lines.flatMap((line) => {
     const [, host = '', port] = announcement.exec(line) ?? [];

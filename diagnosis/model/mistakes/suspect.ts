@@ -24,7 +24,7 @@ export interface Suspect {
   readonly cluster: ClusterView;
 }
 
-/** A mistake that explains why a container fails. Its messages never hold a Secret's value. */
+/** A diagnosed cause of a container's failure, such as a wrong setting. Its texts never hold a Secret's value. */
 export interface Mistake {
   readonly why: string;
   readonly advice: string;
@@ -52,7 +52,7 @@ const settingIn = (source: Source | undefined, key: string, name: string, field:
   from: source && { source, key },
 });
 
-/** Returns a suffix such as ` (key password of the Secret db)`, or '' if the value is from no ConfigMap or Secret. */
+/** Returns a suffix such as ` (key password of the Secret db)`, or '' unless a ConfigMap or Secret set the value. */
 export const originOf = ({ from }: Setting): string =>
   from === undefined ? '' : ` (key ${from.key} of the ${from.source.kind} ${from.source.name})`;
 

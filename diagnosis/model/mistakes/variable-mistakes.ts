@@ -6,8 +6,8 @@ import { mountedFilesOf, originOf, logContains, variablesOf } from './suspect.ts
 import type { Mistake, Suspect } from './suspect.ts';
 
 /**
- * Returns a mistake if the log shows that the program took a Service link variable, such as
- * `SHOP_PORT=tcp://10.96.0.7:80`, for a setting of its own.
+ * Reports each Service link variable, such as `SHOP_PORT=tcp://10.96.0.7:80`, that the failing container's program
+ * misread as one of its own settings, according to its log.
  */
 export function linkMistakes(suspect: Suspect): Mistake[] {
   const { pod, cluster } = suspect;
@@ -37,7 +37,7 @@ const absences = [
   String.raw`(?:[Mm]issing|[Uu]ndefined|[Uu]nset|KeyError|[Mm]ust (?:set|specify)|[Pp]lease set)(?: (?:required|env\w*|var\w*|the|config\w*|key))*:? ${variable}`,
 ].map((text) => new RegExp(text));
 
-/** Returns a mistake for each environment variable that the log reports as missing. */
+/** Reports each unset or empty environment variable that the failing container's log complains about. */
 export function absenceMistakes(suspect: Suspect): Mistake[] {
   const variables = variablesOf(suspect);
   const names = suspect.lines
@@ -67,7 +67,7 @@ export function absenceMistakes(suspect: Suspect): Mistake[] {
 /** Linux refuses to start a program if one `NAME=value`, with its final zero byte, is longer than this. */
 const variableBytesMax = 131_072;
 
-/** Returns a mistake for each environment variable that exceeds Linux's size limit. */
+/** Reports each environment variable of the failing container that exceeds Linux's size limit. */
 export function sizeMistakes(suspect: Suspect): Mistake[] {
   if (suspect.lines.length > 0 && !logContains(suspect, /argument list too long|E2BIG/i)) return [];
   return variablesOf(suspect).flatMap((setting): Mistake | [] => {

@@ -121,7 +121,7 @@ const alphaCases = [
   policies.create('policy binding of v1alpha1', { spec: { policyName: 'p' } }),
 ];
 
-/** Discovery of the unstable versions that need no feature gate. */
+/** The alpha and beta versions that need no feature gate. Each gets a discovery case. */
 const served = unstableVersions.filter((each) => endOf(each) > newestMinor && each.group !== 'scheduling.k8s.io');
 const discoveryCases = [...new Set(served.map(apiVersionOf))].map((version): KindCase => ({
   title: `resources of ${version}`,
@@ -141,7 +141,7 @@ const newer = new Writer('/apis/resource.k8s.io/v1/resourceslices', 'resource.k8
 const { devices, ...pool } = slice.spec;
 const taints = [{ key: 'k', effect: 'NoSchedule', timeAdded: '2026-01-01T00:00:00Z' }];
 
-/** Field managers that write different API versions. */
+/** Cases in which field managers write one object through different API versions. */
 export const betaApplyGroup: KindGroup = {
   name: 'beta-apply',
   server,

@@ -57,7 +57,7 @@ const post = (title: string, fields: object): KindCase =>
   apps.create(title, { ...type, ...fields }, '?fieldManager=poster');
 const metadataOnly = 'application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
 
-/** Requests of operators such as Flux, Argo CD and Crossplane for their custom resources. */
+/** The requests that operators such as Flux, Argo CD and Crossplane send to manage their custom resources. */
 export const operatorGroup: KindGroup = {
   name: 'operators',
   managedFields: true,

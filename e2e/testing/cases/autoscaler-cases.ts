@@ -37,8 +37,8 @@ export class AutoscalerCases {
   }
 
   /**
-   * Makes a pod whose state does not depend on how long the comparison takes. Its start and its last readiness change
-   * are either long past, or so recent that they still count as recent when the comparison ends.
+   * Makes a pod that the autoscaler treats the same however long the test takes. Its start and its last readiness
+   * change are either long past, or so recent that they still count as recent when the test ends.
    */
   #pod(): PodState {
     const isReady = !this.#rarely(4);
@@ -69,7 +69,7 @@ export class AutoscalerCases {
     );
   }
 
-  /** Policy periods and stabilization windows are either 0 or longer than the comparison, so timing does not matter. */
+  /** Policy periods and stabilization windows are either 0 or longer than the whole test, so timing does not matter. */
   #behavior(): HorizontalPodAutoscalerBehavior {
     const policy = () => ({
       type: this.#one('Pods', 'Percent'),
@@ -98,7 +98,7 @@ export class AutoscalerCases {
     return { name, wanted: this.#rarely(4) ? this.#random.below(10) : pods.length, pods, spec };
   }
 
-  /** The same autoscaler after a change of the load. */
+  /** Returns the same case with new random CPU usage for its pods. */
   changed(before: AutoscalerCase): AutoscalerCase {
     const pods = before.pods.map((pod) => ({ ...pod, ...(pod.use !== undefined && { use: this.#random.below(250) }) }));
     return { ...before, pods };

@@ -1,4 +1,4 @@
-/** Requests to our JSON gateway and to etcd's. Their order matters, because answers depend on earlier ones. */
+/** A request that is sent to our JSON gateway and to etcd's. Order matters: responses depend on earlier requests. */
 export interface GatewayCase {
   readonly path: string;
   /** the body: an object is sent as JSON, and a string unchanged */

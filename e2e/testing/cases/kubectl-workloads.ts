@@ -99,7 +99,7 @@ export const deploymentSteps: readonly Step[] = [
   ['kubectl get rs,pods -l app=app', /No resources found/],
 ];
 
-/** Single pods, and the commands that their kubelet serves. */
+/** Bare pods, and the kubectl commands that reach the kubelet, such as logs and exec. */
 export const podSteps: readonly Step[] = [
   ['kubectl run solo --image=nginx --restart=Never --port=80 --labels=app=solo', /pod\/solo created/],
   ['kubectl wait pod/solo --for=condition=Ready --timeout=150s', /pod\/solo condition met/],

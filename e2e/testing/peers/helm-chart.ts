@@ -5,8 +5,8 @@ const hook = (when: string): string =>
   `annotations: {helm.sh/hook: "${when}", helm.sh/hook-delete-policy: before-hook-creation}`;
 
 /**
- * A chart with the features of public charts: a CRD in crds/ and a custom resource, hooks, `lookup`, capabilities,
- * tests.
+ * A chart with features that public charts commonly use: a CRD in crds/ and a custom resource, hooks, `lookup`,
+ * capabilities, tests.
  */
 const files: Readonly<Record<string, string>> = {
   'Chart.yaml': 'apiVersion: v2\nname: shop\nversion: 0.1.0\nappVersion: "1.0"\nkubeVersion: ">=1.25.0-0"\n',

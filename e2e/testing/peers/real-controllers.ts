@@ -114,7 +114,7 @@ async function startRealControllers(node: OneNode, types: ContentTypes): Promise
     ...versionFlags(component),
     '--secure-port=0',
     '--leader-elect=true',
-    // use a long lease, because there is no second candidate, and a busy machine is slow
+    // use a long lease, because a busy machine may renew it late, and no other instance waits to take over
     '--leader-elect-lease-duration=5m',
     '--leader-elect-renew-deadline=4m',
   ];
@@ -147,7 +147,7 @@ export async function playRealControllers(t: Test, types: ContentTypes): Promise
     JSON.stringify({ apiVersion: 'v1', kind: 'List', items: workloads }),
   );
   await session.ok('kubectl create namespace shop');
-  // wait until the controllers that start last are working
+  // wait for the default ServiceAccount and the root CA ConfigMap, whose controllers are the last to start
   await untilPrints(
     session,
     'kubectl get serviceaccount,configmap -o name',

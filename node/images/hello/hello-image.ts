@@ -80,7 +80,7 @@ export function builtInConfig(id: string, config: ImageConfig, nodeName = hostna
   const tag = config.Labels?.[tagLabel];
   if (typeof tag !== 'string') return undefined;
   const own = helloImage({ registry: builtInRegistry, repository: 'hello', tag, digest: undefined });
-  // compare the id too: any image can set the label, and only the built-in one may get files from the host
+  // compare the id too: any image can set the label, but only the built-in image may use the host's Node.js files
   if (own.id !== id) return undefined;
   const path = `PATH=${dirname(process.execPath)}:/usr/local/bin:/usr/bin:/bin`;
   const environment = [...(config.Env ?? []), path, `NODE_NAME=${nodeName}`];

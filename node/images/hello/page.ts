@@ -1,7 +1,7 @@
 /** Returns the page for browsers. Its color depends on the image's tag, so that a rollout is visible. */
 export function helloPage(tag: string): string {
   const sum = Buffer.from(tag).reduce((total, byte) => total + byte, 0);
-  // the golden angle gives consecutive tags different colors
+  // steps of 137.5° (the golden angle) give consecutive tags, such as 1 and 2, clearly different hues
   const hue = tag === 'latest' ? 212 : Math.round(sum * 137.5) % 360;
   return `<!doctype html>
 <html lang="en">

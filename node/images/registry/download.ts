@@ -13,7 +13,7 @@ import type { RegistryClient } from './registry-client.ts';
 const failuresMax = 5;
 const pauseMs = 200;
 
-/** A partly downloaded blob with the digest of its bytes so far. */
+/** A partly downloaded blob, and a running hash of its bytes. */
 class Partial {
   readonly #path: string;
   readonly #file: FileHandle;
@@ -94,8 +94,8 @@ async function receive(client: RegistryClient, { digest, size }: Descriptor, par
 }
 
 /**
- * Downloads a blob to a file, and checks its digest. It resumes a partial download in that file. `onBytes` gets the
- * size of each received chunk.
+ * Downloads a blob to a file, and checks its digest. If the file has the start of the blob, it resumes from there.
+ * `onBytes` gets the size of each received chunk.
  */
 export async function download(
   client: RegistryClient,

@@ -11,7 +11,7 @@ import { ImageError } from '../image-error.ts';
 export interface HostSettings {
   /** the base URL of the server's API, with a trailing `/`; undefined to use the registry's own address */
   readonly base: URL | undefined;
-  /** False for a mirror that may only answer requests for digests, not for tags. */
+  /** False for a mirror that we may ask only for digests, not to resolve tags. */
   readonly resolvesTags: boolean;
   /** additional CA certificates as PEM */
   readonly ca: readonly string[];

@@ -11,7 +11,7 @@ function isExempt(host: string, noProxy: string): boolean {
   return (noProxy.match(/\d+\.\d+\.\d+\.\d+\/\d+/g) ?? []).some((range) => isInRange(host, range));
 }
 
-/** Returns the environment's proxy URL for `target`, if any. As in Go, a proxy without a scheme uses http. */
+/** Returns the environment's proxy URL for `target`, if any. As in Go, its scheme defaults to http. */
 export function proxyFor(target: URL, environment: NodeJS.ProcessEnv = process.env): string | undefined {
   if (isLoopback(target) || isExempt(target.hostname, environment['no_proxy'] ?? environment['NO_PROXY'] ?? '')) {
     return undefined;

@@ -17,7 +17,7 @@ export type PullOutcome = { readonly id: string } | { readonly code: ImageErrorC
 
 /**
  * Asks the process that listens on `socketPath` to pull an image. Resolves with the image's id.
- * The pull is cancelled if the calling process exits.
+ * The pull is cancelled if this process exits.
  */
 export async function pullThrough(socketPath: string, request: PullRequest): Promise<string> {
   const socket = connectUnix(socketPath);

@@ -140,7 +140,7 @@ export async function tryEndpoints<T>(
         refusal = new ImageError(code, `${message} (with the login in ${endpoint.loginSource})`, { cause: error });
         continue;
       }
-      // try the next endpoint only after `unavailable`. It may be the same registry with TLS instead of plain HTTP
+      // go on only if this endpoint is unavailable: the next one may be the same registry over HTTPS instead of HTTP
       if (code !== 'unavailable') throw (code === 'unauthorized' ? refusal : undefined) ?? error;
       reasons.add(message);
     }

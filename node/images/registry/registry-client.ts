@@ -67,7 +67,7 @@ export class RegistryClient {
     this.#authorizations.set(url.origin, await authorizationFor(this.#http, challenge, this.#repository, own));
   }
 
-  /** Gets a new token for the 401 response `answer`, unless another request has already replaced the `refused` one. */
+  /** Gets a new token after a 401 response, unless another request has already replaced the `refused` token. */
   async #authorize(answer: Answer, refused: string | undefined): Promise<void> {
     const { origin } = answer.url;
     if (this.#authorizations.get(origin) !== refused) return;
@@ -98,7 +98,7 @@ export class RegistryClient {
     }
   }
 
-  /** Resolves with the response if its status is below 400, or is 416. Retries errors that may be temporary. */
+  /** Resolves with the response if its status is below 400 or is 416 (bad range). Retries temporary errors. */
   async #get(path: string, headers: Readonly<Record<string, string>> = {}): Promise<Answer> {
     const { base } = this.#endpoint;
     for (let attempt = 1; ; attempt++) {

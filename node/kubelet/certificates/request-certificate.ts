@@ -56,7 +56,7 @@ async function makeRequest({ nodeName, names = [] }: CertificateNeed): Promise<{
   };
 }
 
-/** Returns undefined while the request is pending. Throws if it was denied or cannot be signed. */
+/** Returns the issued certificate, or undefined while the request is pending. Throws if it was denied or failed. */
 function certificateIn({ metadata, status }: CertificateSigningRequest): string | undefined {
   const refusal = status?.conditions?.find(({ type }) => type === 'Denied' || type === 'Failed');
   if (refusal) {

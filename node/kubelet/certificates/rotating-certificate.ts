@@ -45,7 +45,7 @@ export class RotatingCertificate {
     return new RotatingCertificate(options, valid);
   }
 
-  /** The current certificate and key, or undefined. It is the same object until the next renewal. */
+  /** The current certificate and key, or undefined. The same object is returned until the next renewal. */
   get pair(): CertificatePair | undefined {
     return this.#pair;
   }

@@ -43,7 +43,7 @@ const weightOf = (shares: number): number =>
 
 /**
  * Returns the cgroup files and values for the limits.
- * Absent limits are reset, because the pod may have had a limit before. `isUnified` means cgroup v2.
+ * An absent limit is written as "unlimited", to clear any earlier limit. `isUnified` means cgroup v2.
  */
 export function limitFiles(limits: CgroupLimits, isUnified: boolean): LimitFiles {
   const { cpuShares = cpuSharesMin, cpuMillis, memoryBytes, pids } = limits;

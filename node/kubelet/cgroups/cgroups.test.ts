@@ -27,7 +27,7 @@ void t.test('a pod is in the cgroup of its QoS class', (t) => {
   t.end();
 });
 
-void t.test('a pod’s cgroup has a limit if the pod or each of its containers sets one', (t) => {
+void t.test('a pod’s cgroup has a limit if the pod sets one, or if all its containers do', (t) => {
   const Mi = 1024 * 1024;
   const limited = container(both, both);
   t.strictSame(podCgroupLimits(pod([limited, limited]), -1), {

@@ -21,7 +21,7 @@ export interface CgroupRoots {
   readonly isUnified: boolean;
   /** the folders of the available controllers, by name */
   readonly folders: ReadonlyMap<string, string>;
-  /** all folders in which a runtime creates cgroups */
+  /** all root folders under which a container runtime creates cgroups */
   readonly all: readonly string[];
 }
 
@@ -100,7 +100,7 @@ export class PodCgroups {
     }
   }
 
-  /** Removes only the empty cgroups, because pods may keep running after the kubelet has stopped. */
+  /** Removes only the cgroups that have no processes, because pods may keep running after the kubelet has stopped. */
   async close(): Promise<void> {
     if (!(await this.#parentsReady)) return;
     const ownPods = [...this.#limits.keys()].filter((path) => path.includes('/pod'));

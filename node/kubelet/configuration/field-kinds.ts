@@ -51,7 +51,7 @@ export const whole = (fallback: number, min: number, max = 2 ** 31 - 1): Field<n
     (value): value is number => Number.isInteger(value) && (value as number) >= min && (value as number) <= max,
   );
 
-/** Resource quantities by name, such as `memory: 100Mi`. Numbers need no quotes. */
+/** Resource quantities by name, such as `memory: 100Mi`. A value may also be a plain number. */
 export const amounts = (fallback: Readonly<Record<string, string>> = {}): Field<Readonly<Record<string, string>>> => ({
   fallback,
   show: (value) => value,

@@ -139,7 +139,7 @@ export const withoutEffect: ReadonlySet<string> = new Set([
   'volumeStatsAggPeriod',
 ]);
 
-/** Unsupported fields, each with its Kubernetes default. Only that value is accepted. */
+/** Unsupported fields, with their Kubernetes defaults. Such a field is accepted only if it is set to its default. */
 export const unsupported: ReadonlyMap<string, unknown> = new Map<string, unknown>(
   Object.entries({
     cgroupRoot: '/',

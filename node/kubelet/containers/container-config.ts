@@ -42,8 +42,8 @@ export interface ContainerConfigInput {
 }
 
 /**
- * Returns true if mounts below the volume are read-only, too.
- * Throws if the pod requires that and the runtime cannot do it.
+ * Returns true if the volume's submounts must be made read-only, too. Throws if the pod requires that and the runtime
+ * cannot do it.
  */
 function isRecursivelyReadOnly({ name, recursiveReadOnly = 'Disabled' }: VolumeMount, isSupported: boolean): boolean {
   if (recursiveReadOnly === 'Disabled') return false;

@@ -33,7 +33,7 @@ export interface StarterOptions {
   /** Returns true if this sandbox or container is simulated, and therefore has no processes. */
   readonly isSimulated: (id: string) => boolean;
   readonly features: () => RuntimeFeatures;
-  /** decides whether to simulate a pod whose images are missing. If absent, such a pod waits for its images */
+  /** decides whether to simulate a pod whose images are missing. Without this option, the pod waits for its images */
   readonly missingImages?: MissingImages;
   readonly untilUnused?: KubeletOptions['untilUnused'];
 }

@@ -75,7 +75,7 @@ void t.test('containers get SIGTERM in order, within the shared grace period', a
   t.equal(clock.waiting, 0);
 });
 
-void t.test('SIGTERM waits for Services to stop routing to a deleted pod, but not on a restart', async (t) => {
+void t.test('SIGTERM is delayed until Services stop routing to a deleted pod; a restart is not delayed', async (t) => {
   const { clock, calls, options, end } = runtime();
   let release = (): void => {};
   const untilUnused = (): Promise<void> => new Promise((resolve) => (release = resolve));

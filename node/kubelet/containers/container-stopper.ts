@@ -6,7 +6,7 @@ import { runHook } from './lifecycle-hooks.ts';
 import type { StopAction } from '../plan/actions.ts';
 import type { ProbeTarget } from '../probes/probe-runner.ts';
 
-/** extra time for StopContainer after the grace period */
+/** the StopContainer call times out this long after the grace period */
 const stopSlackMs = 30_000;
 /**
  * the minimum time that a container gets after SIGTERM, even if its preStop hook or the wait for other containers has
@@ -32,7 +32,7 @@ export interface StopInput {
   readonly event: EventSink;
 }
 
-/** Stops containers: all preStop hooks run concurrently, then the containers get SIGTERM in order. */
+/** Stops containers. All preStop hooks run concurrently, but SIGTERM waits for the containers in `action.after`. */
 export class ContainerStopper {
   readonly #options: StopperOptions;
   readonly #closing: AbortSignal;
@@ -77,7 +77,7 @@ export class ContainerStopper {
     return end;
   }
 
-  /** Waits until no Service routes to a deleted pod. Otherwise clients could still reach it and be refused. */
+  /** Waits until no Service routes to a deleted pod. Otherwise new connections would hit a stopped container. */
   #unused({ pod }: StopInput): Promise<void> | undefined {
     return pod?.metadata?.deletionTimestamp === undefined ? undefined : this.#options.untilUnused?.(pod);
   }

@@ -28,7 +28,7 @@ const cases: [name: string, spec: Partial<PodSpec>, servers: string[], searches:
     ['corp.example', 'own.example'],
     ['ndots:1', 'rotate', 'debug'],
   ],
-  ["a pod on the host's network", { hostNetwork: true }, host.servers, host.searches, host.options],
+  ["a host-network pod uses the host's settings", { hostNetwork: true }, host.servers, host.searches, host.options],
   [
     'a host-network pod that uses cluster DNS',
     { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' },
@@ -72,7 +72,7 @@ void t.test('dnsConfigOf drops nameservers and search domains beyond the limits,
   t.end();
 });
 
-void t.test('parseResolvConf reads a file like the C library', (t) => {
+void t.test('parseResolvConf parses resolv.conf as the C library does', (t) => {
   const text = `# made by hand
 search old.example
 nameserver 192.0.2.1

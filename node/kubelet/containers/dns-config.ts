@@ -36,7 +36,7 @@ export function parseResolvConf(text: string): Resolver {
 
 const isLoopback = (server: string): boolean => server.startsWith('127.') || server === '::1';
 const hostFile = '/etc/resolv.conf';
-/** The file with systemd-resolved's upstream nameservers. Pods cannot reach the daemon itself, on loopback. */
+/** The file with systemd-resolved's upstream nameservers. Pods cannot reach the daemon, which listens on loopback. */
 const systemdFile = '/run/systemd/resolve/resolv.conf';
 
 /** Reads the machine's resolv.conf. If it has only loopback nameservers, prefers systemd-resolved's upstream file. */

@@ -16,7 +16,7 @@ function runsOf(status: Partial<ContainerStatus>): string[] {
   );
 }
 
-void t.test('earlierContainers finds the last run of a container and the one before', (t) => {
+void t.test('earlierContainers finds the last two runs of a simulated container', (t) => {
   const containerID = 'kuorum-embedded://now';
   const running = { running: { startedAt } };
   const cases: Readonly<Record<string, readonly [Partial<ContainerStatus>, readonly string[]]>> = {
@@ -31,7 +31,7 @@ void t.test('earlierContainers finds the last run of a container and the one bef
     ],
     ended: [{ containerID, state: ended('now', 0) }, ['2 now 1000 exited with 0 at 3000']],
     'never started': [{ state: { waiting: { reason: 'ContainerCreating' } } }, []],
-    'a real container': [{ containerID: 'containerd://now', state: running }, []],
+    'a real container is ignored': [{ containerID: 'containerd://now', state: running }, []],
   };
   for (const [name, [status, runs]] of Object.entries(cases)) t.strictSame(runsOf(status), runs, name);
   t.end();

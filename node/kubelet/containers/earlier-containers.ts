@@ -41,7 +41,7 @@ function runsOf(container: Container, status: ContainerStatus): EarlierContainer
 
 /**
  * Returns the runs of simulated containers that a pod's status records.
- * The kubelet uses them to resume a pod that was restored from a snapshot, with its old container ids.
+ * After a restore from a snapshot, the kubelet uses them to resume the pod with its old container ids.
  */
 export function earlierContainers({ spec, status = {} }: Pod): EarlierContainer[] {
   const statusLists = [status.initContainerStatuses, status.containerStatuses, status.ephemeralContainerStatuses];

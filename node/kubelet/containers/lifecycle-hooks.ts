@@ -25,7 +25,7 @@ async function callHttp(action: HTTPGetAction, target: ProbeTarget, signal: Abor
 }
 
 /**
- * Runs a postStart or preStop hook until it ends. Resolves with the reason if it failed, and never rejects. For a
+ * Runs a postStart or preStop hook to completion. Resolves with the reason if it failed, and never rejects. For a
  * simulated container, exec and HTTP hooks succeed without running.
  */
 export async function runHook(

@@ -3,7 +3,7 @@ import { basename, join } from 'node:path';
 import type { ContainerConfig, PodSandboxConfig } from '../../cri/types.ts';
 
 /**
- * Maintains the symlinks from `folder/containers` into `folder/pods`, by which log collectors find container logs:
+ * Maintains the symlinks from `folder/containers` into `folder/pods`. Log collectors use them to find container logs:
  *
  *     /var/log/containers/web_shop_app-4f2a….log → /var/log/pods/shop_web_UID/app/0.log
  *

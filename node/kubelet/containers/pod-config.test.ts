@@ -143,7 +143,7 @@ void t.test('volumes become folders of files', async (t) => {
   for (const [volume, message] of refused) await t.rejects(prepare(volume), { message });
 });
 
-void t.test('a running pod’s volume is updated from its source, and keeps its files if that is deleted', async (t) => {
+void t.test('a running pod’s volume follows its source, and keeps its files if the source is deleted', async (t) => {
   const podDir = await mkdtemp(join(tmpdir(), 'kuorum-volumes-'));
   t.teardown(() => rm(podDir, { recursive: true }));
   let settings: Record<string, string> | undefined = { a: '1', b: '2' };
@@ -199,7 +199,7 @@ void t.test('the default pull policy depends on the image tag', (t) => {
   t.end();
 });
 
-void t.test('restarts back off from ten seconds to five minutes, and reset after ten minutes', (t) => {
+void t.test('the restart back-off grows from ten seconds to five minutes, and resets after ten minutes', (t) => {
   t.equal(backoffLeftMs(undefined, 0, 0), 0, 'the first restart has no delay');
   let entry = nextBackoff(undefined, 0);
   const delays = [entry.delayMs];

@@ -24,8 +24,8 @@ const matches = (name: string) => (pattern: string) =>
   pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern;
 
 /**
- * Returns why one of a pod's sysctls is forbidden: it is not allowed, or the pod shares the host's network or IPC
- * namespace, so that the sysctl would affect the whole machine.
+ * Returns why one of a pod's sysctls is forbidden: it is not on the allowlist, or the pod shares the host's network or
+ * IPC namespace, so that the sysctl would affect the whole machine.
  */
 function sysctlFault({ spec }: Pod, allowed: readonly string[]): string | undefined {
   for (const { name } of spec?.securityContext?.sysctls ?? []) {

@@ -50,7 +50,7 @@ export function profileOf(
   };
 }
 
-/** Puts an ephemeral container into its target's PID namespace, unless it already shares the pod's or the node's. */
+/** Puts an ephemeral container in its target's PID namespace, unless the pod has hostPID or shareProcessNamespace. */
 function withTarget(options: NamespaceOption, targetId: string | undefined): NamespaceOption {
   if (targetId === undefined || options.pid !== namespaceMode.container) return options;
   return { ...options, pid: namespaceMode.target, targetId };

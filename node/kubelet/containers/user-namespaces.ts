@@ -45,7 +45,7 @@ export class UserNamespaces {
     return { mode: namespaceMode.pod, uids: [mapping], gids: [mapping] };
   }
 
-  /** Resolves with advice on how to get more ids if there are too few for a pod's user namespace, and else with ''. */
+  /** Resolves with '' if there are enough ids for a pod's user namespace, or else with advice on getting more. */
   async missing(): Promise<string> {
     const ids = await this.#existingIds();
     return podRanges(ids, 1).length > 0 ? '' : howToGetIds(ids);

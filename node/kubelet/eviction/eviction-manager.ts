@@ -92,7 +92,7 @@ export class EvictionManager {
     return step.reclaim;
   }
 
-  /** Evicts pods that exceed their own limits, regardless of the node's free resources. */
+  /** Evicts pods that exceed their own ephemeral storage limits, regardless of the node's free resources. */
   #evictOverLimit(candidates: readonly Candidate[]): boolean {
     let evicted = false;
     for (const candidate of candidates) {
@@ -113,7 +113,7 @@ export class EvictionManager {
   async #reclaim(threshold: Threshold, candidates: readonly Candidate[], observations: Observations): Promise<void> {
     const { warn, freeDisk, usage, log, evict, settings } = this.#options;
     const { resource, condition } = signals[threshold.signal];
-    if (this.#isEnding()) return; // the pod that is already terminating may free enough
+    if (this.#isEnding()) return; // wait: the last evicted pod may free enough when it ends
     warn('EvictionThresholdMet', `Attempting to reclaim ${resource}`);
     if (condition === 'DiskPressure') {
       await freeDisk();

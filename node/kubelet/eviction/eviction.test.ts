@@ -23,7 +23,7 @@ void t.test('a node with no free memory still reports its capacity, which percen
 void t.test('thresholdsOf parses sizes and percentages, and reports invalid settings', (t) => {
   t.equal(thresholdsOf(defaultSettings).length, 5);
   t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '0%' } })), [], '0% disables the threshold');
-  t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '100%' } })), [], 'and so does 100%');
+  t.strictSame(thresholdsOf(settings({ evictionHard: { 'nodefs.available': '100%' } })), [], '100% disables it too');
   t.equal(thresholdsOf(settings({ evictionHard: {}, mergeDefaultEvictionSettings: true })).length, 5);
   const wrong: [Partial<KubeletSettings>, RegExp][] = [
     [{ evictionHard: { 'memory.free': '1Mi' } }, /unsupported eviction signal memory.free/],
@@ -79,7 +79,7 @@ const using = (bytes: number, more: Partial<PodStats> = {}): PodStats => ({
   ...more,
 });
 
-void t.test('rankPods skips critical pods, and sorts by exceeded requests, then priority, then excess', (t) => {
+void t.test('rankPods skips critical pods, and sorts by whether usage exceeds requests, priority, then excess', (t) => {
   const within = { containers: [container('c', { memory: '1Gi' })] };
   const candidates = [
     { pod: pod('critical', { priority: 2_000_000_000 }), stats: using(900 * Mi) },

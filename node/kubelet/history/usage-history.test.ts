@@ -18,7 +18,7 @@ void t.test('UsageRing keeps one value for each period, and NaN for periods with
   t.strictSame(ring.read(49), [NaN, 2, NaN, 3]);
   t.strictSame(ring.read(75), [3, NaN, NaN, NaN]);
   ring.set(32, 9);
-  t.strictSame(ring.read(49), [NaN, 2, 9, NaN], 'the clock was set back');
+  t.strictSame(ring.read(49), [NaN, 2, 9, NaN], 'setting the clock back drops the later values');
   ring.set(1000, 4);
   t.strictSame(ring.read(1000), [NaN, NaN, NaN, 4]);
   t.end();

@@ -147,7 +147,7 @@ export class UsageHistory {
     const before = series.cpu;
     series.cpu = { seconds: cpuSeconds, atMs: nowMs };
     series.lastMs = nowMs;
-    // a container's CPU time starts from 0 when it restarts, so a smaller value gives no rate
+    // a restart resets a container's CPU time to 0, so no rate can be computed if the value has decreased
     if (before === undefined || cpuSeconds < before.seconds || nowMs <= before.atMs) return;
     const cores = ((cpuSeconds - before.seconds) * 1000) / (nowMs - before.atMs);
     series.rings.hour.cpu.set(nowMs, cores);

@@ -41,7 +41,7 @@ export function nextPartName(path: string, parts: readonly string[], nowMs: numb
 export function partsOf(log: string, names: readonly string[]): { parts: string[]; leftovers: string[] } {
   const own = names.filter((name) => name.startsWith(`${log}.`)).sort();
   const leftovers = own.filter((name) => name.endsWith(temporary));
-  // parts that exist both compressed and uncompressed
+  // uncompressed files that already have a compressed copy
   const doubles = own.filter((name) => own.includes(`${name}${compressed}`));
   return {
     parts: own.filter((name) => !leftovers.includes(name) && !doubles.includes(name)),

@@ -56,7 +56,7 @@ void t.test('partsOf finds the rotated files of a log, and the remains of an int
   t.end();
 });
 
-void t.test('image collection keeps an image that a container mounts as a volume', async (t) => {
+void t.test('image garbage collection keeps an image that a container mounts as a volume', async (t) => {
   const removed: unknown[] = [];
   const answers: Record<string, unknown> = {
     ListImages: { images: ['app', 'data', 'unused'].map((id) => image(id)) },
@@ -68,7 +68,7 @@ void t.test('image collection keeps an image that a container mounts as a volume
   t.strictSame(removed, [{ image: { image: 'unused' } }]);
 });
 
-void t.test('image collection does not count an expired image’s size twice as freed space', async (t) => {
+void t.test('image garbage collection does not count an expired image’s size twice as freed space', async (t) => {
   let images = [image('old', { size: 2 ** 60 })];
   let nowMs = 0;
   const imageFilesystems: object[] = [];

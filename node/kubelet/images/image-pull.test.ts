@@ -52,7 +52,7 @@ void t.test('deleting a pod does not wait for its image pull, and no container s
   pull.end();
   const reasons = (): (string | undefined)[] =>
     server.store.list(events, 'default').map((event) => (event as { reason?: string }).reason);
-  await eventually('the image is there', () => reasons().includes('Pulled'));
+  await eventually('the image has been pulled', () => reasons().includes('Pulled'));
   t.notOk(reasons().includes('Created'));
   t.equal(runtime.containers.size, 0);
 });

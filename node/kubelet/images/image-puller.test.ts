@@ -17,11 +17,11 @@ void t.test('referencePattern accepts valid image names, and rejects invalid one
     t.notOk(referencePattern.test(image), image);
   }
   const ms = cpuMs(() => t.notOk(referencePattern.test(`ghcr.io/${'paymentbackend'.repeat(1000)}Server`)));
-  t.ok(ms < 1000, 'a long name with a late invalid character is rejected quickly');
+  t.ok(ms < 1000, 'a long name with an invalid character near its end is rejected quickly');
   t.end();
 });
 
-void t.test('a pull continues without a pull secret that cannot be read', async (t) => {
+void t.test('if a pull secret cannot be read, the pull continues without it', async (t) => {
   const events: string[] = [];
   await ensureImage({
     cri: { call: async () => ({}) },

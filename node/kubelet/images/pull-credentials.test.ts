@@ -44,7 +44,7 @@ const cases: [server: string, image: string, matches: boolean][] = [
   ['https://index.docker.io/v1/', 'ghcr.io/a', false],
 ];
 for (const [server, image, matches] of cases) {
-  void t.test(`credentials of ${server} are ${matches ? '' : 'not '}for ${image}`, (t) => {
+  void t.test(`credentials for ${server} are ${matches ? '' : 'not '}used to pull ${image}`, (t) => {
     t.strictSame(users(image, secret({ [server]: login('me') })), matches ? ['me'] : []);
     t.end();
   });

@@ -102,7 +102,7 @@ function authOf({ username, password, auth }: Login): AuthConfig {
 
 /**
  * Returns the credentials for an image, most specific first. Returns all matches, as some logins may be outdated. Omits
- * `serverAddress`: runtimes compare it with the registry's host, but Docker Hub's logins name another host.
+ * `serverAddress`: runtimes require it to equal the registry's host, and for Docker Hub logins it does not.
  */
 export function credentialsFor(image: string, secrets: readonly Secret[]): AuthConfig[] {
   const logins = secrets.flatMap((secret) =>

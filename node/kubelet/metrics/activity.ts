@@ -82,7 +82,7 @@ export class KubeletActivity {
     }
   }
 
-  /** Returns a client that counts its calls. */
+  /** Wraps a CRI client, to record the durations and errors of its calls. */
   watchRuntime(cri: CriClient): CriClient {
     return {
       endpoint: cri.endpoint,
@@ -111,7 +111,7 @@ export class KubeletActivity {
     return counts;
   }
 
-  /** Returns a runner that counts its outcomes. */
+  /** Wraps a probe runner, to count the results of its probes. */
   watchProbes(run: ProbeRunner): ProbeRunner {
     return async (probe, target, kind) => {
       const outcome = await run(probe, target, kind);

@@ -170,7 +170,7 @@ export interface CadvisorInput {
   readonly nowMs: number;
 }
 
-/** Returns the body of GET /metrics/cadvisor: those of cAdvisor's metrics that our runtime measures. */
+/** Returns the body of GET /metrics/cadvisor: the subset of cAdvisor's metrics that our runtime measures. */
 export function cadvisorMetrics({ summary, pods, machine, nowMs }: CadvisorInput): string {
   const { node } = summary;
   const byUid = new Map(pods.map((pod) => [pod.metadata?.uid, pod]));

@@ -10,7 +10,7 @@ void t.test('the allocatable amount of an extended resource follows status.capac
   await eventually('the node is registered', async () => (await status()) !== undefined);
   for (const amount of ['4', '2', undefined]) {
     await resource.patch('n1', 'merge', { status: { capacity: { [name]: amount ?? null } } }, '', 'status');
-    await eventually(`${amount} are allocatable`, async () => (await status())?.allocatable?.[name] === amount);
+    await eventually(`allocatable is ${amount}`, async () => (await status())?.allocatable?.[name] === amount);
     t.equal((await status())?.capacity?.[name], amount);
   }
 });

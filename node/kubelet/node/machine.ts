@@ -7,7 +7,7 @@ import { hasLoopDevices } from '../volumes/loop-device.ts';
 /** Facts about a node's machine. */
 export interface Machine {
   readonly hostname: string;
-  /** Go's name: amd64 or arm64 */
+  /** as Go names it (GOARCH), such as amd64 or arm64 */
   readonly architecture: string;
   readonly operatingSystem: string;
   readonly kernelVersion: string;

@@ -34,7 +34,7 @@ export const leaseDurationSeconds = 40;
 export const leaseNamespace = 'kube-node-lease';
 
 /**
- * Returns the time until the next multiple of the period that is at least a quarter period away. This makes all nodes
+ * Returns the time until the clock is at a multiple of the period, but at least a quarter period. This makes all nodes
  * of a machine write at the same instant, so the store's members wake up only once for all these writes.
  */
 function untilNext(periodMs: number, nowMs: number): number {

@@ -91,7 +91,7 @@ else {
     },
   );
 
-  void t.test('memory pressure: the pod that is furthest above its request is evicted first', options, async (t) => {
+  void t.test('memory pressure: the pod whose usage most exceeds its request is evicted first', options, async (t) => {
     const evictionHard = { 'memory.available': '1Ei' };
     const node = await startOciNode(t, { settings: { ...defaultSettings, evictionHard } });
     await node.load(image);

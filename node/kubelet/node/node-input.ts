@@ -3,7 +3,7 @@ import type { Machine } from './machine.ts';
 
 export interface NodeInput {
   readonly name: string;
-  /** one address for each family, the main one first */
+  /** one address for each IP family, the primary one first */
   readonly ips: readonly string[];
   /** the kubelet's port, or 0 */
   readonly port?: number;

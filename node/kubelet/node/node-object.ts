@@ -124,9 +124,9 @@ const addressTexts = ({ addresses = [] }: NodeStatus): string[] =>
   addresses.map(({ type, address }) => `${type} ${address}`).toSorted();
 
 /**
- * Returns a strategic merge patch. Addresses merge by type, so a list with two addresses of one type must be replaced
- * as a whole. Replacing it could remove an address that a cloud provider has just added, so the patch omits such a list
- * if it has not changed since `before`.
+ * Returns a strategic merge patch. Such a patch merges addresses by type, so if two addresses have the same type, it
+ * must replace the whole list. That could remove an address that a cloud provider has just added, so the list is
+ * replaced only if it differs from the one in `before`.
  */
 export function nodeStatusPatch(wanted: NodeStatus, before: NodeStatus = {}): object {
   // null removes an extended resource from `allocatable` once it is no longer in `capacity`

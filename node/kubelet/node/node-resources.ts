@@ -20,7 +20,7 @@ function quantityOf(name: string, amount: number): string {
   return name === 'memory' && amount % kibi === 0 ? `${amount / kibi}Ki` : String(Math.floor(amount));
 }
 
-/** Returns the amount that must stay free so that no pod is evicted. */
+/** Returns the resource's hard eviction threshold: if less than this amount is free, the kubelet evicts pods. */
 function evictionReserve(settings: KubeletSettings, name: string, capacity: number): number {
   const signal = { memory: 'memory.available', 'ephemeral-storage': 'nodefs.available' }[name];
   const hard = thresholdsOf(settings).find((threshold) => !threshold.isSoft && threshold.signal === signal);

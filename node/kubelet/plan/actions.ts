@@ -8,7 +8,7 @@ export interface StopAction {
   readonly why: string;
   /** true if a new container replaces this one, regardless of the restart policy */
   readonly replaced: boolean;
-  /** the ids of containers that must end first, within the grace period */
+  /** the ids of containers that must exit before this one is stopped; the wait counts against the grace period */
   readonly after?: readonly string[];
   /** true if its preStop hook is not called */
   readonly withoutHook?: boolean;

@@ -31,7 +31,7 @@ export interface ObservedPod {
 export const readySandbox = (observed: ObservedPod): PodSandboxStatus | undefined =>
   observed.sandboxes.find(({ state }) => state === sandboxState.ready);
 
-/** Returns the sandbox for new containers: the newest, if it is ready, has an address and no other one is ready. */
+/** Returns the newest sandbox if new containers can use it: it must be the only ready one, and have an IP address. */
 export function usableSandbox({ spec }: Pod, { sandboxes }: ObservedPod): PodSandboxStatus | undefined {
   const ready = sandboxes.filter(({ state }) => state === sandboxState.ready);
   const [newest] = sandboxes;
@@ -44,7 +44,7 @@ export const isRunning = ({ state }: ContainerStatus): boolean => state === cont
 export const isExited = ({ state }: ContainerStatus): boolean =>
   state === containerState.exited || state === containerState.unknown;
 
-/** Returns the newest container of that name, in one sandbox or in all. */
+/** Returns the newest container of that name. With `sandboxId`, searches only that sandbox. */
 export const newestOf = (observed: ObservedPod, name: string, sandboxId?: string): ObservedContainer | undefined =>
   observed.containers.find(
     (container) => container.metadata.name === name && (sandboxId === undefined || container.sandboxId === sandboxId),
@@ -73,7 +73,7 @@ async function containersOf(cri: CriClient, uid: string): Promise<ObservedContai
   return found.filter((container) => container !== undefined);
 }
 
-/** Sorts by attempt first, because the clock may have been set back. */
+/** Sorts by attempt number, and only then by creation time, because the clock may have been set back. */
 const newestFirst = <T extends PodSandboxStatus | ContainerStatus>(a: T, b: T): number =>
   b.metadata.attempt - a.metadata.attempt || b.createdAt - a.createdAt;
 

@@ -14,7 +14,7 @@ void t.test('planEnd stops containers, then sidecars in reverse order, then the 
   const all = [found('c', running), found('side', running), found('side2', running)];
   const steps: [name: string, ObservedPod, string[], finished: boolean, PodRecord?][] = [
     [
-      'all stops begin at once, so that the hooks run in parallel',
+      'all stops are planned together, so that the preStop hooks run in parallel',
       observed(all),
       ['stop c-0', 'stop side2-0 after c-0', 'stop side-0 after c-0,side2-0'],
       false,

@@ -70,7 +70,7 @@ const ends: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, action
     'Pending',
   ],
   [
-    'an init container with Never can fail a pod with Always',
+    'if an init container with Never fails, the pod fails despite its own Always',
     { initContainers: [container('i', { restartPolicy: 'Never' })] },
     observed([failed('i', 1)]),
     [],
@@ -134,14 +134,14 @@ void t.test('an exit code can restart all containers, init containers first', (t
       'False',
     ],
     [
-      'the old exit code triggers only one restart',
+      'the earlier exit with code 42 triggers no second restart',
       observed([round('i', exited), round('c', exited, { exitCode: 1 }), round('d', running), ...first]),
       [],
       'Running',
       'False',
     ],
     [
-      'a new exit code triggers another restart',
+      'another exit with code 42 triggers another restart',
       observed([round('i', exited), round('c', exited, { exitCode: 42 }), round('d', running), ...first]),
       ['stop d-1'],
       'Pending',

@@ -31,14 +31,14 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     ['sandbox 1'],
   ],
   [
-    'if two sandboxes are ready, both are stopped',
+    'two ready sandboxes also count as lost, and both are stopped',
     {},
     observed([found('c', exited, { sandboxId: 's1' })], [sandbox('s1', 1), sandbox('s0')]),
     ['stop-sandbox s1', 'stop-sandbox s0'],
   ],
   ['a sandbox without an address counts as lost', {}, observed([found('c', running)], [withoutAddress]), ['stop c-0']],
   [
-    "a sandbox on the host's network needs no address",
+    'with hostNetwork, a sandbox without an address does not count as lost',
     { hostNetwork: true },
     observed([found('c', running)], [withoutAddress]),
     [],

@@ -34,7 +34,7 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
   ],
   ['a failed init container runs again', inits, observed([found('i1', exited, { exitCode: 1 })]), ['start i1/1']],
   [
-    'with Never, a failed init container does not run again',
+    'with restartPolicy Never, a failed init container does not run again',
     { ...inits, restartPolicy: 'Never' },
     observed([found('i1', exited, { exitCode: 1 })]),
     [],
@@ -86,9 +86,9 @@ const cases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, actio
     observed([found('c', running)]),
     ['stop c-0'],
   ],
-  ['a lost sandbox is stopped', {}, observed([found('c', exited)], [lost('s0')]), ['stop-sandbox s0']],
+  ['a sandbox that has died is stopped', {}, observed([found('c', exited)], [lost('s0')]), ['stop-sandbox s0']],
   [
-    'an init container of a lost sandbox runs again, with the next attempt number',
+    'after its sandbox has died, an init container runs again with the next attempt number',
     inits,
     observed([found('i1', exited)], [sandbox('s1', 1), lost('s0')]),
     ['start i1/1'],
@@ -149,7 +149,7 @@ for (const [name, spec, state, actions, probes] of cases) {
   });
 }
 
-void t.test('a container that was stopped because its spec changed is replaced, even with Never', (t) => {
+void t.test('a container that was stopped because its spec changed is replaced, even with restartPolicy Never', (t) => {
   const containers = [container('c'), container('d', { image: 'app:2' })];
   const input = { pod: pod({ restartPolicy: 'Never', containers }), probes: () => passingProbes, nowMs };
   const stopping = plan({ ...input, observed: observed([found('c', exited), found('d', running)]), record: record() });

@@ -13,7 +13,7 @@ const podOf = (image: string, labels = {}): Pod => ({
   },
 });
 
-void t.test('noteEdits notices new labels, and ends the back-off of a corrected image', async (t) => {
+void t.test('noteEdits notices new labels, and resets the pull back-off if an image changes', async (t) => {
   const record = { ...newRecord('u'), pod: podOf('typo') };
   for (const name of ['a', 'b']) record.pulls.set(name, nextBackoff(undefined, 0));
   noteEdits(record, { ...podOf('typo'), status: { phase: 'Pending' } });

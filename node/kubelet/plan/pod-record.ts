@@ -52,8 +52,8 @@ export interface PodRecord {
   /** true if the API server no longer has the pod */
   deleted: boolean;
   /**
-   * set if the pod reappeared with its old uid, as after restoring a snapshot.
-   * It starts again once its old instance is cleaned up
+   * set if the pod reappeared with its old uid, for example after a snapshot restore. The pod starts again once its old
+   * instance is cleaned up
    */
   returned: Pod | undefined;
   /** aborts when the pod is deleted, so that nothing more is started for it */
@@ -96,7 +96,7 @@ export interface PodRecord {
   simulatedBecause: string | undefined;
   /** true if a simulated pod's images have become available, so the pod must restart with real containers */
   startsAnew: boolean;
-  /** the ids of sandboxes whose network the runtime has removed */
+  /** the ids of stopped sandboxes, whose network the runtime has already torn down */
   readonly stoppedSandboxes: Set<string>;
   /** the grace period deadline of a terminating pod */
   endsAtMs: number | undefined;

@@ -11,7 +11,7 @@ const limited = (cpu: string, memory = '1Mi', more: Partial<Container> = {}): Co
 });
 const had = (resources: ResourceRequirements) => ({ ...newRecord('u'), resources: new Map([['id', resources]]) });
 
-void t.test('a container is resized in place, or restarted if a changed resource’s resizePolicy says so', (t) => {
+void t.test('a container is resized in place, unless a changed resource’s resizePolicy requires a restart', (t) => {
   const record = had({ requests: { cpu: '100m', memory: '1Mi' } });
   const how = (container: Container) => resizeOf({ pod: podOf(container), record }, container, { id: 'id' });
   const restartsForMemory = { resizePolicy: [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }] };

@@ -26,7 +26,7 @@ export function nextBackoff(entry: BackoffEntry | undefined, nowMs: number, maxM
   return { delayMs, updatedMs: nowMs, maxMs };
 }
 
-/** Returns a duration of whole seconds in Go's format: `10s`, `2m40s`, `5m0s`. */
+/** Rounds a duration to seconds, and formats it as Go does: `10s`, `2m40s`, `5m0s`. */
 export function durationText(ms: number): string {
   const seconds = Math.round(ms / 1000);
   return seconds < 60 ? `${seconds}s` : `${Math.floor(seconds / 60)}m${seconds % 60}s`;

@@ -5,8 +5,8 @@ const helmHookAnnotation = 'helm.sh/hook';
 
 /**
  * True if something waits for this container to exit: the pod's other containers, a Job, or Helm. The simulated runtime
- * needs to know this, but CRI tells it nothing about init containers or owners. Helm's hook annotation is ignored on a
- * pod with a controller, because a Deployment's pods may have it too.
+ * needs to know this, but CRI tells it nothing about init containers or owners. Helm's hook annotation counts only on a
+ * pod without a controller, because a Deployment's long-running pods may have it too.
  */
 export function runsToCompletion({ metadata, spec }: Pod, container: Container): boolean {
   if (spec?.initContainers?.some(({ name }) => name === container.name)) return !isSidecar(container);

@@ -232,7 +232,7 @@ export class PodActions {
     }
   }
 
-  /** Restarts a simulated pod with real containers after its images have arrived. */
+  /** Replaces a simulated pod's containers by real ones, after its images have arrived. */
   async #startAnew(record: PodRecord, observed: ObservedPod): Promise<void> {
     const { cri, files } = this.#options;
     const { pod, waiting, restarts, pulls, stopping } = record;

@@ -48,7 +48,7 @@ export interface PodWorkersOptions {
   readonly hostIps: readonly string[];
   /** returns the name of the runtime that runs a sandbox or container; the status shows ids as `<name>://<id>` */
   readonly runtimeNameFor: (id: string) => string;
-  /** fetches the Node again if the pod does not fit the cached one, whose labels may be outdated */
+  /** fetches the Node again if the cached Node would reject the pod, because the cached labels may be outdated */
   readonly lookAtNode: (pod: Pod) => Promise<void>;
   /** returns why a pod cannot run on this node alongside `others`, or undefined if it can */
   readonly admit: (pod: Pod, others: readonly Pod[]) => Failure | undefined;
@@ -301,7 +301,7 @@ export class PodWorkers {
   /** Writes the pod's status if it differs from the API server's. */
   async #report(record: PodRecord, pod: Pod, status: PodStatus): Promise<void> {
     const patch = statusPatch(pod.status, status);
-    // do not report a deleted pod: a restore may have brought it back with the same uid, and this is the old status
+    // skip a deleted pod: a restore may have recreated it with the same uid, and we would write an outdated status
     if (patch === undefined || record.deleted) return;
     recordBackoffEvents(this.#options.recorder, pod, status);
     if (status.phase === 'Running' && pod.status?.phase === 'Pending') {

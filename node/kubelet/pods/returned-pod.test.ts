@@ -6,7 +6,7 @@ import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startNode } from '../testing/node.ts';
 
-void t.test('if a snapshot restore brings back a deleted simulated pod, it keeps its old containers', async (t) => {
+void t.test('a deleted simulated pod keeps its old containers if a snapshot restore brings it back', async (t) => {
   const { server, create, get, condition, reasons, dataDir } = await startNode(t);
   const readinessProbe = { httpGet: { port: 80 }, periodSeconds: 1 };
   create('a', { containers: [{ name: 'c', image: 'app', readinessProbe }] });

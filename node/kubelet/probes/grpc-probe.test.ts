@@ -21,7 +21,7 @@ const longName = 'a'.repeat(200);
 const statuses: Readonly<Record<string, number>> = { '': 1, app: 1, broken: 2, [longName]: 1 };
 
 for (const podIp of ['127.0.0.1', ...(hasIpv6Loopback ? ['::1'] : [])]) {
-  void t.test(`a gRPC probe asks a real server at ${podIp} for its own health or that of one service`, async (t) => {
+  void t.test(`a gRPC probe checks the health of a whole server at ${podIp}, or of one service`, async (t) => {
     const server = new Server();
     server.addService(
       { check },

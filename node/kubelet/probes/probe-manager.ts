@@ -47,7 +47,7 @@ const periodMsOf = ({ periodSeconds = 10 }: Probe): number => periodSeconds * 10
 
 /**
  * Returns the time from which probe failures count: after the initial delay or, without one, after one period.
- * Kubernetes gives a container about as long, because its probe timers start with the pod, not with the container.
+ * Kubernetes allows about the same time, because its probe timers start with the pod, not with the container.
  */
 const failuresCountFromMs = (probe: Probe, startedMs: number): number =>
   startedMs + ((probe.initialDelaySeconds ?? 0) * 1000 || periodMsOf(probe));
@@ -129,7 +129,7 @@ export class ProbeManager {
     const { kind, probe } = worker;
     // only readiness matters for a terminating pod
     if (kind !== 'readiness' && target.pod.metadata?.deletionTimestamp !== undefined) return;
-    // Until the startup probe succeeds, no other probe runs. It then schedules the others, and never runs again.
+    // No other probe runs until the startup probe succeeds. Its success schedules the others, and ends its own runs.
     if ((kind === 'startup') === (workers.startup?.state.ok ?? true)) return;
     const beganMs = clock.monotonicMs();
     await this.#probe(watched, worker, beganMs);

@@ -1,7 +1,7 @@
 export interface ProbeOutcome {
   readonly success: boolean;
-  /** the reason of a failure, or a warning despite success */
+  /** why the probe failed, or a warning from a successful probe */
   readonly output: string;
-  /** true if the probe could not run, so that it says nothing about the container's health */
+  /** true if the probe could not run. The outcome then says nothing about the container's health */
   readonly isError?: boolean;
 }

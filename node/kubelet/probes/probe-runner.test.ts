@@ -18,7 +18,7 @@ const cri = {} as CriClient;
 const target = { pod: {}, container: { name: 'c' }, containerId: 'id', podIp: '127.0.0.1' };
 const brokenHeader = { port: 1, httpHeaders: [{ name: 'X', value: 'a\nb' }] };
 
-void t.test('realProbeRunner reports a probe that cannot run as a failure', async (t) => {
+void t.test('realProbeRunner returns a failure if a probe cannot run', async (t) => {
   const noPort = 'strconv.Atoi: parsing "http": invalid syntax';
   const cases: [name: string, probe: Probe, wanted: object][] = [
     ['an unknown port name, TCP', { tcpSocket: { port: 'http' } }, { output: noPort, isError: true }],
@@ -76,13 +76,13 @@ void t.test('ProbeManager continues after an error of the runner', async (t) => 
   const probes = new ProbeManager({
     clock: { ...systemClock, after: (_delayMs, action) => systemClock.after(1, action) },
     run: () => Promise.reject(new Error('no')),
-    changed: () => t.fail('nothing changed'),
+    changed: () => t.fail('the probe result must not change'),
     failed: (_target, _kind, outcome) => outcomes.push(outcome),
   });
   t.teardown(() => probes.stop());
   const livenessProbe = { exec: {}, failureThreshold: 1 };
   probes.watch({ ...target, container: { name: 'c', livenessProbe } }, 0);
-  await eventually('it was probed again', () => outcomes.length > 1);
+  await eventually('the container was probed again', () => outcomes.length > 1);
   t.hasStrict(outcomes[0], { output: 'no', isError: true });
   t.ok(probes.results('id').live);
 });

@@ -61,7 +61,7 @@ void t.test('joinRuntimes gives each runtime its own half of the pod CIDR', asyn
   t.hasStrict(answer, { from: 'real', runtimeConfig: { networkConfig: { podCidr: '10.244.1.0/25' } } });
   t.strictSame(calls, ['simulated UpdateRuntimeConfig', 'real UpdateRuntimeConfig']);
   t.strictSame(halvesOf('10.244.1.0/24'), ['10.244.1.0/25', '10.244.1.128/25']);
-  t.strictSame(halvesOf('10.244.1.0/30'), ['10.244.1.0/30', '10.244.1.0/30'], 'too small to be shared');
+  t.strictSame(halvesOf('10.244.1.0/30'), ['10.244.1.0/30', '10.244.1.0/30'], 'a /30 is too small to split');
 });
 
 void t.test('joinRuntimes delivers the events of both runtimes, until one stream fails', async (t) => {

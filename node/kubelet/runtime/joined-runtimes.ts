@@ -68,9 +68,9 @@ async function* eventsOfBoth(parts: readonly CriClient[], signal: AbortSignal): 
 const updateFor = (podCidr: string): ConfigUpdate => ({ runtimeConfig: { networkConfig: { podCidr } } });
 
 /**
- * Joins a runtime of real containers with the simulator. The simulator runs the pods whose sandbox has an annotation
- * that requests simulation. The real runtime handles all node-level calls. `rangesOf` divides the node's pod
- * addresses between the two.
+ * Returns one CRI client for both a real container runtime and the simulator. The simulator runs the pods whose sandbox
+ * has an annotation that requests simulation. The real runtime handles all node-level calls. `rangesOf` divides the
+ * node's pod addresses between the two.
  */
 export function joinRuntimes(
   real: CriClient,

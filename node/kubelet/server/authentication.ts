@@ -20,8 +20,8 @@ const tokensMax = 1_000;
 const reviewPath = '/apis/authentication.k8s.io/v1/tokenreviews';
 
 /**
- * Returns the user of a certificate that the client CA signed. As in Kubernetes, the last common name is the user's
- * name, and the organizations are the groups.
+ * Returns the user named in the client certificate, if the client CA signed it. As in Kubernetes, the last CN is the
+ * user name, and the organizations are the groups.
  */
 function callerByCertificate({ socket }: IncomingMessage, nowMs: number): Caller | undefined {
   const tls = socket as TLSSocket;

@@ -44,7 +44,7 @@ export interface KubeletServerOptions extends KubeletServerSettings {
   readonly client: KubeClient;
   readonly clock: Clock;
   readonly log: Log;
-  /** Returns the node served on this port, or undefined if that node must not answer now. Called for each request. */
+  /** Returns the node served on this port, or undefined to have the connection closed. Called for each request. */
   readonly nodeAt: (port: number) => ServedNode | undefined;
   /** by default Kubernetes' settings */
   readonly settings?: KubeletSettings;

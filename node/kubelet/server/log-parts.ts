@@ -37,7 +37,7 @@ export async function openNewest(path: string): Promise<OpenLog> {
   }
 }
 
-/** Returns the rotated parts that are newer than the open file; usually none. Call it after that file's rotation. */
+/** Call it once the open file has been rotated. Returns the parts that were rotated after that file; usually none. */
 export async function partsAfter(path: string, { older }: OpenLog): Promise<string[]> {
   const known = new Set(older.map(identityOf));
   const [, ...later] = (await listParts(path)).filter((part) => !known.has(identityOf(part)));

@@ -49,7 +49,7 @@ void t.test('readLog returns the requested lines', async (t) => {
   for (const [name, options, out] of cases) t.equal(await read(path, options), out, name);
 });
 
-void t.test('readLog finds the last lines over several chunks', async (t) => {
+void t.test('readLog finds the last lines even if they span several read chunks', async (t) => {
   const long = 'x'.repeat(50_000);
   const path = await fileWith(t, line(1, `a${long}`) + line(2, `b${long}`) + line(3, `c${long}`));
   t.equal(await read(path, { tailLines: 2 }), `b${long}\nc${long}\n`);

@@ -17,7 +17,7 @@ export interface LogSource {
   readonly open?: () => Promise<LogFile>;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** returns true while the container runs. With `follow`, called whenever the reader reaches end of file */
+  /** returns true while the container runs. With `follow`, it is called each time the reader hits EOF */
   isRunning(): Promise<boolean>;
 }
 

@@ -11,7 +11,7 @@ import { readLog } from './log-reader.ts';
 
 const line = (second: number, text: string): string => `2026-01-02T03:04:0${second}.000000000Z stdout F ${text}\n`;
 
-/** Writes a log in three files: lines 1 and 2 rotated and compressed, 3 and 4 rotated, 5 in the current file. */
+/** Writes lines 1 and 2 to a compressed rotated file, 3 and 4 to a plain rotated file, and 5 to the current file. */
 async function rotatedLog(t: Test): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), 'kuorum-log-'));
   t.teardown(() => rm(dir, { recursive: true }));
@@ -39,9 +39,9 @@ void t.test('readLog also reads rotated files', async (t) => {
   const path = await rotatedLog(t);
   const cases: [name: string, options: Partial<LogOptions>, out: string][] = [
     ['all', {}, '1 2 3 4 5'],
-    ['the last lines of the newest file', { tailLines: 1 }, '5'],
-    ['the last lines of two files', { tailLines: 2 }, '4 5'],
-    ['the last lines of three files', { tailLines: 4 }, '2 3 4 5'],
+    ['a tail within the newest file', { tailLines: 1 }, '5'],
+    ['a tail that spans two files', { tailLines: 2 }, '4 5'],
+    ['a tail that spans three files', { tailLines: 4 }, '2 3 4 5'],
     ['tailLines above the number of lines', { tailLines: 99 }, '1 2 3 4 5'],
     ['since a time in an older file', { sinceMs: Date.parse('2026-01-02T03:04:04Z') }, '4 5'],
     ['the first bytes', { limitBytes: 4 }, '1 2'],

@@ -20,7 +20,7 @@ export function isShutdownSignal(line: string): boolean {
   }
 }
 
-/** Calls `act` when the machine shuts down, and delays the shutdown until it resolves. Warns if systemd is missing. */
+/** Calls `act` when a shutdown begins, and delays the shutdown until `act` resolves. Warns if systemd is missing. */
 export function watchShutdown(act: () => Promise<void>, log: Log): ShutdownWatch {
   const children: ChildProcess[] = [];
   const start = (program: string, args: readonly string[]): ChildProcess => {

@@ -35,7 +35,7 @@ export function shutdownGraces(settings: ShutdownSettings): readonly PriorityGra
 export const shutdownMs = (settings: ShutdownSettings): number =>
   shutdownGraces(settings).reduce((sum, { shutdownGracePeriodSeconds }) => sum + shutdownGracePeriodSeconds * 1000, 0);
 
-/** Puts each pod in the last step whose priority is at most the pod's, or in the first step if there is none. */
+/** Puts each pod in the last step whose priority is at most the pod's. Pods below all steps go in the first one. */
 export function planShutdown(pods: readonly Pod[], settings: ShutdownSettings): ShutdownStep[] {
   const graces = shutdownGraces(settings);
   const stepOf = ({ spec }: Pod): number =>

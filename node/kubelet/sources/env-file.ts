@@ -6,7 +6,7 @@ const fileBytesMax = 1024 * 1024;
 
 /**
  * Returns the first value of `key` in lines such as `KEY='value'`, or ''. A value may span lines.
- * Throws if an earlier line is invalid.
+ * Throws if it meets an invalid line before it finds `key`.
  */
 export function valueInEnvFile(text: string, key: string): string {
   const lines = text.replaceAll('\r\n', '\n');

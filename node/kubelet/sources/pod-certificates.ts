@@ -15,7 +15,7 @@ export interface PodCredentials {
   readonly chain: string;
 }
 
-/** The maximum number of cached certificates. It exceeds the number that a node's pods are expected to mount. */
+/** The maximum number of cached certificates. A node's pods are expected to mount fewer than this. */
 const certificatesMax = 1_024;
 /** how long a mount waits for the signer, and how often it polls */
 const timeoutMs = 8_000;
@@ -74,7 +74,7 @@ interface Kept {
 const cleanChain = (chain: string): string =>
   [...pemBlocks(chain)].map((block) => pemText(block.type, base64In(block))).join('');
 
-/** Requests certificates for pods, and renews them before they expire. A restarted kubelet requests them again. */
+/** Requests certificates for pods, and renews them before they expire. After a restart, it requests new ones. */
 export class PodCertificates {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -86,8 +86,8 @@ export class PodCertificates {
   }
 
   /**
-   * `place` is a cache key that tells the pod's certificate sources apart. Throws MissingSourceError while there is no
-   * certificate.
+   * Returns the key and certificate for one of the pod's certificate sources, which `place` identifies in the cache.
+   * Throws MissingSourceError until a certificate is issued.
    */
   async get(pod: Pod, place: string, source: PodCertificateProjection): Promise<PodCredentials> {
     const id = `${pod.metadata?.uid}/${place}`;
@@ -158,7 +158,7 @@ export class PodCertificates {
     return { name: made.metadata?.name ?? '', key, askedMs: this.#clock.monotonicMs() };
   }
 
-  /** Polls the request until it has an outcome or `waitMs` has passed. Returns undefined if it no longer exists. */
+  /** Polls the request until it has an outcome or `waitMs` has passed. Returns undefined if the request is gone. */
   async #awaitOutcome(pod: Pod, { name }: PendingRequest, waitMs: number): Promise<PodCertificateRequest | undefined> {
     const endMs = this.#clock.monotonicMs() + waitMs;
     for (;;) {

@@ -9,7 +9,7 @@ import { TokenCache } from './token-cache.ts';
 
 const hourMs = 3_600_000;
 
-void t.test('TokenCache renews a token after four fifths of its life', async (t) => {
+void t.test('TokenCache renews a token after 80% of its lifetime', async (t) => {
   let nowMs = 0;
   let setByMs = 0;
   let asked = 0;
@@ -92,7 +92,7 @@ void t.test('while the API is down, reads return the cached object for as long a
     t.equal(await outcome(), last);
     sources.retain([pod]);
     get = () => new Promise(() => {});
-    t.equal(await outcome(), last, 'the API hangs');
+    t.equal(await outcome(), last, 'the cached result is also returned if the API hangs');
     if (random.below(2)) continue;
     sources.retain([]);
     get = down;

@@ -15,9 +15,9 @@ export interface IssuedToken {
 type Issue = (namespace: string, account: string, options: TokenOptions) => Promise<IssuedToken | undefined>;
 
 interface Kept extends IssuedToken {
-  /** by the wall clock */
+  /** when the token was received, by the wall clock */
   readonly issuedMs: number;
-  /** by the monotonic clock */
+  /** the same moment by the monotonic clock */
   readonly receivedMs: number;
 }
 
@@ -61,7 +61,7 @@ export class TokenCache {
 
   /**
    * True if the token is due for renewal.
-   * That includes a token issued in the future, which the API server would refuse as not yet valid.
+   * Also true if the clock has jumped back to before its issue time: the API server would refuse it as not yet valid.
    */
   #isOld(kept: Kept): boolean {
     return (

@@ -132,7 +132,7 @@ void t.test('a static pod starts while no API server answers', async (t) => {
   });
 });
 
-void t.test('a call of recheck() before start() is not lost', async (t) => {
+void t.test('if recheck() is called before start(), the check runs after the start', async (t) => {
   let rounds = 0;
   const statics = new StaticPods({ path: '', node: () => void rounds++ } as never);
   statics.recheck();

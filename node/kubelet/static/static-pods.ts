@@ -74,7 +74,7 @@ export class StaticPods {
     await this.#rounds?.stop();
   }
 
-  /** Returns the pods with their mirrors' status. */
+  /** Returns the static pods, each with the status of its mirror pod. */
   list(): Pod[] {
     return [...this.#running.values()].map((pod) => ({ ...pod, status: this.#mirrorOf(pod)?.status ?? {} }));
   }

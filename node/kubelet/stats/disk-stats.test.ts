@@ -28,5 +28,5 @@ void t.test('cached sizes are dropped after a minute, even if their pod is never
   t.equal(await bytesOf('deleted'), first, 'the sizes are still cached after 59 s');
   nowMs = 60_000;
   await bytesOf('another');
-  t.ok((await bytesOf('deleted', Infinity)) > first, 'the sizes are read again, although maxAgeMs is Infinity');
+  t.ok((await bytesOf('deleted', Infinity)) > first, 'the cached sizes are gone, even for maxAgeMs Infinity');
 });

@@ -21,12 +21,11 @@ export interface RuntimeUsage {
 
 const timeOf = (ns: number): string => rfc3339(ns / 1e6);
 /**
- * Formats a time with microseconds, because clients compute rates from these times, and whole seconds would distort
- * them.
+ * Formats a timestamp with microseconds, because rounding to seconds would distort the rates that clients compute.
  */
 const exactTimeOf = (ns: number): string => rfc3339Micro(ns / 1e6);
 
-/** Removes unmeasured values. */
+/** Removes the fields that are undefined because the runtime did not measure them. */
 const present = <T extends object>(values: { readonly [K in keyof T]: T[K] | undefined }): T =>
   Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as T;
 

@@ -13,7 +13,7 @@ const forgottenAfterNs = 600e9;
 export class UsageRates {
   readonly #last = new Map<string, Reading>();
 
-  /** Returns billionths of a CPU. Undefined at the first reading. */
+  /** Records a reading, and returns the usage in billionths of a CPU; undefined for the first reading. */
   nanoCores(id: string, atNs: number, nanoseconds: number): number | undefined {
     const before = this.#last.get(id);
     const passedNs = before === undefined ? 0 : atNs - before.atNs;

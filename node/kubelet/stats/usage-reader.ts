@@ -50,7 +50,7 @@ export class UsageReader {
     return this.#last.summary;
   }
 
-  /** Cached sizes of volumes and logs are used only if they are at most `maxAgeMs` old. */
+  /** Reads all usage, including disks. Cached sizes of volumes and logs are used if they are at most `maxAgeMs` old. */
   async summary(maxAgeMs?: number): Promise<Summary> {
     const { dataDir, clock, disks, cri } = this.#options;
     const { node, pods } = await this.cpuAndMemory();

@@ -196,7 +196,7 @@ export function isInitialized(input: StatusInput): boolean {
   });
 }
 
-/** Returns the last reported status of a container that was removed after its pod had ended. */
+/** If the pod is terminating and the container is already removed, returns the container's last reported status. */
 function lastReportedStatus({ pod, observed, ending }: StatusInput, { name }: Container): ContainerStatus | undefined {
   if (!ending || newestOf(observed, name) !== undefined) return undefined;
   const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
@@ -225,6 +225,6 @@ export function containerStatuses(input: StatusInput): ContainerStatuses {
   };
 }
 
-/** A pod without init containers needs no sandbox to count as initialized. */
+/** Like `isInitialized`, for a pod without a ready sandbox. Always true if the pod has no init containers. */
 const wasInitialized = (input: StatusInput): boolean =>
   (input.pod.spec?.initContainers?.length ?? 0) === 0 || isInitialized(input);

@@ -83,7 +83,7 @@ void t.test('an ephemeral container has a status, but does not affect the pod’
   const status = podStatus({
     pod: pod(debugged),
     observed: observed(containers),
-    // left over from a failed start, which is not retried
+    // a stale waiting reason from a failed start; the kubelet never retries an ephemeral container
     record: record({ waiting: new Map([['debug', { reason: 'RunContainerError', message: '', retryAtMs: 0 }]]) }),
     probes: () => passingProbes,
     runtimeName: 'test',

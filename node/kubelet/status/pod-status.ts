@@ -194,7 +194,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const statuses = containerStatuses(input);
   const before = pod.status?.phase;
   const isFinal = before === 'Succeeded' || before === 'Failed';
-  // a final phase never changes, so ignore a failure that the kubelet recorded while it was reporting Succeeded
+  // Succeeded is final, so ignore a failure that the kubelet recorded while that status update was in flight
   const record = before === 'Succeeded' ? { ...input.record, failure: undefined } : input.record;
   // controllers replace a Failed pod at once, so report Failed only after all its containers have exited
   const failure = observed.containers.some(isRunning) ? undefined : record.failure;

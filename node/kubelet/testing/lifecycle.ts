@@ -130,7 +130,7 @@ export async function testLifecycle(t: Test, { endpoint, killSandbox }: Lifecycl
     await remove('all', 1);
   });
 
-  await t.test('a container starts when the postStart hook of the previous container has ended', async (t) => {
+  await t.test('a container starts only after the postStart hook of the previous container has ended', async (t) => {
     const { volumes, lines } = await shared();
     const lifecycle = { postStart: exec('sleep 1; echo a hook >> /all/log') };
     create('hooks', { volumes, containers: [loggingContainer('a', { lifecycle }), loggingContainer('b')] });

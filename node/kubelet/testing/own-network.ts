@@ -11,7 +11,7 @@ export const hasOwnNetwork = process.env[marker] === 'own';
 export const ownNamespaces = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
 /**
- * Runs this test file again in new Linux namespaces, because the kubelet must be in its pods' network to probe them.
+ * Reruns this test file in new Linux namespaces, where the kubelet shares a network with its pods and can probe them.
  */
 export async function inOwnNetwork(t: Test, timeoutMs = 300_000): Promise<void> {
   const shell = ['sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];

@@ -34,7 +34,7 @@ function inside(path: string): string {
 
 const topOf = (path: string): string => inside(path).split('/')[0] ?? '';
 
-/** Returns the name of the data folder. The same files always give the same name. */
+/** Returns the name of the folder that `..data` will point to. It is a hash, so the same files give the same name. */
 function versionOf(files: VolumeFiles, { mode, group }: Access): string {
   const hash = createHash('sha256').update(`${mode} ${group}`);
   for (const [path, file] of [...files].sort(([a], [b]) => (a < b ? -1 : 1))) {

@@ -26,7 +26,7 @@ export interface MountPlace extends HostPathPlace {
   readonly folder: string;
   readonly mountCsi?: MountCsi;
   readonly localVolumes?: LocalVolumes;
-  /** receives the GID from the volume's annotation, as a supplemental group for the pod's containers */
+  /** the supplemental groups of the pod's containers; `claimedPath` adds the GID from the volume's annotation */
   readonly groups?: Set<number>;
 }
 

@@ -74,8 +74,8 @@ export async function expandVolume(
 }
 
 /**
- * Expands the `local` volumes of a running pod whose claims request more space. This resizes the file system of a
- * volume on a block device. For other volumes, it only updates the claim.
+ * Expands each `local` volume of a running pod if its claim requests more space. For a volume on a block device, this
+ * resizes the file system. For other volumes, it only updates the claim's status.
  */
 export async function expandLocalVolumes(options: ExpansionOptions, pod: Pod, podDir: string): Promise<void> {
   if (pod.status?.phase !== 'Running') return;

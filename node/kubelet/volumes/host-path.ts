@@ -39,7 +39,7 @@ async function create(path: string, type: string): Promise<void> {
 
 /**
  * Returns the path itself if it exists or can be created. If the node may not create it, creates and returns `standIn`,
- * a substitute among the node's own files. (In clusters of the tool `kind`, hostPaths are inside the node too.)
+ * a substitute among the node's own files. This resembles kind, where every hostPath is inside the node.
  */
 async function locate(path: string, type: string, standIn: string): Promise<string> {
   if (await statOf(path)) return path;
@@ -61,7 +61,7 @@ async function locate(path: string, type: string, standIn: string): Promise<stri
 export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, place: HostPathPlace): Promise<string> {
   if (type === '' && place.isSimulated) return path;
   if (!isAbsolute(path)) throw new MissingSourceError(`hostPath ${path} is relative; use an absolute path`);
-  // refuse paths that are hidden from pods. The runtime checks too, but by then the path would already be created
+  // refuse paths that are hidden from pods. The runtime checks too, but only after we have created the path
   const rules = await PathRules.ofThisNode();
   await rules.checkShown(path).catch((error: Error) => Promise.reject(new MissingSourceError(error.message)));
   const located = await locate(path, type, join(place.standIns, resolve('/', path)));

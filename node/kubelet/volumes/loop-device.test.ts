@@ -27,7 +27,7 @@ void t.test('pods share a file’s loop device until the last pod releases it', 
   await releaseDevices(first ?? '');
   t.ok(isAttached(), 'the other pod still uses the device');
   await releaseDevices(second ?? '');
-  await eventually('it is detached', () => !isAttached());
+  await eventually('the device is detached', () => !isAttached());
   t.match(await readFile(file, 'utf8'), /^kept/);
   await t.rejects(fileAsDevice(join(folder, 'none', 'file'), mib, folder));
 });

@@ -72,7 +72,7 @@ export async function releaseDevices(podDir: string): Promise<void> {
 }
 
 /**
- * Returns the folder for the device of a pod's volume.
- * Files on the device must outlive the pod, so this is not `volumes/<name>`, whose files are deleted with the pod.
+ * Returns the folder where the device of a pod's volume is mounted. It is not `volumes/<name>`, because files there are
+ * deleted with the pod, and the files on the device must outlive the pod.
  */
 export const deviceFolderOf = (podDir: string, volume: string): string => join(podDir, volumesFolder, volume);

@@ -12,7 +12,7 @@ const targetOf = ({ containerPath }: Mount): string => resolve('/', containerPat
 
 /**
  * Creates mount points inside volumes of ConfigMaps, Secrets and the like. The runtime cannot create them,
- * because these volumes are read-only. That also makes this safe: no container can have put a symlink in them.
+ * because these volumes are read-only. Writing there is safe, as no container can have planted a symlink.
  */
 export async function makeMountPoints(mounts: readonly Mount[], isOfObjects: (mount: Mount) => boolean): Promise<void> {
   const innermostFirst = mounts.toSorted((a, b) => targetOf(b).length - targetOf(a).length);

@@ -24,8 +24,8 @@ export function subPathOf(mount: VolumeMount, environment: ReadonlyMap<string, s
 }
 
 /**
- * Returns the host path of a subPath. Creates missing folders with the volume's own mode, so that the same users
- * can write to them. Throws if a symlink, which an earlier container may have created, leads out of the volume.
+ * Returns the host path of a subPath. Creates missing folders with the volume's file mode, so that its users can write
+ * to them. Throws if a symlink, which an earlier container may have created, leads out of the volume.
  */
 export async function placeSubPath(volume: string, subPath: string): Promise<string> {
   const root = await realpath(volume);

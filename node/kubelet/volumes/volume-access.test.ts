@@ -98,7 +98,7 @@ void t.test('/etc/hosts has the pod’s address, its hostAliases, and Kubernetes
 void t.test('a container’s termination message can be the end of its log', async (t) => {
   const files = new PodFiles(await folderOf(t), 'cluster.local');
   const pod = podWith({});
-  t.equal(await files.exitMessage(pod, 'c', 0), '', 'it printed nothing');
+  t.equal(await files.exitMessage(pod, 'c', 0), '', 'the message is empty if there is no log');
   await mkdir(join(files.logDir(pod), 'c'), { recursive: true });
   const lines = Array.from({ length: 100 }, (_, i) => `2026-01-01T00:00:00Z stderr F line ${i}\n`);
   await writeFile(join(files.logDir(pod), 'c', '0.log'), lines.join(''));
@@ -136,7 +136,7 @@ void t.test(
     await t.rejects(hostPathOf({ path, type: 'Directory' }, place), /is not a directory/);
     t.equal(await hostPathOf({ path, type: 'DirectoryOrCreate' }, place), join(place.standIns, path));
     t.match(notes.join(), /cannot create .sys.kuorum-test.data .* nodes.writablePaths/);
-    t.equal(await hostPathOf({ path, type: 'Directory' }, place), join(place.standIns, path), 'other pods find it');
+    t.equal(await hostPathOf({ path, type: 'Directory' }, place), join(place.standIns, path), 'other pods reuse it');
     await t.rejects(hostPathOf({ path, type: 'FileOrCreate' }, place), /is not a file/);
   },
 );

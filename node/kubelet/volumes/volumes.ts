@@ -229,8 +229,8 @@ export async function prepareVolume(context: VolumeContext, volume: Volume): Pro
 }
 
 /**
- * Prepares the mounted volumes, and returns their paths on the host by name. A volume that fails is omitted, with a
- * warning. A volume that an earlier call prepared stays usable even if its ConfigMap or Secret is deleted.
+ * Prepares the volumes that containers mount, and returns their host paths by name. A volume that fails causes a
+ * warning. It is omitted unless it still has files from an earlier call, as when its ConfigMap or Secret was deleted.
  */
 export async function mountVolumes(context: VolumeContext): Promise<Map<string, string>> {
   const paths = new Map<string, string>();

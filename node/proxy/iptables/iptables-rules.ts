@@ -196,7 +196,7 @@ class PortRules {
     return `-d ${ip}/${bitsOf[this.#options.family]} ${this.#dport(port)}`;
   }
 
-  /** Sends packets to `chain`. Rejects them if there are no endpoints; drops them if policy Local excludes them all. */
+  /** Sends packets to `chain`. Uses REJECT if there are no endpoints, and DROP if policy Local finds no local one. */
   #route(destination: Destination, match: string, chain: string | undefined, isLocal: boolean): void {
     const lead = (table: TableName, rule: string): void => this.#writer.lead(table, destination, this.#bucket, rule);
     if (chain !== undefined) lead('nat', `${match} -j ${chain}`);
@@ -208,8 +208,8 @@ class PortRules {
   }
 
   /**
-   * Returns a conntrack zone that changes with the set of endpoints. The kernel cannot see the end of a UDP flow, so a
-   * flow would otherwise stay with an endpoint that is gone. In a new zone, all flows choose their endpoints again.
+   * Returns a conntrack zone that changes with the set of endpoints. UDP has no connection close, so conntrack would
+   * otherwise keep sending a flow to a removed endpoint. In a new zone, all flows choose their endpoints again.
    */
   #zone(): number {
     const all = [...this.#chosen.cluster, ...this.#chosen.local].map(targetOf);

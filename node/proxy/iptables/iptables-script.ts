@@ -91,7 +91,7 @@ export function restoreScript(
     const hooking = more[table] ?? [];
     if (hooking.length > 0) add(hooking);
     const gone = [...before[table].keys()].filter((chain) => !after[table].has(chain));
-    // chains can refer to each other, so all are emptied before the first is deleted
+    // chains can refer to each other, so flush all obsolete chains before deleting any of them
     if (gone.length > 0) add([...gone.map((chain) => `:${chain} - [0:0]`), ...gone.map((chain) => `-X ${chain}`)]);
     if (bytes > 0) out.push('COMMIT');
   }

@@ -7,14 +7,14 @@ import { play, namespacesMissing } from '../testing/play-in-namespaces.ts';
 t.setTimeout(400_000); // only catches a hang; busy machines are slow
 
 /**
- * Where iptables differs from nftables: only the nftables rules track a UDP flow's endpoint and detect unroutable pods.
- * Undefined means that the result varies.
+ * The expected results that differ with iptables, whose rules neither track a UDP flow's endpoint nor detect unroutable
+ * pods. Undefined means that the result varies, and is not checked.
  */
 const differences: Readonly<Record<string, string | undefined>> = {
   'other UDP flows do not move': undefined,
   'open connections to a removed pod end': 'silence',
   'external connections to a removed pod end': 'silence',
-  // Linux reports a missing route at most once a second, and the two connections above may have used up that report
+  // Linux reports a missing route at most once a second, and the two connections above may have hit that rate limit
   'new connections to a removed pod fail at once': undefined,
 };
 

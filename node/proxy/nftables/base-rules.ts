@@ -1,6 +1,6 @@
 /**
- * The common part of all Services' rules: one table for each address family, with maps from addresses and ports to
- * chains.
+ * The nftables rules that all Services share: one table per address family, with maps from an address and port to a
+ * Service's chain.
  */
 import type { Family } from '../endpoint-places.ts';
 import { familyKeywords, masqueradeMark } from './rule-part.ts';
@@ -36,8 +36,8 @@ function containers(address: string): Record<string, string> {
 }
 
 /**
- * Connections are refused by redirecting them to this port, on which no process listens. Redirecting to a loopback
- * address would not work.
+ * Connections to `machineRange` that match no Service are redirected to this port, on which no process listens. That is
+ * how they are refused, because the kernel cannot refuse them at their original loopback address.
  */
 const deadPort = 1;
 
@@ -55,7 +55,7 @@ function baseRules(table: string, options: BaseOptions): string[] {
     machineRange === undefined ? [] : rules.map((rule) => `${ip} daddr ${machineRange} ${rule}`);
   const chains: Record<string, string[]> = {
     refuse: ['meta l4proto tcp reject with tcp reset', 'reject'],
-    // replies to clients outside the cluster must return through this node
+    // mark connections from outside the cluster for masquerading, so that the replies return through this node
     services: [
       ...outside.map(
         (match) =>

@@ -13,7 +13,7 @@ const listing = (table: string, elem: readonly string[]): string =>
     ],
   });
 
-void t.test('listedRules ignores the order of elements, and whether the proxy uses its table a or b', (t) => {
+void t.test('listedRules ignores the order of set elements, and the suffix -a or -b of the table name', (t) => {
   const rules = listedRules(listing('kuorum-proxy-a', ['x', 'y']));
   t.strictSame(rules, {
     'ip kuorum-proxy chain services': ['[{"drop":null}]', '[{"accept":null}]'],

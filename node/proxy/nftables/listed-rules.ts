@@ -11,7 +11,7 @@ interface Elements {
   readonly elem?: readonly unknown[];
 }
 
-/** Drops the table's suffix, which alternates between -a and -b with each full rewrite. */
+/** Returns a key for a chain or set. It omits the table's suffix -a or -b, which alternates with each full rewrite. */
 const nameOf = ({ family, table }: { readonly family: string; readonly table: string }, name: string): string =>
   `${family} ${table.replace(/-[ab]$/, '')} ${name}`;
 

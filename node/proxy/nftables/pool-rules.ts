@@ -11,11 +11,11 @@ export interface Pool {
   readonly places: readonly EndpointPlace[];
   /** for session affinity: how long after its last connection a client is still sent to the same endpoint */
   readonly affinitySeconds: number | undefined;
-  /** true if UDP flows must move to another endpoint when theirs is removed. Requires the kernel module nft_hash */
+  /** true if a UDP flow must switch endpoints when its endpoint is removed. Requires the kernel module nft_hash */
   readonly followsFlows: boolean;
 }
 
-/** A transaction that changes nothing, and fails if the kernel lacks nft_hash, which these rules need. */
+/** Tests for the kernel module nft_hash: this transaction changes nothing, and fails if the module is missing. */
 export const hashProbe = [
   'add table ip kuorum-probe',
   'add chain ip kuorum-probe c',
@@ -62,7 +62,7 @@ function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pi
   };
 }
 
-/** Returns the rules for session affinity: each endpoint has a set of recent clients, which are sent to it again. */
+/** Returns the rules for session affinity: each endpoint has a set of its recent clients, and they stick to it. */
 function affineRules(pool: Pool, family: Family, seconds: number): Parts {
   const { ip, addressType } = familyKeywords[family];
   const { portId, protocol, places } = pool;

@@ -11,7 +11,7 @@ const part = (chains: RulePart['chains'], elements: RulePart['elements'] = []): 
 });
 const lead = (verdict: string): RulePart['elements'] => [['ips', '10.96.0.9', verdict]];
 
-void t.test('RuleBook adds a chain before any reference to it, and deletes the references first', (t) => {
+void t.test('RuleBook adds a chain before any reference to it, and deletes it only once none is left', (t) => {
   const book = new RuleBook('ip t');
   const change = (name: string, next: RulePart | undefined): readonly (readonly string[])[] =>
     book.change(new Map([[name, next]]));

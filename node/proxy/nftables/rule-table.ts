@@ -8,8 +8,8 @@ import { RuleBook, transactions, type Step } from './rule-book.ts';
 import { familyKeywords, type RulePart } from './rule-part.ts';
 
 /**
- * The maximum size of a transaction's text for a non-root user. Such a user's netlink socket accepts about 200 KB, but
- * rules are much larger as netlink messages than as text.
+ * The maximum size of a transaction's text for a non-root user. It is far below the roughly 200 KB that such a user's
+ * netlink socket accepts, because rules are much larger as netlink messages than as text.
  */
 const bytesMaxOfUsers = 24_000;
 const bytesMaxOfRoot = 500_000;
@@ -60,7 +60,7 @@ export class RuleTable {
     this.#names = [`${options.frame.name}-a`, `${options.frame.name}-b`];
   }
 
-  /** Applies the changed parts. `all` returns every part, and is called only if the table must be rewritten. */
+  /** Applies the changed `RulePart`s. `all` returns every `RulePart`, and is called only to rewrite the table. */
   async apply(
     changed: ReadonlyMap<string, RulePart | undefined>,
     all: () => ReadonlyMap<string, RulePart>,

@@ -26,17 +26,17 @@ void t.test('serviceRules assigns UDP flows to endpoints by a hash, if the kerne
 
 void t.test('serviceRules skips Services without a cluster IP, and those of other proxies', (t) => {
   const others: Readonly<Record<string, Service>> = {
-    'a headless one': service({ clusterIP: 'None' }),
-    'an external name': service({ type: 'ExternalName', externalName: 'example.com' }),
-    'one of another proxy': service({}, { labels: { 'service.kubernetes.io/service-proxy-name': 'mine' } }),
-    'one without an address yet': service({ clusterIP: '' }),
+    'a headless Service': service({ clusterIP: 'None' }),
+    'an ExternalName Service': service({ type: 'ExternalName', externalName: 'example.com' }),
+    'a Service of another proxy': service({}, { labels: { 'service.kubernetes.io/service-proxy-name': 'mine' } }),
+    'a Service without a cluster IP yet': service({ clusterIP: '' }),
   };
   for (const [name, each] of Object.entries(others))
     t.equal(rulesOf(each), '{"chains":{},"sets":{},"elements":[]}', name);
   t.end();
 });
 
-void t.test('the built-in nameserver’s Service gets no rules while it has no real endpoint', (t) => {
+void t.test('the built-in nameserver’s Service gets no rules while all its endpoints are simulated', (t) => {
   const answeredElsewhere = ['10.96.0.9'];
   t.match(rulesOf(service({}), { answeredElsewhere }), /"service-ips"/);
   const empty = '{"chains":{},"sets":{},"elements":[]}';

@@ -17,7 +17,7 @@ export interface ProxyView extends NodeView {
    * cluster IPs that get no rules while they have no endpoints, so that a fallback (the built-in DNS) can answer
    */
   readonly answeredElsewhere?: readonly string[];
-  /** false if the kernel lacks nft_hash. Then UDP flows keep their endpoint, even if it is gone */
+  /** false if the kernel lacks nft_hash, without which existing UDP flows keep going to removed endpoints */
   readonly hasHashes?: boolean;
 }
 

@@ -33,7 +33,7 @@ void t.test('policies treat the built-in nameserver like a CoreDNS pod, but only
     ['a range of ports', { to: [system], ports: [{ port: 1, endPort: 9000 }] }, ['tcp 53,53']],
     ['named ports', { ports: [{ protocol: 'UDP', port: 'dns' }, { port: 'dns-tcp' }] }, both],
     ['the pod CIDR', { to: [{ ipBlock: { cidr: '10.244.0.0/16' } }] }, both],
-    ['all but the cluster', { to: [{ ipBlock: { cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] } }] }, []],
+    ['all addresses outside the cluster', { to: [{ ipBlock: { cidr: '0.0.0.0/0', except: ['10.0.0.0/8'] } }] }, []],
   ];
   for (const [name, rule, open] of cases) {
     const policy = { metadata: { name: 'x', namespace: 'shop' }, spec: { podSelector: {}, egress: [rule] } };

@@ -1,6 +1,6 @@
 /**
- * The clients that reach pod a under each NetworkPolicy. Pods a, b and r are in namespace x, and c is in namespace y.
- * Only r is on another node. Client x is not a pod. The node itself always reaches its pods.
+ * The clients that reach pod a under each NetworkPolicy. Pods a, b and r share a namespace, and c is in another. Only r
+ * is on another node. Client x is not a pod. The node itself always reaches its pods.
  */
 export const expected = {
   'without a policy, all clients reach the pod': 'a,b,c,r,x,node',

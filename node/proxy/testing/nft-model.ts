@@ -1,6 +1,6 @@
 import type { Step } from '../nftables/rule-book.ts';
 
-/** A model of nftables. Like the kernel, it refuses to reference a missing chain or set, or to delete a used one. */
+/** A model of nftables. Like the kernel, it fails if a missing chain or set is used, or a used one is deleted. */
 export class NftModel {
   readonly #chains = new Map<string, string[]>([['refuse', ['reject']]]);
   readonly #sets = new Set<string>();

@@ -16,7 +16,7 @@ export interface PlaceCommand {
   readonly flow?: string;
 }
 
-/** The timeout for an answer, measured in completed loopback connections, `pauseMs` apart. See `afterScaledTimeout`. */
+/** `afterScaledTimeout` expires after it has made this many loopback connections, `pauseMs` apart. */
 const ownConnections = 15;
 const pauseMs = 50;
 const plain = (address = ''): string => address.replace('::ffff:', '');
@@ -26,8 +26,8 @@ const held = new Map<string, Socket>();
 const familyOf = (host: string): 'udp4' | 'udp6' => (host.includes(':') ? 'udp6' : 'udp4');
 
 /**
- * A timeout that scales with the machine's load: calls `act` after a number of connections to this process' own server
- * have completed.
+ * Calls `act` after a timeout that grows with the machine's load. Instead of reading a clock, it waits for a fixed
+ * number of connections to this process's own server.
  */
 function afterScaledTimeout(act: () => void): { cancel(): void } {
   const over = new AbortController();
@@ -45,7 +45,7 @@ function afterScaledTimeout(act: () => void): { cancel(): void } {
   return { cancel: () => over.abort() };
 }
 
-/** Serves TCP and UDP, and answers with its name and the client's address. */
+/** Starts a TCP and a UDP server, which reply with `name` and the client's address. */
 function listen({ id, name, host, port }: PlaceCommand): void {
   const server = createServer((client) => {
     client.on('error', () => client.destroy());

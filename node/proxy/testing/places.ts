@@ -42,8 +42,8 @@ class Place {
 }
 
 /**
- * All network namespaces of `networks.sh`.
- * Each runs a TCP and UDP server on port 8080, which answers with the namespace's name and the client's address.
+ * The network namespaces ("places") that `networks.sh` creates. Each runs a TCP and UDP server on port 8080, which
+ * answers with the namespace's name and the client's address.
  */
 export class Places {
   readonly #places = new Map(placeNames.map((name) => [name, new Place(name)]));
@@ -63,7 +63,7 @@ export class Places {
     return this.#places.get(from)!.tell({ does: 'udp', host, port, ...(flow !== undefined && { flow }) });
   }
 
-  /** Opens the connection `flow`, or writes to it if it is open. */
+  /** Opens a TCP connection and keeps it open under the name `flow`. Later calls with that name write to it. */
   hold(from: PlaceName, host: string, port: number, flow: string): Promise<string> {
     return this.#places.get(from)!.tell({ does: 'hold', host, port, flow });
   }

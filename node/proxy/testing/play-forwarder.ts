@@ -1,4 +1,4 @@
-/** Runs the userspace proxy on the node that `networks.sh` sets up. Prints the results of the clients as JSON. */
+/** Runs the userspace proxy on the node that `networks.sh` sets up. Sends test traffic; prints the results as JSON. */
 import type { Service } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { silentLog } from '../../../base/log.ts';

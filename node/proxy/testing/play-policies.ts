@@ -1,6 +1,6 @@
 /**
- * Acts as the node in the network that `networks.sh` sets up, and enforces NetworkPolicies with nft or `iptables`.
- * Prints as JSON which clients reach which pods.
+ * Acts as the node in the network that `networks.sh` sets up, and enforces NetworkPolicies with nft, or with iptables
+ * if the argument is `iptables`. Prints as JSON which clients reach which pods.
  */
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicySpec } from '../../../api/types/networking-v1.ts';

@@ -1,4 +1,4 @@
-# A machine, a node and a pod, each with a network of its own. Nothing here reaches the network of the real machine.
+# Sets up a network namespace each for a machine, a node and a pod. None of them reaches the real machine's network.
 # Runs in new namespaces. $PLACES is the program that acts as the machine, the node or the pod. $RUN is the folder for
 # sockets.
 set -e

@@ -1,6 +1,6 @@
 /**
- * Plays one role in the networks that `networks.sh` sets up. The argument selects it: machine, node or pod. The pod
- * prints the responses that it gets.
+ * Plays one role in the networks that `networks.sh` sets up. The first argument is the role: machine, node or pod. The
+ * pod prints the responses that it gets.
  */
 import { Resolver } from 'node:dns/promises';
 import { existsSync, writeFileSync } from 'node:fs';

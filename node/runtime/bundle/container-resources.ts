@@ -5,7 +5,7 @@ import type { OciResources } from './spec.ts';
 export function containerResources(asked: LinuxContainerResources): OciResources {
   const { cpuShares, cpuQuota, cpuPeriod, cpusetCpus, cpusetMems, unified } = asked;
   const { memoryLimitInBytes: limit, memorySwapLimitInBytes } = asked;
-  // as with containerd, a container cannot exceed its memory limit by swapping
+  // `swap` limits memory plus swap. As in containerd, it defaults to the memory limit, which leaves no extra swap
   const swap = memorySwapLimitInBytes || limit;
   return {
     cpu: {

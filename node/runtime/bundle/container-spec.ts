@@ -13,7 +13,7 @@ import { defaultSeccompProfile } from './seccomp-profile.ts';
 import type { ImageConfig } from '../../images/manifest.ts';
 import type { OciNamespace, OciSeccomp, OciSpec, OciUser } from './spec.ts';
 
-/** The features and limits of this machine that determine what containers can get. */
+/** The features and limits of this machine that restrict a container's configuration. */
 export interface MachineLimits {
   readonly capabilities: readonly string[];
   readonly hasSeccomp: boolean;
@@ -122,7 +122,7 @@ function seccompOf(input: ContainerSpecInput, capabilities: readonly string[]): 
   return localSeccomp;
 }
 
-/** On machines without AppArmor, pods may ask for the default profile, but not for one by name. */
+/** Returns the name of a Localhost profile. Only that profile type is an error on a machine without AppArmor. */
 function appArmorOf(profile: SecurityProfile | undefined, { hasAppArmor }: MachineLimits): string | undefined {
   if (profile === undefined || profile.profileType !== securityProfileType['Localhost']) return undefined;
   if (!hasAppArmor)
@@ -145,7 +145,7 @@ function processOf(input: ContainerSpecInput, security: LinuxContainerSecurityCo
     args: argumentsOf(config, image),
     env: environmentOf(config, image, input.hostname),
     cwd: config.workingDir || image.WorkingDir || '/',
-    // a non-root process gets these capabilities only by running a program that has file capabilities
+    // no ambient set, so a non-root process gets these only by running a program that has file capabilities
     capabilities: { bounding: capabilities, effective: capabilities, permitted: capabilities },
     noNewPrivileges: security.noNewPrivs === true,
     oomScoreAdj: Math.max(config.linux?.resources?.oomScoreAdj ?? 0, machine.oomScoreAdjMin),
@@ -168,7 +168,7 @@ export function containerSpec(input: ContainerSpecInput): OciSpec {
   const rootfsPropagation = rootPropagation(config.mounts ?? []);
   const users = usersOf(input);
   return {
-    // the oldest version with all of these fields, so that old runtimes accept it
+    // the oldest OCI version that has all the fields below, so that old runtimes accept this configuration
     ociVersion: '1.0.2',
     process,
     root: { path: input.rootPath, readonly: security.readonlyRootfs === true },

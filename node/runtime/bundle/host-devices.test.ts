@@ -3,7 +3,7 @@ import { containerDevices } from './host-devices.ts';
 
 const asked = [{ hostPath: '/dev/null', containerPath: '/dev/own', permissions: 'r' }];
 
-void t.test('a container has the devices that it lists', { skip: process.platform !== 'linux' }, async (t) => {
+void t.test('a container gets the host devices that it requests', { skip: process.platform !== 'linux' }, async (t) => {
   const own = await containerDevices(asked, false);
   t.strictSame(
     own.devices.map(({ path }) => path),

@@ -11,8 +11,8 @@ const files = {
 void t.test('the user and groups come from the pod, or else from the image', (t) => {
   const cases: [string, Parameters<typeof processUser>[0], string, object][] = [
     ['no user is specified', {}, '', { uid: 0, gid: 0, additionalGids: [0, 60] }],
-    ['a name in the image', {}, 'app', { uid: 100, gid: 101, additionalGids: [101, 50] }],
-    ['a name and a group', {}, 'app:staff', { uid: 100, gid: 50, additionalGids: [50] }],
+    ['the image names a user', {}, 'app', { uid: 100, gid: 101, additionalGids: [101, 50] }],
+    ['the image names a user and a group', {}, 'app:staff', { uid: 100, gid: 50, additionalGids: [50] }],
     ['an unknown UID and GID', {}, '4000:4001', { uid: 4000, gid: 4001, additionalGids: [4001] }],
     [
       'the pod’s user overrides the image’s',
@@ -20,7 +20,7 @@ void t.test('the user and groups come from the pod, or else from the image', (t)
       '0',
       { uid: 100, gid: 101, additionalGids: [101, 50] },
     ],
-    ['a group alone', { runAsGroup: { value: 9 } }, 'app', { uid: 100, gid: 9, additionalGids: [9, 50] }],
+    ['the pod sets only the group', { runAsGroup: { value: 9 } }, 'app', { uid: 100, gid: 9, additionalGids: [9, 50] }],
     [
       'the Strict policy omits the image’s supplemental groups',
       { supplementalGroups: [5, 6], supplementalGroupsPolicy: supplementalGroupsPolicy['Strict'] },

@@ -41,7 +41,7 @@ export function processUser(wanted: Wanted, imageUser: string, files: UserFiles)
   const ownChoice = wanted.runAsUser?.value.toString() ?? (wanted.runAsUsername || undefined);
   const [name = '', groupName = ''] = ownChoice === undefined ? imageUser.split(':') : [ownChoice];
   const asked = name === '' ? '0' : name;
-  // never look up a number as a name. Otherwise an image could give the name "1000" to root, and so bypass
+  // never treat a numeric user as a user name. Otherwise an image could name its root user "1000", and so bypass
   // `runAsNonRoot`
   const id = numbered(asked);
   const entry = users.find((user) => (id === undefined ? user[0] === asked : user[2] === String(id)));

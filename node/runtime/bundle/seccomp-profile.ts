@@ -83,7 +83,7 @@ const socketFamilies = [
   { op: 'SCMP_CMP_EQ', value: algFamily + 1 },
   { op: 'SCMP_CMP_GT', value: vsockFamily },
 ];
-/** arguments of personality(2): PER_LINUX and PER_LINUX32, each also with UNAME26; 0xffffffff changes nothing */
+/** arguments of personality(2): PER_LINUX and PER_LINUX32, each also with UNAME26; 0xffffffff is a query */
 const personalities = [0, 0x8, 0x20000, 0x20008, 0xffffffff];
 /** the flags of clone(2) that create namespaces */
 const namespaceFlags = 0x7e020000;

@@ -4,7 +4,7 @@ export interface OciMount {
   readonly type?: string;
   readonly source?: string;
   readonly options?: readonly string[];
-  /** for an idmapped bind mount: maps the user IDs that own its files to user IDs of the host */
+  /** for an idmapped bind mount: maps the owner IDs of the mounted files to user IDs of the host */
   readonly uidMappings?: readonly OciIdMapping[];
   readonly gidMappings?: readonly OciIdMapping[];
 }

@@ -11,8 +11,8 @@ export interface AvailableUser {
 const countOf = (ranges: readonly IdRange[]): number => ranges.reduce((sum, { count }) => sum + count, 0);
 
 /**
- * Maps a process' user to one that exists in this user namespace. If only root is mapped, the process runs as root, who
- * also owns all image files in that case. If more users are mapped, an unmapped id is an error.
+ * Maps a process' user to one that exists in this user namespace. If the namespace maps only root, the process runs as
+ * root, which then also owns all image files. If it maps several users, an unmapped id is an error.
  */
 export function availableUser(user: OciUser, uids: readonly IdRange[], gids: readonly IdRange[]): AvailableUser {
   const additionalGids = (user.additionalGids ?? []).filter((gid) => hasId(gids, gid));

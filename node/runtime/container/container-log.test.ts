@@ -6,7 +6,7 @@ import { ContainerLog } from './container-log.ts';
 const clock = { ...systemClock, nowMs: () => 0 };
 const at = '1970-01-01T00:00:00.000000Z';
 
-void t.test('whole lines become F entries, and long or unfinished lines become P entries', async (t) => {
+void t.test('whole lines are tagged F (full), and long or unfinished lines P (partial)', async (t) => {
   const path = `${t.testdir()}/c/0.log`;
   const log = new ContainerLog(path, clock);
   await log.write('stdout', Buffer.from('one\ntw'));

@@ -55,7 +55,7 @@ export interface ContainersOptions {
   readonly shortcomings: MissingFeatures;
   readonly clock: Clock;
   readonly log: Log;
-  /** called when a container has ended by itself or by a signal */
+  /** called when a container has exited or was killed */
   readonly onEnd: (record: ContainerRecord) => void;
 }
 

@@ -21,7 +21,7 @@ async function measured(folders: readonly string[], ...options: string[]): Promi
 }
 
 /**
- * Measures the files in each folder, without other file systems that are mounted below it.
+ * Measures the disk usage of each folder, not counting file systems that are mounted below it.
  * Resolves with a function that returns a folder's usage. One run of du for all folders is faster than one for each.
  */
 export async function diskUsages(folders: readonly string[]): Promise<(folder: string) => DiskUsage> {

@@ -69,7 +69,7 @@ export class ExecProcess {
     return new ExecProcess(child, folder, name, hasTerminal);
   }
 
-  /** Resolves when the process can read its input. Earlier keystrokes would go to the wrong terminal. */
+  /** Resolves when the process is ready for input. Keystrokes sent before that would go to the wrong terminal. */
   async readsInput(): Promise<void> {
     if (this.#hasTerminal) await terminalNameIn(join(this.#folder, `${this.#name}.tty`));
   }

@@ -27,7 +27,7 @@ void t.test('a folder keeps its mode from lower layers if the upper layer has no
   t.equal(await modeOf(folder, 'store', 'layers'), '700', 'other users cannot enter the store');
 });
 
-void t.test('an image’s volumes stay inside its root, and never hide a volume of the pod', async (t) => {
+void t.test('volumes that an image declares stay inside the rootfs, and never hide a volume of the pod', async (t) => {
   const root = t.testdir({ run: {} });
   await mkdir(join(root, 'var'));
   await symlink('/run', join(root, 'var/run'));

@@ -12,8 +12,8 @@ async function entryAt(root: string, path: string): Promise<Stats | undefined> {
 }
 
 /**
- * A layer's tar archive may have files in a folder, but no entry for the folder itself. Sets the mode and owner of each
- * such folder in `root` from the uppermost layer that has an entry for it. `layers`: lowest first.
+ * A layer's tar archive may have files in a folder, but no entry for the folder itself. Gives each such folder in
+ * `root` the mode and owner from the topmost layer that has an entry for it. Pass `layers` lowest first.
  */
 export async function inheritFolders(root: string, layers: readonly string[]): Promise<void> {
   const lists = await Promise.all(layers.map(undeclaredIn));

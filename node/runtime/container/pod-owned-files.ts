@@ -28,7 +28,7 @@ function isOfPod({ hostPath }: Mount, podUid: string): boolean {
 
 /**
  * Makes files belong to the users of a pod with `hostUsers: false`. The files of the image and of the pod are chowned.
- * Files that outlive the pod keep their owners, and get id-mapped mounts. Throws if this machine cannot create those.
+ * Files that outlive the pod keep their owners, and get id-mapped mounts. Throws if such mounts are unavailable.
  */
 export async function ownedByPod(rootPath: string, mounts: readonly Mount[], owner: PodOwner): Promise<Mount[]> {
   const { podUid, ids, machine, commands } = owner;

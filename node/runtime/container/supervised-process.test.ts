@@ -128,7 +128,7 @@ void t.test(
   },
 );
 
-void t.test('a container that ended in a power cut counts as lost', { skip }, async (t) => {
+void t.test('a container that is gone without an exit code counts as lost', { skip }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-lost-'));
   t.teardown(() => rm(folder, { recursive: true }));
   for (const name of ['stdout', 'stderr', 'seen']) execFileSync('mkfifo', [join(folder, name)]);
@@ -156,7 +156,7 @@ void t.test('a container reads its stdin until stdin is closed', { skip }, async
   const { start, text, folder } = await container(t, 'cat; echo end', { hasInput: true });
   const running = await start();
   await writeFile(join(folder, 'in'), 'typed\n');
-  await eventually('it is read', async () => (await text().catch(() => '')) === 'stdout F typed\n');
+  await eventually('stdin is echoed', async () => (await text().catch(() => '')) === 'stdout F typed\n');
   await running.endInput();
   t.match(await running.ended, { code: 0 });
   t.equal(await text(), 'stdout F typed\nstdout F end\n');

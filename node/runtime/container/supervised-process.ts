@@ -130,7 +130,7 @@ export class SupervisedProcess {
     const known = linkedAbort([signal]).controller;
     const exited = waitForFile(folder, ['exit'], known.signal);
     if (onExit !== undefined) {
-      // also poll the init process, because runc reports its exit only when all processes have closed the output
+      // also poll the init process, because runc reports that it exited only when all processes have closed the output
       await Promise.race([exited, allRead, this.#firstEnded()]);
       if (!signal.aborted) await onExit();
     }
@@ -153,8 +153,8 @@ export class SupervisedProcess {
     const { folder, log, onLogError } = this.#options;
     const path = join(folder, stream);
     const pipe = new Socket({ fd: openSync(path, O_RDONLY | O_NONBLOCK), readable: true, writable: false });
-    // open and close a writer once.
-    // After a power failure the pipe has no writer, and the kernel reports EOF only after a writer has closed the pipe
+    // open the pipe for writing and close it at once. The kernel reports EOF only after a writer has closed the pipe,
+    // and after a power failure no other writer exists
     closeSync(openSync(path, O_WRONLY | O_NONBLOCK));
     this.#pipes.push(pipe);
     try {

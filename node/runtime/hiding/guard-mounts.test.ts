@@ -29,7 +29,7 @@ void t.test('checkShown refuses hidden paths, even if reached by a symlink or no
 });
 
 let containers = 0;
-/** Returns a line for each mount. A mount that hides a path is shown as `cover`, followed by its entries. */
+/** Returns a line per mount. A mount that hides a path is shown as `cover`, followed by the names still visible. */
 async function guarded(mount: object, given = rules): Promise<string[]> {
   const folder = join(top, `container-${containers++}`);
   const mounts = await guardMounts([{ hostPath: home, containerPath: '/mnt', ...mount }], given, folder);
@@ -68,6 +68,6 @@ void t.test('guardMounts exposes only the `shown` paths of a hidden home folder'
   t.strictSame(await guarded({ hostPath: top }, hidden), ['/mnt rw', '/mnt/ann cover notes', '/mnt/ann/notes rw']);
 });
 
-void t.test('guardMounts adds nothing to mounts that propagate to the node', async (t) => {
+void t.test('guardMounts hides nothing in a mount with Bidirectional propagation', async (t) => {
   t.strictSame(await guarded({ propagation: 2 }), ['/mnt rw']);
 });

@@ -2,7 +2,7 @@
  * Restricts a container's mounts to the paths that pods may read and write. Hidden paths get a "cover": a mount on top
  * of them. If ~/.kube/cache is listed as visible (`shown`), a mount of /home/ann at /mnt becomes:
  *
- *     /mnt                  a cover: a read-only folder of the container, empty except for mount points
+ *     /mnt                  a cover: a read-only folder made for this container, empty except for mount points
  *     /mnt/src              /home/ann/src
  *     /mnt/src/app/.kuorum  a cover
  *     /mnt/.kube/cache      /home/ann/.kube/cache
@@ -35,8 +35,8 @@ async function makeMountPoint(path: string, like: Stats): Promise<void> {
 }
 
 /**
- * Returns the read-only home folders in the mount. Each is covered as a whole, so that dot files created later stay
- * hidden too. A writable home gets no cover, because a cover would stop pods from adding files to it.
+ * Returns the read-only home folders in the mount. Each gets one cover over the whole folder, which also hides dot
+ * files that are created later. A writable home gets no cover, because a cover would stop pods from adding files to it.
  */
 async function homesToCover({ hostPath, readonly }: Mount, rules: PathRules): Promise<string[]> {
   const homes = rules.paths.homes.filter((home) => isAtOrBelow(home, hostPath) && !rules.hides(home));

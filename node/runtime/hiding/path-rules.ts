@@ -21,7 +21,7 @@ export interface HiddenPaths {
  */
 export const hiddenPathsVariable = 'KUORUM_HIDDEN_PATHS';
 
-/** Like `realpath`, but the end of the path need not exist. */
+/** Like `realpath`, but the last components of the path need not exist. */
 const realPath = (path: string): Promise<string> =>
   realpath(path).catch(async () => join(await realPath(dirname(resolve(path))), basename(resolve(path))));
 
@@ -31,7 +31,7 @@ export const entriesOf = (folder: string): Promise<Dirent[]> =>
 async function targetsOfLinks(folder: string, prefix: string): Promise<string[]> {
   const links = (await entriesOf(folder)).filter((entry) => entry.name.startsWith(prefix) && entry.isSymbolicLink());
   const targets = await Promise.all(links.map(({ name }) => realPath(join(folder, name))));
-  // do not hide a link's target if it is below /dev, such as /dev/null, or if it is or contains `folder` itself
+  // skip targets that must stay visible: those below /dev, such as /dev/null, and `folder` itself or its ancestors
   return targets.filter((path) => !isAtOrBelow(folder, path) && !isBelow(path, '/dev'));
 }
 

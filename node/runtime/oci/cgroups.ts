@@ -17,7 +17,7 @@ const limited = ['cpu', 'cpuset', 'memory'] as const;
 
 /**
  * With cgroup v2 the container runs in a child cgroup of this name.
- * The OCI runtime removes that child when the container exits, but the parent keeps the count of OOM kills.
+ * That way the parent keeps the OOM kill count after the OCI runtime has removed the exited container's cgroup.
  */
 const leaf = '/run';
 

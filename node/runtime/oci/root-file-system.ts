@@ -62,7 +62,7 @@ export async function mountOverlay(
 
 const copyInto = (target: string, source: string) => runProgram(['cp', '-a', '--reflink=auto', `${source}/.`, target]);
 
-/** Copies the layers into `root`. This is the fallback where overlays can only be read-only, as inside a container. */
+/** Copies the layers into `root`. The fallback for when writable overlays do not work, as inside a container. */
 async function copyLayers(
   folder: string,
   root: string,
@@ -124,5 +124,5 @@ export async function unmount(path: string): Promise<void> {
   }
 }
 
-/** Unmounts what `makeRoot` mounted. The container's own files are deleted with the folder. */
+/** Unmounts what `makeRoot` mounted. The files that the container wrote stay until `folder` is deleted. */
 export const unmountRoot = (folder: string): Promise<void> => unmount(join(folder, 'rootfs'));

@@ -86,7 +86,7 @@ async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }
     const key = `${address} ${port}`;
     let flow = flows.get(key);
     if (flow === undefined) {
-      // evict the least recently used flow, because DNS clients use a new port for each query
+      // DNS clients use a new port for each query, so flows pile up. At the limit, evict the least recently used one
       if (flows.size >= flowsMax) drop(flows.keys().next().value!);
       const pod = createSocket(datagramType(podIp));
       pod.on('error', () => drop(key)).on('message', (answer) => server.send(answer, port, address));

@@ -18,8 +18,8 @@ export const machineRangeIn = (routes: string): string | undefined => /^127\.\S+
 export const machineSysctls: Readonly<Record<string, string>> = { 'net.ipv4.conf.all.route_localnet': '1' };
 
 /**
- * Returns `ip -batch` commands to run in the pod. The last one blocks incoming packets to the pod's localhost, which
- * the sysctl above would allow. `addresses` lists the gateway's addresses, then the pod's. Only IPv4 ones are used.
+ * Returns `ip -batch` commands to run in the pod. The last command blocks incoming packets to the pod's localhost,
+ * which `machineSysctls` would let in. `addresses` lists the gateway's addresses, then the pod's; IPv6 is ignored.
  */
 export function machineRoute(range: string | undefined, addresses: readonly string[]): string[] {
   const [gateway, own] = addresses.filter(isIPv4);

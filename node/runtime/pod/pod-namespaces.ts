@@ -28,8 +28,8 @@ export function checkSysctls(names: readonly string[], own: readonly PodNamespac
 }
 
 /**
- * A script that sets the sysctls in its arguments. If one fails, it prints the sysctl's name, which the kernel's error
- * lacks.
+ * A script that sets the sysctls in its arguments. If a write fails, the script prints the sysctl's name, because the
+ * kernel's error does not include it.
  */
 const prepare = readFileSync(new URL('./set-sysctls.sh', import.meta.url), 'utf8');
 

@@ -80,7 +80,7 @@ void t.test('pods reach each other and the node; a disconnected pod frees its ad
 
 const hasIpv6 = existsSync('/proc/sys/net/ipv6');
 
-void t.test('pods reach each other by IPv6, but cannot bypass the node', { skip: skip || !hasIpv6 }, async (t) => {
+void t.test('pods reach each other by IPv6, but not by link-local address', { skip: skip || !hasIpv6 }, async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'kuorum-net6-'));
   const network = await PodNetwork.own(join(folder, 'node'));
   const pods = ['aaaa', 'bbbb'];

@@ -71,7 +71,7 @@ const withoutRoute = (route: string): string[] => [`route replace ${route}`, `ro
 
 /**
  * Marks the pod range as unreachable; each pod's own route overrides this. Packets to unused addresses then fail at
- * once, not after 3 s of neighbor lookups. This also lets the Service rules end connections to deleted pods.
+ * once, not after 3 s of neighbor lookups. The Service rules also reset TCP connections to such unreachable addresses.
  */
 const unreachableRangeRoutes = ({ range, isV6 }: Gateway): string[] => [
   `route replace unreachable ${range} metric 4294967295`,
@@ -88,7 +88,7 @@ function hardwareAddressFor({ address }: Gateway): string {
 }
 
 /**
- * The network of one node's pods: a bridge in a network namespace, and a pair of interfaces for each pod.
+ * The network of one node's pods: a bridge in a network namespace, and a veth pair for each pod.
  *
  *     pod: eth0 10.244.1.5/32 ── k1a2b3… ── kuorum0 10.244.1.1/24 ── routes of the namespace
  *               fd00:…:5/128                        fd00:…:1/64

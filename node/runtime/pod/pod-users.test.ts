@@ -20,7 +20,7 @@ const cases: Readonly<Record<string, readonly [ExistingIds, readonly number[]]>>
   'a user whose second range is not aligned': [ids(1, 99_999, 100_000), [131_072]],
 };
 for (const [name, [existing, wanted]] of Object.entries(cases)) {
-  void t.test(`podRanges of ${name}`, (t) => {
+  void t.test(`podRanges finds the uid ranges that ${name} can give to pods`, (t) => {
     t.strictSame(podRanges(existing, 3), wanted);
     t.end();
   });

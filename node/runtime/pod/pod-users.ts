@@ -11,11 +11,11 @@ export interface ExistingIds {
 
 /** the number of ids that a pod with `hostUsers: false` gets, including the id of its root user */
 export const idsPerPod = 65_536;
-/** The index of the first range of ids that a pod can get. Range 0 belongs to the node's own users. */
+/** Ids are split into ranges of `idsPerPod`. Range 0 belongs to the node's own users, so pods start at this one. */
 const firstRange = 1;
 const subordinateFrom = 100_000;
 
-/** True if the ids lie within one of `ranges`. The kernel cannot map ids that span two of the parent's ranges. */
+/** True if the ids lie within one of `ranges`. A mapping cannot span two ranges of the parent user namespace. */
 const isInOne = (ranges: readonly IdRange[], from: number, length: number): boolean =>
   ranges.some(({ first, count }) => from >= first && from + length <= first + count);
 

@@ -7,7 +7,7 @@ import { podNamed, testRuntime } from '../testing/runtime.ts';
 
 const skip = ociMissing() ?? false;
 
-void t.test('a pod that gets no address leaves no files, processes or cgroups', { skip }, async (t) => {
+void t.test('a pod that gets no IP address leaves no files, processes or cgroups behind', { skip }, async (t) => {
   const { client, folder } = await testRuntime(t, 'own', 30);
   const cgroupParent = `/kuorum-test-${process.pid}`;
   const run = (name: string) => {
@@ -24,7 +24,7 @@ void t.test('a pod that gets no address leaves no files, processes or cgroups', 
   t.equal(isThere(), false);
 });
 
-void t.test('a pod whose host port is refused releases its address', { skip }, async (t) => {
+void t.test('a pod that fails on an unsupported host port releases its IP address', { skip }, async (t) => {
   const { client } = await testRuntime(t, 'own', 30);
   const sctp = 2;
   const portMappings = [{ protocol: sctp, containerPort: 80, hostPort: 8080 }];

@@ -46,7 +46,7 @@ export interface SandboxesOptions {
   readonly hostPorts: HostPorts;
   readonly cgroups: Cgroups;
   readonly commands: OciCommands;
-  /** the UIDs and GIDs of the runtime's user namespace; a pod's user namespace must map to a range of them */
+  /** the UIDs and GIDs that exist in the runtime's user namespace; each pod's user namespace maps to a subrange */
   readonly users: ExistingIds;
   readonly clock: Clock;
   readonly log: Log;
@@ -76,8 +76,8 @@ export class Sandboxes {
   }
 
   /**
-   * Loads the sandboxes that an earlier runtime process has created. After a reboot, they are not ready, because their
-   * namespaces are gone.
+   * Loads the sandboxes that an earlier runtime process has created. If the machine has rebooted, their namespaces are
+   * gone, so they are marked as not ready.
    */
   static async open(options: SandboxesOptions): Promise<Sandboxes> {
     await makeTraversable(options.folder);

@@ -6,7 +6,7 @@ import { runProgram } from '../run-program.ts';
 
 export type PodNamespace = 'network' | 'ipc';
 
-/** The script creates the user namespace first, so that it owns the others and the pod's root can configure them. */
+/** The script creates the user namespace first, so it owns the other namespaces and the pod's root can manage them. */
 const script = readFileSync(new URL('./make-user-namespace.sh', import.meta.url), 'utf8');
 
 /**

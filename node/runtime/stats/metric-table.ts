@@ -67,7 +67,7 @@ export const containerMetrics: readonly Row[] = [
   ofReading('memory_max_usage_bytes', 'peak memory usage', 'memoryPeakBytes'),
   ofReading('memory_swap', 'swap usage', 'swapBytes'),
   counter('memory_failcnt', 'how often the memory limit was hit', 'limitHits'),
-  counter('oom_events_total', 'processes that were killed because memory was used up', 'oomKills'),
+  counter('oom_events_total', 'processes killed by the OOM killer', 'oomKills'),
   {
     name: 'container_memory_failures_total',
     help: 'page faults',

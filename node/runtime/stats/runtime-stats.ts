@@ -54,7 +54,7 @@ export class RuntimeStats {
 
   /**
    * Starts measuring the disk usage of all containers in one pass, which is faster than one pass per container.
-   * Without cgroups, it also reads /proc, and returns the usage of the processes.
+   * Returns the usage of all processes from /proc if there are no cgroups, and otherwise undefined.
    */
   async #begin(records: readonly ContainerRecord[]): Promise<ProcessUsages | undefined> {
     const { containers, cgroups } = this.#runtime;

@@ -10,7 +10,7 @@ const loopback = ['127.0.0.1', '::1'];
 
 /**
  * How long the server in the pod may keep answering after kubectl half-closes the stream (containerd allows 1 s). We
- * need a limit, because a half-close is all that kubectl sends when its client disconnects.
+ * need a limit, because kubectl sends nothing but a half-close even if its local client is completely gone.
  */
 const lastAnswerMs = 5000;
 
@@ -47,7 +47,7 @@ async function forward(dialer: NetworkDialer, port: number, data: Duplex, error:
 }
 
 /**
- * Serves a client that has named its ports in the request.
+ * Serves the older WebSocket protocol, in which the request lists the ports.
  * Each port gets one connection, with a data channel and an error channel. Each channel starts with the port number.
  */
 export async function servePortChannels(

@@ -49,10 +49,10 @@ export const failureOf = (error: unknown): object => ({
   code: 500,
 });
 
-/** Clients with an older protocol than version 4 get only the text of a failure. */
+/** Returns only the failure message of a status, for clients whose protocol is older than v4.channel.k8s.io. */
 export const plainStatus = (status: object): string => (status as { message?: string }).message ?? '';
 
-/** Sends `status` once the client has all output. */
+/** Flushes and ends stdout and stderr, and then sends `status` on the error stream. */
 export async function endCommand({ error, stdout, stderr }: CommandStreams, status: string): Promise<void> {
   const ended = (stream: Writable | undefined): Promise<void> =>
     new Promise((resolve) => {

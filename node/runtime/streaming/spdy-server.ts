@@ -36,7 +36,7 @@ export class SpdyStream extends Duplex {
     this.headers = headers;
     this.#socket = socket;
     this.#forget = forget;
-    // a connection error closes the connection and all its streams
+    // ignore the error: if the connection fails, `serveSpdy` closes it and all its streams
     this.on('error', () => {});
   }
 

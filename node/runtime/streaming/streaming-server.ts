@@ -99,7 +99,7 @@ export class StreamingServer {
     });
   }
 
-  /** Listens on a free port, or on the socket `entrance.path`, to which another process forwards `entrance.port`. */
+  /** Listens on a free TCP port, or on the unix socket `entrance.path` if another process forwards a port to it. */
   static async start(clock: Clock, entrance?: StreamingAddress): Promise<StreamingServer> {
     const streaming = new StreamingServer(clock);
     if (entrance !== undefined) {
@@ -113,7 +113,7 @@ export class StreamingServer {
     return streaming;
   }
 
-  /** Returns the URL for one client. */
+  /** Registers a session, and returns the single-use URL at which its client connects. */
   open(streaming: Streaming): string {
     if (this.#waiting.size >= openMax) {
       throw new GrpcError(grpcCode.resourceExhausted, 'maximum number of in-flight requests exceeded');

@@ -73,7 +73,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     client.open('stderr');
     stdin.write(Buffer.from('typed'));
     stdin.end();
-    await eventually('it has ended', () => client.over.has('error'));
+    await eventually('the session ends', () => client.over.has('error'));
     t.hasStrict(client.heard, { stdout: 'typed', stderr: 'oops\n' });
     t.hasStrict(JSON.parse(client.heard['error'] ?? ''), {
       reason: 'NonZeroExitCode',
@@ -83,7 +83,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
   });
 
   await t.test('the terminal of exec gets the client’s size, and follows resizes', async (t) => {
-    // poll in the command itself: a second process could open the tty first and take it as its controlling terminal
+    // the command itself polls the size, because a second process could take the tty as its controlling terminal
     const script = 'for size; do until [ "$(stty size 2>/dev/null)" = "$size" ]; do sleep 0.05; done; echo $size; done';
     const { url } = await exec(['sh', '-c', script, 'sh', '33 101', '24 80'], { tty: true, stderr: false });
     const client = await connect(url, command);
@@ -97,7 +97,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
       const isHeard = (): boolean => client.heard['stdout']?.endsWith(`${Height} ${Width}\r\n`) ?? false;
       await eventually('the command has read the size', isHeard);
     }
-    await eventually('it has ended', () => client.over.has('error'));
+    await eventually('the session ends', () => client.over.has('error'));
     t.match(client.heard['error'], 'Success');
   });
 
@@ -164,7 +164,7 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     client.open('error', { port: '8080', requestid: '0' });
     const data = client.open('data', { port: '8080', requestid: '0' });
     data.write(Buffer.from('GET /group HTTP/1.0\r\n\r\n'));
-    await eventually('it is answered', () => client.over.has('data'));
+    await eventually('the reply arrives', () => client.over.has('data'));
     t.match(client.heard['data'], 'staff:x:50:app');
     client.open('error', { port: '1', requestid: '1' });
     client.open('data', { port: '1', requestid: '1' });
@@ -197,9 +197,9 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     const stdin = client.open('stdin');
     client.open('stdout');
     stdin.write(Buffer.from('a\n'));
-    await eventually('it is answered', () => client.heard['stdout'] === 'a\n');
+    await eventually('the reply arrives', () => client.heard['stdout'] === 'a\n');
     stdin.end();
-    await eventually('it has ended', () => client.over.has('error'));
+    await eventually('the session ends', () => client.over.has('error'));
   });
 
   await t.test(
@@ -218,9 +218,9 @@ void t.test('clients connect to processes and ports of containers', { skip, time
       client.open('stdout');
       client.open('stderr');
       stdin.write(Buffer.from('a\nb\n'));
-      await eventually('it is answered', () => client.heard['stdout'] === 'got a\ngot b\n');
+      await eventually('the reply arrives', () => client.heard['stdout'] === 'got a\ngot b\n');
       stdin.end();
-      await eventually('it has ended', () => client.over.has('error'));
+      await eventually('the session ends', () => client.over.has('error'));
       t.equal(client.heard['stdout'], 'got a\ngot b\nover\n');
     },
   );

@@ -32,7 +32,7 @@ export function userNamespaceMissing(): string | undefined {
  * uids and gids to map into the namespace.
  */
 export async function inUserNamespace(t: Test, users: number): Promise<void> {
-  // `exit $?` keeps the shell alive as the init process, which reaps orphans
+  // `exit $?` stops the shell from exec-ing the test, so that the shell stays PID 1 and reaps orphans
   const first = 'read -r _; exec sh -c \'ip link set lo up && mount -t proc proc /proc && "$@"; exit $?\' sh "$@"';
   const namespaces = ['--user', '--net', '--mount', '--pid', '--fork', '--kill-child', 'sh', '-c', first, 'sh'];
   const again = [process.execPath, ...process.execArgv, process.argv[1] ?? ''];

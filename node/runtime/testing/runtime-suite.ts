@@ -131,7 +131,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
   );
 
   await t.test(
-    'a container that uses up its memory is OOMKilled; the start error names a missing executable',
+    'a container that exceeds its memory limit is OOMKilled; one without its executable fails to start',
     async (t) => {
       const linux = { resources: { memoryLimitInBytes: 16 * 1024 * 1024 } };
       const greedy = containerOf(limitsMemory ? 'x=$(yes | head -c 200000000)' : 'false', { linux });
@@ -177,7 +177,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     await t.rejects(exec('true'), { code: 5 });
   });
 
-  await t.test('containers and their logs continue while the runtime is down', async (t) => {
+  await t.test('containers keep running and logging while the runtime is down', async (t) => {
     const script = 'echo one; while [ ! -e /mnt/go ]; do sleep 0.05; done; echo two; exit 6';
     const mounts = [{ containerPath: '/mnt', hostPath: join(node.folder, 'shared') }];
     const { podSandboxId, containerId } = await startContainer(
@@ -210,7 +210,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
     const size = async (): Promise<number> => (await stat(path).catch(() => ({ size: 0 }))).size;
     const hasEnded = async (): Promise<boolean> => (await statusOf(containerId)).state === containerState.exited;
     for (let rotation = 1; rotation <= 3; rotation++) {
-      await eventually('there is some text', async () => (await size()) > 10_000 || hasEnded());
+      await eventually('the log has grown', async () => (await size()) > 10_000 || hasEnded());
       if (await hasEnded()) break;
       await rename(path, `${path}.${rotation}`);
       await node.client.call('ReopenContainerLog', { containerId }).catch((error: Error) => {

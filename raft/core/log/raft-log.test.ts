@@ -126,7 +126,7 @@ void t.test('handOutCommitted returns only durable entries, and stays within the
   log.commitTo(4);
   const taken = (): number[] => log.handOutCommitted().map((e) => e.index);
   t.strictSame(taken(), [1, 2], 'the entries fit the limit of 60 bytes');
-  t.strictSame(taken(), [3], 'one entry may exceed the limit');
+  t.strictSame(taken(), [3], 'one entry is returned even if it does not fit the limit');
   t.strictSame(taken(), []);
   log.appliedTo(3);
   t.strictSame(taken(), [], 'entry 4 is committed, but not yet on our disk');

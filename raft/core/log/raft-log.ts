@@ -8,8 +8,9 @@ import { Unstable } from './unstable.ts';
  *
  *     snapshot | first ... applied ... handedOut ... committed ... last
  *
- * Invariants: applied <= handedOut <= committed <= lastIndex; committed never goes back; no committed entry is ever
- * overwritten; nothing above `stableIndex` is handed out to be applied.
+ * Entries up to `handedOut` have been given to the state machine; they are always on disk (<= `stableIndex`).
+ * Invariants: applied <= handedOut <= committed <= lastIndex; committed never decreases; no committed entry is ever
+ * overwritten.
  */
 export class RaftLog {
   readonly unstable: Unstable;
@@ -118,8 +119,8 @@ export class RaftLog {
   }
 
   /**
-   * Appends the leader's entries after (prevIndex, prevTerm), and keeps those that the log already has (section 5.3).
-   * Returns the index of the last of them, or undefined if the logs do not match at prevIndex.
+   * Appends the leader's entries after (prevIndex, prevTerm), skipping those that the log already has (section 5.3).
+   * Returns the index of the last of `entries`, or undefined if the logs do not match at prevIndex.
    */
   maybeAppend(prevIndex: LogIndex, prevTerm: Term, commit: LogIndex, entries: readonly Entry[]): LogIndex | undefined {
     if (!this.matchTerm(prevIndex, prevTerm)) return undefined;

@@ -78,7 +78,7 @@ void t.test('acknowledge ignores entries that were replaced in the meantime', (t
       ],
     },
     {
-      name: 'A-B-A',
+      name: 'an entry that is overwritten, and then written again with its first term',
       writes: [entries([5, 1]), entries([5, 2]), entries([5, 1])],
       acks: [
         [5, 1, 5],

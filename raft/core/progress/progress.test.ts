@@ -49,7 +49,7 @@ void t.test('the replicate state pipelines appends until the inflight window is 
   t.end();
 });
 
-void t.test('maybeDecreaseTo follows the hint, and ignores old answers', (t) => {
+void t.test('maybeDecreaseTo lowers next to the follower’s hint, and ignores stale rejections', (t) => {
   type Case = [
     name: string,
     state: 'probe' | 'replicate',
@@ -63,7 +63,7 @@ void t.test('maybeDecreaseTo follows the hint, and ignores old answers', (t) => 
   const cases: Case[] = [
     ['replicate ignores a stale rejection', 'replicate', 5, 10, 5, 5, false, 10],
     ['replicate falls back to the match index', 'replicate', 5, 10, 9, 7, true, 6],
-    ['probe ignores the rejection of another append', 'probe', 0, 10, 8, 3, false, 10],
+    ['probe ignores a rejection that is not for its last append', 'probe', 0, 10, 8, 3, false, 10],
     ['probe goes back to the hint', 'probe', 0, 10, 9, 3, true, 4],
     ['next is at most the rejected index', 'probe', 0, 10, 9, 20, true, 9],
     ['next stays above the match index', 'probe', 5, 10, 9, 2, true, 6],

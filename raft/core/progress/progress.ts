@@ -18,7 +18,7 @@ export class Progress {
   recentActive = false;
   /** true if the member responded between the last two quorum checks */
   #wasActive = false;
-  /** for how many ticks the member has been behind, without any sign that appends reach it */
+  /** the number of ticks for which the member has lagged without any sign that it receives our appends */
   starvedTicks = 0;
   isLearner: boolean;
   /** in state 'snapshot': the index of the snapshot that is being sent */

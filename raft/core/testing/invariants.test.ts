@@ -80,7 +80,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a leader without votes',
+    'a leader that no majority voted for',
     'election safety',
     ({ checks, two }) => {
       checks.sent(vote('1', '3', 2));
@@ -117,7 +117,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'an older configuration after a restart',
+    'a member that falls back to an older configuration after a restart',
     'state-machine safety',
     ({ checks, one, two }) => {
       one.log = [...one.log, { ...entry(3, 1), type: 'conf-change' }, entry(4, 1)];
@@ -239,7 +239,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a committed entry dropped',
+    'a member that drops a committed entry',
     'committed is never lost',
     ({ checks, two }) => {
       two.log = [];
@@ -252,7 +252,7 @@ const broken: [name: string, invariant: Invariant, act: (g: ReturnType<typeof gr
     },
   ],
   [
-    'a durable entry gone after a restart',
+    'a durable entry that is lost in a restart',
     'committed is never lost',
     ({ checks, one }) => {
       checks.restarted('1');

@@ -54,7 +54,7 @@ export class RaftInvariants {
     if (member.term === 0) this.#checkKeepsVote(view);
     this.#checkGoesForward(member, view);
     this.#syncLog(member, view);
-    // skip a member that has just restarted: its core has not yet learned the applied configuration changes
+    // skip a member that has just restarted: its Raft core does not know the applied configuration changes yet
     if (view.applied !== member.applied && member.term > 0) this.#checkConfiguration(member, view);
     if (view.role === 'candidate' && (member.role !== 'candidate' || member.term !== view.term))
       this.#checkCandidate(view);
@@ -239,8 +239,8 @@ export class RaftInvariants {
   }
 
   /**
-   * Checks that members have equal configurations at equal indexes.
-   * A restart or a snapshot must not restore an older one.
+   * Checks that all members have the same configuration at the same applied index. A restart or a snapshot must not
+   * bring back an older configuration.
    */
   #checkConfiguration(member: MemberShadow, view: MemberView): void {
     // while a snapshot replaces the log, the snapshot's configuration is already in effect
@@ -297,7 +297,7 @@ export class RaftInvariants {
     }
     this.leaders.set(term, id);
     this.#checkVotedByQuorum(view);
-    // A leader needs only the entries committed in earlier terms. If its votes came late, later terms have commits too.
+    // Check only commits of earlier terms: if this leader's votes were delayed, a later term may already have commits.
     const committed = this.#commitOfTerm.findLast((commit) => commit.term < term);
     if (committed === undefined || view.firstIndex > committed.index) return;
     const expected = this.#committed[committed.index]?.term;

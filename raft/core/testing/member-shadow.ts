@@ -10,7 +10,7 @@ export interface EntryRecord extends Pick<Entry, 'term' | 'type' | 'data'> {
 const compactedMax = 4096;
 
 /**
- * A copy of a member's state at the last check, used to find what has changed since then.
+ * A copy of a member's state at the last check, to find what has changed since. Of the log, it keeps the terms:
  *
  *     base       base + terms.length
  *       | t1 t1 t2 t2 |

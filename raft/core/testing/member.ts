@@ -33,7 +33,7 @@ export class TestMember {
   readonly id: NodeId;
   readonly storage: MemoryStorage;
   readonly readStates: ReadState[] = [];
-  /** Readys whose writes have not reached the disk, the oldest first */
+  /** each Ready whose write has not reached the disk, the oldest first */
   writes: Ready[] = [];
   /** entries that wait to be applied, the oldest first */
   applies: (readonly Entry[])[] = [];

@@ -26,20 +26,20 @@ const cases: Readonly<Record<string, Case>> = {
     eager: true,
     config: { preVote: false, checkQuorum: false, maxSizePerMessageBytes: 30 },
   },
-  'three members that change and campaign all the time': {
+  'three members with membership changes and constant campaigns': {
     size: 3,
     spare: 2,
     eager: true,
     config: { preVote: false, checkQuorum: false },
   },
-  'members that change': { size: 3, spare: 2 },
-  'two members that change, with slow state machines': { size: 2, spare: 2, asyncApply: true },
-  'members that change and do not step down': { size: 3, spare: 1, config: { stepDownOnRemoval: false } },
+  'three members with membership changes': { size: 3, spare: 2 },
+  'two members, membership changes and slow state machines': { size: 2, spare: 2, asyncApply: true },
+  'members that do not step down when removed': { size: 3, spare: 1, config: { stepDownOnRemoval: false } },
   'three members without pre-vote and check-quorum': { size: 3, config: { preVote: false, checkQuorum: false } },
   'three members with slow state machines': { size: 3, asyncApply: true, eager: true },
   'three members with long partitions': { size: 3, timed: true },
-  'members that change, with long partitions': { size: 3, spare: 2, timed: true },
-  'three members with narrow windows': {
+  'membership changes and long partitions': { size: 3, spare: 2, timed: true },
+  'three members with tight flow-control limits': {
     size: 3,
     config: {
       maxInflightMessages: 2,
@@ -48,7 +48,7 @@ const cases: Readonly<Record<string, Case>> = {
       maxUncommittedBytes: 60,
     },
   },
-  'three members with windows of few bytes': {
+  'three members with a small limit on bytes in flight': {
     size: 3,
     config: { maxInflightBytes: 30, maxSizePerMessageBytes: 20 },
   },
@@ -154,7 +154,7 @@ function eventsOf({ spare, eager, asyncApply, timed }: Case): readonly Event[] {
 
 export const randomGroupNames: readonly string[] = Object.keys(cases);
 
-/** Runs a Raft group with the settings of `cases[name]` through seeded random events. Throws at the first violation. */
+/** Applies seeded random events to the Raft group that `cases[name]` describes. Throws at the first violation. */
 export function runRandomGroup(name: string, seed: number): void {
   const chosenCase = cases[name]!;
   const { size, spare = 0, config, asyncApply } = chosenCase;

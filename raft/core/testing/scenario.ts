@@ -180,7 +180,7 @@ const matching = (scenario: Scenario, { options }: Call): Message[] =>
     (['from', 'to', 'type'] as const).every((key) => !options.has(key) || options.get(key) === message[key]),
   );
 
-/** Adds a hand-made message (by default an append) to the network, which saves a long setup to provoke that message. */
+/** Adds a hand-made message (by default an append) to the network, so a scenario need not make a member send it. */
 function inject(scenario: Scenario, { options }: Call): void {
   const [index = 0, logTerm = 0] = (options.get('after') ?? '').split('@').map(Number);
   const entries = list(options.get('entries')).map((text) => text.split('@').map(Number));

@@ -34,8 +34,8 @@ interface Claim {
 }
 
 /**
- * Processes that start at the same moment may see each other's claims and all give up, so each
- * retries after a random delay.
+ * Processes that start at the same moment may see each other's lock files ("claims") and all give up, so each retries
+ * after a random delay.
  */
 const attemptsMax = 8;
 const backoffMsMax = 60;

@@ -18,7 +18,7 @@ void t.test('a leader transfers leadership if its state machine hangs for severa
     for (const endMs = nowMs + ms; nowMs < endMs; nowMs += 25) watch.onTick();
   };
   pass(20_000);
-  t.strictSame(handed, [], 'nothing to apply');
+  t.strictSame(handed, [], 'no transfer while there is nothing to apply');
   applying.isHeldUp = true;
   for (let i = 0; i < 10; i++) {
     applying.applied++;

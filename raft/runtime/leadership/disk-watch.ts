@@ -13,8 +13,8 @@ const stuckTimeoutsForSameSuccessor = 4;
 
 /**
  * A leader with a stuck disk can still commit through the other members' disks, but it applies only entries that
- * are on its own disk, so its clients wait. Once its disk is stuck for an election timeout, it hands over leadership,
- * but only if a majority's disks have been ahead of its own for half an election timeout. If every majority includes a
+ * are on its own disk, so its clients wait. It hands over leadership once its disk has been stuck for an election
+ * timeout, and a majority has had more entries on disk than the leader for half that time. If every majority includes a
  * slow disk, a new leader would not help.
  */
 export class DiskWatch {
@@ -57,7 +57,7 @@ export class DiskWatch {
       last.id === to && last.term < term && nowMs - last.atMs < rememberedTimeouts * options.electionMs;
     if (hasComeBack && stuckMs < stuckTimeoutsForSameSuccessor * options.electionMs) return;
     this.#successor = { id: to, term, atMs: nowMs };
-    // the core gives up a transfer after an election timeout
+    // do not try again until the Raft core has aborted this transfer, which takes an election timeout
     this.#notBeforeMs = nowMs + options.electionMs;
     this.#handOver(to, `disk stuck for ${stuckMs} ms`);
   }

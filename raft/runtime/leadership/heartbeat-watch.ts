@@ -9,7 +9,7 @@ const lateHeartbeats = 4;
 const restingShareMax = 1.5;
 
 /**
- * Measures how regularly a follower hears its leader, to explain unexpected elections.
+ * Measures the gaps between the heartbeats that a follower receives. Long gaps help explain unexpected elections.
  */
 export class HeartbeatWatch {
   readonly #clock: Clock;

@@ -5,7 +5,7 @@ import type { LeaderRecord } from '../types.ts';
 
 const recentMax = 16;
 
-/** The known kinds of reasons. A reason reads `<kind>: <details>`; metrics use only the kind. */
+/** The kinds of reasons for a leader change. A reason has the form `<kind>: <details>`; metrics use only the kind. */
 const kinds: ReadonlySet<string> = new Set([
   'start of the group',
   'the only member',

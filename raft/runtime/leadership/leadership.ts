@@ -31,7 +31,7 @@ function firstCampaignDelayMs(
   return reached(voters) && reached(votersOutgoing) ? heartbeatMs * (0.5 + 1.5 * rank) : undefined;
 }
 
-/** Tracks the leader and the reason for its election, and starts elections that do not depend on the core's ticks. */
+/** Tracks the leader and why it was elected. Also starts elections sooner than the election timeout would. */
 export class Leadership {
   readonly history: LeaderHistory;
   readonly #host: LeadershipHost;

@@ -9,7 +9,7 @@ void t.test('a leader knows how long a peer has been silent', (t) => {
   };
   links.heard('b');
   tick(100, false);
-  t.equal(links.silentTicks('b'), undefined, 'a follower cannot tell, because followers exchange no messages');
+  t.equal(links.silentTicks('b'), undefined, 'a follower cannot tell: followers do not message each other');
   tick(5);
   t.equal(links.silentTicks('b'), undefined, 'just after an election, the peer may still be about to answer');
   links.heard('b');

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { NodeId } from '../../core/types.ts';
 
-/** Within this many ticks after an election, every live peer has responded to the new leader. */
+/** The number of ticks after an election by which every live peer should have responded to the new leader. */
 const settledTicks = 8;
 
 /**
@@ -35,8 +35,8 @@ export class PeerLinks {
   }
 
   /**
-   * The ticks since the peer's last message. Undefined unless this member has led for `settledTicks`, because only a
-   * leader hears from all peers.
+   * The ticks since the peer's last message. Undefined until this member has been the leader for `settledTicks`,
+   * because only a leader gets messages from all peers.
    */
   silentTicks(peer: NodeId): number | undefined {
     if (this.#leadsSince === undefined || this.#ticks - this.#leadsSince < settledTicks) return undefined;

@@ -13,7 +13,7 @@ import type { WalMetadata } from '../wal/payload.ts';
 import { decodeSegmentHeader, readRecord, recordType, segmentHeaderBytes } from '../wal/record.ts';
 import { listSegments } from '../wal/segment-files.ts';
 
-/** A fault in a member's log or snapshots. */
+/** Damage or an inconsistency that the check found in a member's log or snapshots. */
 export interface RaftFault {
   readonly file: string;
   readonly offset: number | undefined;
@@ -69,7 +69,7 @@ async function metadataOf(dir: string): Promise<WalMetadata> {
   return metadata as WalMetadata;
 }
 
-/** Checks that the entries' indexes and terms are in order, and consistent with the hard state and snapshot mark. */
+/** Checks that the entries' indexes and terms are in order and agree with the hard state and the last snapshot. */
 function* orderFaults(
   { hardState, mark, entries, lastIndex, lastTerm }: OfflineLog,
   dir: string,

@@ -62,7 +62,7 @@ void t.test('the log is not compacted while a snapshot is being restored', (t) =
   t.end();
 });
 
-void t.test('entries expire after 20 s, except the last 2 MiB and those that a follower needs', async (t) => {
+void t.test('entries are compacted after 20 s, except the last 2 MiB and those that a follower needs', async (t) => {
   let nowMs = 0;
   let needed = Infinity;
   const limits = { snapshotCount: 10_000, catchUpEntries: 5_000 };

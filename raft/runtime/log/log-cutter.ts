@@ -8,11 +8,11 @@ import type { Wal } from '../wal/wal.ts';
 
 /** The log is compacted when it takes more memory than this, even if it has few entries. */
 const logBytesMax = 64 * 1024 * 1024;
-/** A higher memory limit for while a follower receives a snapshot: it will need all entries after that snapshot. */
+/** The memory limit while a follower receives a snapshot. It is higher, as the follower needs all later entries. */
 const neededBytesMax = 512 * 1024 * 1024;
 /**
- * Entries expire (may be dropped) in periods of this length, so each entry stays for one to two periods. Followers
- * rarely lag by more than one period.
+ * When a period of this length ends, the entries from before it expire: they may be dropped. So each entry stays for
+ * one to two periods. Followers rarely lag by more than one period.
  */
 const freshMs = 20_000;
 /**
@@ -29,7 +29,7 @@ export interface CutterParts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Log;
   readonly onFailed: (error: Error) => void;
-  /** returns the index after which all entries must be kept, for the followers that are receiving a snapshot */
+  /** returns an index; followers that are receiving a snapshot will need all entries after it */
   readonly neededFrom: () => LogIndex;
 }
 

@@ -9,7 +9,7 @@ export interface PersisterHost {
   readonly applier: Applier;
   readonly cutter: LogCutter;
   readonly commit: LazyCommit;
-  /** runs `action`, which calls the core, and then processes the core's Ready if there is one */
+  /** runs `action`, which calls into the Raft core. Afterwards, processes the core's Ready if there is one */
   readonly enter: (action: () => void) => void;
   /** sends to another member, or to this one */
   readonly send: (message: Message) => void;
@@ -17,7 +17,7 @@ export interface PersisterHost {
   readonly onFailed: (error: Error) => void;
 }
 
-/** Writes a Ready to disk. After the write, it sends the messages that waited for it and restores any snapshot. */
+/** Writes a Ready to disk. Then sends the messages that had to wait for the write, and restores any snapshot. */
 export class Persister {
   readonly #host: PersisterHost;
   #restoring: Promise<void> | undefined;

@@ -23,7 +23,7 @@ export interface Recovered {
   readonly appliedChanges: readonly { index: LogIndex; change: ConfChange }[];
 }
 
-/** The start of a new log. A joining member's log is empty until the leader sends a snapshot. */
+/** Returns the initial state of a new log. A joining member's log is empty until the leader sends a snapshot. */
 function initialLog(options: RaftNodeOptions): { mark: SnapshotMark; hardState: HardState } {
   if (options.initialState === 'existing') return bootAt(0, emptyConfState);
   // The log starts at index 2, as if entry 1 had been compacted. This forces the leader to send a snapshot to any

@@ -12,7 +12,7 @@ import type { StateMachine } from '../types.ts';
  * retries it later.
  */
 const sendsMax = 2;
-/** For this long after sending a snapshot, the leader keeps the entries that follow it (as in etcd). */
+/** For this long after sending a snapshot, the leader does not compact the log entries that follow it (as in etcd). */
 const followUpMs = 30_000;
 
 export interface SnapshotExchangeHost {
@@ -32,7 +32,7 @@ export interface SnapshotExchangeHost {
   readonly faultPoint?: ReachFaultPoint;
 }
 
-/** Sends snapshots to followers that are too far behind, and stores received snapshots. Neither blocks the log. */
+/** Sends snapshots to followers that are too far behind, and stores received snapshots. Neither blocks log writes. */
 export class SnapshotExchange {
   readonly #host: SnapshotExchangeHost;
   readonly #sending = new Map<NodeId, Promise<void>>();
@@ -46,7 +46,7 @@ export class SnapshotExchange {
     this.#host = host;
   }
 
-  /** Sends a snapshot that is at least as new as `offer`. */
+  /** Sends a snapshot that is at least as new as the one that the Raft core's message `offer` names. */
   send(offer: Message): void {
     if (this.#stopped || this.#sending.has(offer.to)) return;
     if (this.#sending.size >= sendsMax) {
@@ -122,7 +122,7 @@ export class SnapshotExchange {
       await this.#host.transport().sendSnapshot({ ...offer, snapshot }, image.chunks);
       log.info({ peer: offer.to, index }, 'the snapshot arrived');
     } finally {
-      // Release the image, even if it was not read to its end.
+      // Close the snapshot's stream, even if it was not read to its end.
       await image.chunks[Symbol.asyncIterator]().return?.();
     }
   }

@@ -97,7 +97,7 @@ export class SnapshotStore {
     return { meta, chunks: (await readImage(this.#disk, file)).chunks };
   }
 
-  /** Deletes the snapshots up to log index `durable`. The state machine has already persisted its data that far. */
+  /** Deletes the snapshots at or below `durable`, the log index up to which the state machine's data is on disk. */
   async prune(durable: LogIndex): Promise<void> {
     for (const index of this.#stored) {
       if (index > durable) continue;

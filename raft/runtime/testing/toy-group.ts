@@ -124,7 +124,7 @@ export class ToyGroup {
   }
 
   /**
-   * Proposes until the node has applied the value, because a leader may lose a proposal when it loses its leadership.
+   * Repeats the proposal until the node has applied the value, because a proposal can be lost in a leader change.
    */
   async write(node: ToyNode, value: string, timeoutMs = defaultTimeoutMs): Promise<void> {
     let askAgainAt = 0;

@@ -7,7 +7,7 @@ const unlistedMax = 32;
 /**
  * The addresses of peers, learned from the state machine and from incoming connections. A member that was down while
  * others joined lacks the log entries with their addresses. Those entries come from the leader, which may be a new
- * member. So a member must be able to reply to unknown peers. (etcd uses the X-PeerURLs header for this.)
+ * member. So a member must be able to reply to peers that its log does not list. (etcd uses X-PeerURLs for this.)
  */
 export class AddressBook {
   readonly #own: NodeId;

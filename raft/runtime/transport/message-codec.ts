@@ -4,7 +4,7 @@ import { messageOf } from '../../../base/message-of.ts';
 
 /**
  * Encodes batches of messages as msgpack arrays. A field is identified by its position, and a type by a number.
- * Append new fields and types at the end; readers treat missing fields as absent.
+ * Append new fields and types at the end; a field that an older sender omits is decoded as undefined.
  */
 const messageTypes: readonly MessageType[] = [
   'pre-vote',

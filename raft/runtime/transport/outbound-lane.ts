@@ -33,9 +33,9 @@ export interface LaneOptions {
   readonly log: Log;
   readonly onUp: () => void;
   readonly onSent: (bytes: number) => void;
-  /** called when an established stream broke and the peer accepts no new one, and again after each failed attempt */
+  /** called when a stream has broken and reconnecting fails, and again after each further failed attempt */
   readonly onClosed: () => void;
-  /** the peer says that this member was removed */
+  /** called when the peer says that this member was removed from the cluster */
   readonly onRemoved: () => void;
 }
 

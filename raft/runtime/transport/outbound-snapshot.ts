@@ -14,7 +14,7 @@ export class OutboundSnapshot {
   #wake = (): void => {};
   #cancelStall = (): void => {};
 
-  /** Opens the stream. It is never half-closed, because the last frame marks the end; see snapshot-frames.ts. */
+  /** Opens the stream. We never half-close it, because the last frame marks the end; see snapshot-frames.ts. */
   constructor(target: GrpcStreamTarget) {
     this.#stream = new GrpcStream(target, {
       onMessage: () => {},

@@ -2,9 +2,7 @@ import type { CallContext, MessageCodec } from '../../../wire/grpc/server.ts';
 import { GrpcError, grpcCode } from '../../../wire/grpc/server.ts';
 import type { Message, MessageType, NodeId } from '../../core/types.ts';
 
-/**
- * A member sends only on streams that it opens. The peer responds with one empty message when it accepts the stream.
- */
+/** Raft messages flow only from the member that opened the stream. The peer accepts it with one empty message. */
 export const messagesPath = '/kuorum.raft.v1.Peer/Messages';
 export const snapshotPath = '/kuorum.raft.v1.Peer/Snapshot';
 
@@ -80,8 +78,8 @@ export const callerUrls = (call: CallContext): readonly string[] =>
 const refusal = (message: string): GrpcError => new GrpcError(grpcCode.failedPrecondition, message);
 
 /**
- * The error for a removed member. Only members of our own cluster get it, and no other error has its gRPC code, so the
- * caller can treat it as final.
+ * The error for a removed member. We send it only to callers with our cluster id, and no other error uses its gRPC
+ * code, so a caller that gets this code can be sure that it was removed.
  */
 export const removedRefusal = (id: NodeId): GrpcError =>
   new GrpcError(grpcCode.permissionDenied, `member ${id} has been permanently removed from the cluster`);

@@ -11,7 +11,7 @@ export class PeerTraffic {
   receivedBytes = 0;
   /** messages that were dropped, because there was no connection or no room in the queue */
   failures = 0;
-  /** heartbeat round-trip times, measured one at a time; only a leader has them */
+  /** heartbeat round-trip times, recorded only by a leader. It times one heartbeat at a time */
   readonly roundTrips = new DurationHistogram();
   readonly #clock: Clock;
   #heartbeat: Message | undefined;

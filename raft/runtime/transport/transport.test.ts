@@ -101,7 +101,7 @@ void t.test('a member can reply to a member that connects to it but is not in it
   b.transport.send(heartbeat('b', 'a', 7));
   await eventually('an answer', () => a.seen.messages.find(({ commit }) => commit === 7));
   b.transport.setPeers([{ id: 'x', urls: ['http://127.0.0.1:9'] }]);
-  t.equal(b.transport.isUp('a'), true, 'the peer stays up if a new list does not include it yet');
+  t.equal(b.transport.isUp('a'), true, 'a member that dialled in stays connected if a new peer list omits it');
 });
 
 void t.test('messages survive encoding, field by field', (t) => {
@@ -254,11 +254,11 @@ void t.test(
     await eventually('connection', () => a.transport.isUp('b') || undefined);
     let calm = 0;
     for (let tries = 0; calm < 2 && tries < 20; tries++) {
-      await sleep(600); // a connection counts as stable only after it has lasted a while
+      await sleep(600); // only a connection that has lasted 500 ms is reopened without a back-off
       const before = made;
       const stall = watchStalls();
       cut();
-      await eventually('both lanes reconnect', () => made >= before + 2 || undefined);
+      await eventually('the urgent and bulk connections reopen', () => made >= before + 2 || undefined);
       await eventually('connection', () => a.transport.isUp('b') || undefined);
       // ignore a round in which this process stalled, because the reconnection may then have timed out
       if (stall.end() < 100) {

@@ -63,8 +63,8 @@ interface Peer {
 
 const accepted = new Uint8Array(0);
 /**
- * Keep-alive pings detect senders that are cut off or suspended. Until such a sender is dropped, its unfinished
- * snapshot blocks the snapshot from a new leader.
+ * Keep-alive pings detect peers that are partitioned or suspended. If such a peer was sending us a snapshot, we cannot
+ * receive one from a new leader until the dead connection is closed.
  */
 const limits = { keepAliveMs: 5_000, keepAliveAnswerMs: 5_000 };
 

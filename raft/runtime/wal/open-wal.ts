@@ -29,7 +29,7 @@ export interface OpenWalOptions {
   readonly segmentBytes?: number;
   readonly diskFault?: DiskFault;
   readonly faultPoint?: ReachFaultPoint;
-  /** default: this machine's */
+  /** default: the real file system */
   readonly disk?: Disk;
   readonly clock?: Clock;
   readonly random?: Random;

@@ -8,9 +8,9 @@ export interface WalMetadata {
 }
 
 /**
- * Marks where the log starts. `kind` says where the state at `index` is. `boot`: the state is empty. `cut`: the state
- * machine had already persisted it when this mark was written. `reset`: it is in the snapshot file of that index, and
- * all earlier records are obsolete.
+ * Marks where the log starts. `kind` says where to find the state at `index`. `boot`: the state is empty. `cut`: the
+ * state machine had already persisted it when this mark was written. `reset`: it is in the snapshot file of that index,
+ * and all earlier records are obsolete.
  */
 export interface SnapshotMark {
   readonly kind: 'boot' | 'cut' | 'reset';

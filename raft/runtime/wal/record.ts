@@ -6,7 +6,7 @@ import { crc32c, flippedByte } from '../../../base/crypto/crc32c.ts';
  *     segment:  | magic "KUORWAL1" | version u32 | salt u32 | sequence u64 | firstIndex u64 | zero u32 | crc u32 |   40 bytes
  *     record:   | magic u16 | type u8 | check u8 | length u32 | unsyncedFrom u32 | crc u32 | payload ... |       16 + length
  *
- * `check` covers the record's own header, so that a damaged length is not mistaken for a record that was cut off.
+ * `check` is a checksum of the header, so that a damaged length is not mistaken for a record that was cut off.
  * `unsyncedFrom` is the first offset that was not synced when the record was written; all records before that offset
  * were acknowledged. This field distinguishes corruption (a later record shows that the bad one was synced) from a torn
  * write (the disk wrote parts of one unsynced batch out of order). `salt` seeds the records' CRCs, so that WAL data

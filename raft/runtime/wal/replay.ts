@@ -72,8 +72,8 @@ export class WalReplay {
 
   #takeMark(mark: SnapshotMark | undefined): string | undefined {
     if (mark === undefined) return 'a malformed snapshot mark';
-    // Each segment repeats the current mark. A repeated reset mark must not discard the entries written since the
-    // original.
+    // Each new segment repeats the current snapshot mark. Ignore such a repeat: applying a `reset` mark again would
+    // discard the entries written after it.
     if (this.#mark?.kind === mark.kind && this.#mark.index === mark.index) return undefined;
     this.#mark = mark;
     if (mark.kind === 'reset') {

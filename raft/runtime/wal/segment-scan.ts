@@ -55,8 +55,8 @@ export const faultText: Readonly<Record<RecordFault, string>> = {
  * Throws unless the bad record at `at` is torn, that is, a crash interrupted its write. After such a crash, the file
  * ends inside the record, or one of its sectors was never written and reads as zeros. Later records of the same
  * unsynced write may follow it, because disks reorder writes. A record of a later write cannot follow a torn one,
- * because a write begins only after the previous one was synced. A sector of zeros may also be real data, so the record
- * is not torn if a single flipped bit explains the fault.
+ * because a write begins only after the previous one was synced. A sector of zeros may also be real data, so if a
+ * single flipped bit explains the fault, the record counts as corrupt, not torn.
  */
 function refuseUnlessTorn(file: string, bytes: Buffer, at: number, salt: number, fault: RecordFault): void {
   const next = nextRecord(bytes, at + 1, salt);

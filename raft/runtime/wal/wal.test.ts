@@ -98,7 +98,7 @@ void t.test('writes that queue while a sync runs share the next sync, and finish
   await wal.close();
 });
 
-void t.test('`cut` and `reset` marks move the start of the log, and old segments are deleted', async (t) => {
+void t.test('snapshot records (`cut`, `reset`) move the log’s start, and old segments are deleted', async (t) => {
   const options = optionsFor(await tempDir(t), { segmentBytes: 1000 });
   const { wal } = await openWal(options);
   for (let i = 2; i <= 60; i++) await write(wal, { entries: [entry(i)] });
@@ -123,7 +123,7 @@ void t.test('`cut` and `reset` marks move the start of the log, and old segments
   await again.wal.close();
 });
 
-void t.test('a log that ends inside its last record is repaired', async (t) => {
+void t.test('a log whose last record is incomplete is repaired', async (t) => {
   const dir = await tempDir(t);
   const file = await makeLog(dir, 4);
   const whole = (await stat(file)).size;
@@ -169,7 +169,7 @@ void t.test(
     }
     await wal.abandon();
     t.equal(sizes.size, 1, 'only the first write extends the file');
-    const again = await openWal(optionsFor(dir, { log: { ...silentLog, warn: () => t.fail('a warning') } }));
+    const again = await openWal(optionsFor(dir, { log: { ...silentLog, warn: () => t.fail('it warned') } }));
     t.strictSame(plain(again.state.entries), plain(range(2, 50)));
     await again.wal.close();
   },
@@ -191,7 +191,7 @@ void t.test('a damaged last record is refused, not taken for a torn write, even 
   }
 });
 
-void t.test('a shorter record written over a torn one leaves no remains of it', async (t) => {
+void t.test('no bytes of a torn record remain after a shorter record replaces it', async (t) => {
   const dir = await tempDir(t);
   const { wal } = await openWal(optionsFor(dir));
   await write(wal, { entries: [entry(2)] });

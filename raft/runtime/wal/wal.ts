@@ -23,7 +23,7 @@ const groupBytesMax = 16 * 1024 * 1024;
 const spareBytesMax = 256 * 1024;
 const smallWriteBytesMax = 16 * 1024;
 
-/** The data of a Ready that must become durable, in this order. */
+/** The parts of Raft's Ready that must become durable. They are written in the order of these fields. */
 export interface WalWrite {
   readonly mark?: SnapshotMark;
   readonly entries: readonly Entry[];

@@ -7,7 +7,7 @@ import { LevelBackend } from '../level-backend.ts';
 import { checkLevelFiles } from './check-level-files.ts';
 import { unsnappy } from './snappy.ts';
 
-/** A database with tables, some of them compressible, and a log. */
+/** Creates a LevelDB database with table files and a write-ahead log. Some values are compressible. */
 async function makeDatabase(t: Tap): Promise<string> {
   const directory = mkdtempSync(join(tmpdir(), 'kuorum-level-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
@@ -40,7 +40,7 @@ void t.test(
       const sound = readFileSync(file);
       for (let i = 0; i < 40; i++) {
         const at = random.below(sound.length);
-        // a table's footer has zeros between the two handles and the magic number, and LevelDB never reads them
+        // a table's footer has zeros between its block handles and the magic number. Skip them: nothing checks them
         if (name.endsWith('.ldb') && at >= sound.length - 48 && at < sound.length - 8) continue;
         const copy = Buffer.from(sound);
         copy[at]! ^= 1 << random.below(8);
@@ -93,7 +93,7 @@ void t.test('a database with a damaged table does not open, and stays as it is',
   );
   const sound = readFileSync(file);
   const random = seededRandom(7);
-  // the last 500 bytes have the filter and the indexes
+  // flip one bit in the data, and others in the 500 bytes before the footer, which hold the filter and index blocks
   const offsets = [10, ...Array.from({ length: 30 }, () => sound.length - 49 - random.below(500))];
   for (const at of offsets) {
     const copy = Buffer.from(sound);

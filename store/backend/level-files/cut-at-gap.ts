@@ -11,8 +11,8 @@ export interface Gap {
 
 /**
  * Truncates LevelDB's write-ahead log at its first gap. A power failure can lose an earlier part of an unsynced log and
- * keep a later one. LevelDB would skip the gap, so the stored applied index could be ahead of the data. After the
- * truncation, the member replays the deleted writes from Raft's log.
+ * keep a later one. LevelDB would skip the gap, so the stored applied index could include writes that were lost. After
+ * the truncation, the member replays the deleted writes from Raft's log.
  *
  * Call this before you open the database. The call is harmless if another process has the database open, because a log
  * in use has no gap.

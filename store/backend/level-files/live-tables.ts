@@ -22,6 +22,6 @@ export async function holdLiveTables(db: ClassicLevel<Uint8Array, Uint8Array>): 
   const fileOf = (number: string): string => tableFile(db.location, Number(number));
   const levels = listing.split(/^--- level \d+ ---$/m).slice(1);
   const [first = [], ...others] = levels.map((lines) => (lines.match(/(?<=^ )\d+/gm) ?? []).map(fileOf));
-  // only the tables of level 0 can overlap each other, so each gets its own list
+  // one list per level, except for level 0: its tables can overlap, so each of them gets its own list
   return { lists: [...first.map((file) => [file]), ...others], release: () => iterator.close() };
 }

@@ -47,7 +47,7 @@ for (const seed of [1, 2, 3]) {
       if (random.below(6) === 0) await backend.compact();
       await backend.close();
     }
-    // opening turns the log into a table, so afterwards all data is in tables
+    // opening the database turns its write-ahead log into a table, so afterwards all data is in tables
     await (await LevelBackend.open(directory)).close();
     const lists = filesInUse(join(directory, 'db-1')).tables.map((file) => [file]);
     const merged = await linesOf((visit) => mergeTables(lists, visit));

@@ -68,7 +68,7 @@ class Merge {
 }
 
 /**
- * Visits the entries of a database in order, by merging its tables. Within each list, the files must be in key order.
+ * Visits the entries of a database in order, by merging its tables. Each of `lists` must have its files in key order.
  * This is several times as fast as LevelDB's iterator, which allocates two buffers for each entry.
  */
 export async function mergeTables(lists: readonly (readonly string[])[], visit: VisitEntry): Promise<void> {

@@ -60,7 +60,7 @@ export class BlockCursor {
   open(table: Buffer, { offset, size }: Handle): void {
     const stored = table.subarray(offset, offset + size);
     const block = table[offset + size] === snappyCompressed ? unsnappy(stored, this.#allocate) : stored;
-    assert(block !== undefined, 'a block with the right checksum can be decompressed');
+    assert(block !== undefined, 'a block with a valid checksum must be valid Snappy data');
     this.#entriesEnd = block.length - 4 - 4 * block.readUInt32LE(block.length - 4);
     this.#reader = new WireReader(block);
   }

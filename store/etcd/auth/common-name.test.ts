@@ -62,7 +62,7 @@ for (const grpcServer of ['lean', 'grpc-js'] as const) {
       t.equal(
         await refusal(root.call('KV/Put', put('x'), token)),
         denied,
-        'even if the common name has more permissions',
+        'the token is used even if the common name has more permissions',
       );
       t.equal(await refusal(root.call('KV/Put', put('x'), { token: 'abc.1' })), '16 etcdserver: invalid auth token');
       const gateway = { 'grpcgateway-accept': '*/*' };

@@ -75,7 +75,7 @@ const rows: readonly Row[] = [
   ['Auth/RoleGrantPermission', { name: 'u', perm: { key, permType: 2 } }, empty, denied],
   ['Auth/RoleRevokePermission', { role: 'u', key }, empty, denied],
 ];
-/** methods that are tested only if our protos define them */
+/** methods that are tested only if our .proto files define them */
 const elsewhere: readonly Row[] = [['KV/RangeStream', { key }, empty, denied]];
 
 void t.test('with authentication, every method checks permissions (CVE-2023-32082, CVE-2026-33343)', async (t) => {

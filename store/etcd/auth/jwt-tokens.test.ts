@@ -52,12 +52,12 @@ const methods: readonly [name: string, option: string][] = [
   ...['HS256', 'HS512'].map((name): [string, string] => [name, `jwt,sign-method=${name},priv-key=${file('hmac')}`]),
 ];
 for (const [name, option] of methods) {
-  void t.test(`tokens signed by ${name} contain the user and the revision, and expire`, async (t) => {
+  void t.test(`tokens signed with ${name} contain the user and the auth revision, and expire`, async (t) => {
     const tokens = await open(`${option},ttl=1m30s`);
     const token = await tokens.issue('ü', applied(7));
     t.match(token, /^[\w-]+\.[\w-]+\.[\w-]+$/);
     const other = await open(option);
-    for (const how of ['verified', 'remembered']) {
+    for (const how of ['verified', 'from the cache']) {
       t.strictSame(await other.owner(token, 99), { user: 'ü', revision: 7 }, how);
     }
     const [head, body = '', signature] = token.split('.');

@@ -12,7 +12,7 @@ export interface PasswordHasher {
 export const bcryptCost = { min: 4, max: 31, default: 10 } as const;
 const passwordBytesMax = 72;
 
-/** the limit of concurrent hashes: each blocks a libuv thread for tens of ms, and disk writes need those threads too */
+/** how many hashes may run at once: each blocks a libuv thread for tens of ms, and disk writes need those threads */
 const workingMax = 2;
 const waitingMax = 1024;
 

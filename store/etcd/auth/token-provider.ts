@@ -3,7 +3,7 @@ import type { Authenticated } from '../state-machine/apply-auth.ts';
 
 /** Issues and checks the tokens of authenticated users. */
 export interface TokenProvider {
-  /** Returns the random part of a new token, for the Authenticate command; '' if members do not store tokens. */
+  /** Returns the random part of a new token, which Raft replicates in the Authenticate command; '' for JWTs. */
   prefix(): string;
   /** Returns a new token for an applied Authenticate command. Throws if this member cannot create tokens. */
   issue(user: string, applied: Authenticated): string | Promise<string>;

@@ -58,8 +58,8 @@ async function* sorted(
 const tag = { createRevision: 0x10, key: 0x0a } as const;
 
 /**
- * Detects a tombstone without decoding the record. In mvccpb.KeyValue, the create revision follows the key, and a
- * tombstone lacks it.
+ * Detects a tombstone without decoding the record. In an encoded mvccpb.KeyValue, the field after the key is the create
+ * revision, unless the record is a tombstone.
  */
 function isTombstone(record: Uint8Array): boolean {
   if (record[0] !== tag.key) return false;
@@ -141,7 +141,7 @@ async function* metaEntries(snapshot: BackendSnapshot, { term, confState, swept 
   yield there.map(([name, value]) => ({ key: Buffer.from(name), value }));
 }
 
-/** We store users and roles in etcd's own format, under their names. So only our key prefix must be removed. */
+/** We store users and roles in etcd's own format, under their names. So removing our key prefix is enough. */
 const namedEntry = ({ key, value }: BackendEntry): BoltEntry => ({ key: key.subarray(1), value });
 
 async function* authEntries(snapshot: BackendSnapshot): Batches {

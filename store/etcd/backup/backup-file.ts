@@ -20,13 +20,13 @@ const sectorBytes = 512;
 const readBytes = 1024 * 1024;
 const kvCodec = etcd.codec<KeyValue>('mvccpb.KeyValue');
 
-/** A file ends with its SHA-256 if it is 32 bytes longer than a whole number of sectors. */
+/** True if the file ends with a SHA-256, as shown by its size: a whole number of sectors plus 32 bytes. */
 const hasHash = (size: number): boolean => size % sectorBytes === hashBytes;
 const databaseBytes = (size: number): number => (hasHash(size) ? size - hashBytes : size);
 
 /** The facts that etcdutl prints about a snapshot, under the same names. */
 export interface BackupStatus {
-  /** CRC-32C of all names, keys and values */
+  /** CRC-32C of all bucket names, keys and values */
   readonly hash: number;
   readonly revision: number;
   /** the number of keys at that revision */

@@ -98,7 +98,7 @@ void t.test('a restore with bumpRevision raises the revision, and compacts all e
   }
 });
 
-void t.test('a restored member has a new cluster ID, unlike an empty member with the same flags', async (t) => {
+void t.test('a restored member and an empty member with the same flags get different cluster IDs', async (t) => {
   const { options, remove } = await reserveOptions(2);
   const cluster = await TestCluster.start(1);
   t.teardown(async () => {
@@ -255,7 +255,7 @@ void t.test('a new member of a restored cluster gets all data', async (t) => {
   t.strictSame(await contentOf(other), before);
 });
 
-void t.test('a restore replays the log of a killed etcd, and checks the permissions of each write', async (t) => {
+void t.test('a restore replays the WAL of a killed etcd, and checks the permissions of each write', async (t) => {
   const cluster = await TestCluster.start(1, { auth: { bcryptCost: 4 } });
   const client = new TestClient(cluster.clientUrl(0));
   t.teardown(async () => {

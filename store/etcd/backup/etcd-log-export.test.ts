@@ -16,7 +16,7 @@ const entry = (index: number, sequence: number, ...keys: string[]) => {
 };
 
 void t.test(
-  'the export has each applied command once, and no gap in indexes or checksums after a restart',
+  'the exported WAL has each applied command once, and its indexes and checksums continue after a restart',
   async (t) => {
     const folder = t.testdir();
     const backend = new MemoryBackend();

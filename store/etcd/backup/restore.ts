@@ -34,7 +34,7 @@ export interface RestoreOptions {
   readonly file: string;
   /** must be missing or empty */
   readonly dataDir: string;
-  /** the identity of the new member and of all others */
+  /** the identity of the new member, and the member list of its cluster */
   readonly bootstrap: Bootstrap;
   /** accepts files with a wrong or missing hash */
   readonly skipHashCheck?: boolean;
@@ -109,7 +109,7 @@ function* authOf(backup: BackupFile): Generator<BackendEntry> {
   yield { key: authKey, value: jsonValue(meta) };
 }
 
-/** The identity of a member that is restored from the backup with this checksum. */
+/** Returns the identity of a restored member. `sha256` is the checksum of the backup. */
 export const restoredIdentity = (
   { memberId, clusterId }: Pick<Bootstrap, 'memberId' | 'clusterId'>,
   sha256: string,

@@ -23,7 +23,7 @@ void t.test('a member catches up by a snapshot, and serves a watch from the rest
   const left = cluster.running;
   for (let i = 0; i < 300; i++) await writer.call('KV/Put', { key: bytes(`k${i % 20}`), value: bytes(String(i)) });
   await writer.call('KV/Compact', { revision: 100 });
-  await eventually('both logs are compacted', () => left.every((member) => member.status().snapshotIndex > 250));
+  await eventually('both Raft logs are compacted', () => left.every((member) => member.status().snapshotIndex > 250));
   const term = left[0]!.status().term;
   // change the leader, so that the log ends with a new leader's empty entry, which is never applied to the store
   await left.find((member) => member.status().role === 'leader')!.transferLeadership();

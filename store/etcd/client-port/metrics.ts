@@ -87,7 +87,7 @@ function more(
   ].join('');
 }
 
-/** In Prometheus' text format. */
+/** Returns all metrics of the member, in Prometheus' text format. */
 export function metricsOf(context: MemberContext): string {
   const description = describeBriefly(context);
   const lines = rows.map(([name, kind, help, value]) => metric(name, kind, help, [[{}, value(description)]]));

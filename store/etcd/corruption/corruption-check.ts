@@ -13,10 +13,10 @@ const peerWaitMs = 5000;
 const everybody = '0'.repeat(16);
 
 /**
- * Finds members whose data differ although they applied the same log, because of a damaged disk or a bug. The leader
- * asks the others for their hash at its own revision. It logs the members that differ from the majority, and raises the
- * CORRUPT alarm for them. Then no member accepts writes until an operator has replaced the member and disarmed the
- * alarm.
+ * Finds members that applied the same log but have different data, which indicates a damaged disk or a bug. The leader
+ * asks the others for their hash at the leader's revision. It logs the members that differ from the majority, and
+ * raises the CORRUPT alarm for them. Then no member accepts writes until an operator has replaced the member and
+ * disarmed the alarm.
  */
 export class CorruptionCheck {
   readonly #context: MemberContext;

@@ -71,7 +71,7 @@ void t.test('an intact member starts although another member is damaged', async 
   t.ok(cluster.members[2]);
 });
 
-void t.test('running members detect a damaged member: alarm, status, refused writes, and recovery', async (t) => {
+void t.test('members detect a damaged peer, raise an alarm, and refuse writes until it is disarmed', async (t) => {
   const { cluster, client, put } = await startCluster(t, eager);
   const id = cluster.members[2]!.id;
   await cluster.stopMember(2);
@@ -141,7 +141,7 @@ void t.test(
     await put('later', 'x');
     await cluster.settled();
     const at = await hashes(header.revision);
-    t.equal(new Set(at).size, 1, 'the hashes match right away, at a past revision');
+    t.equal(new Set(at).size, 1, 'right after the compaction, the hashes of a past revision match');
     t.not(at[0], before[0]);
     t.strictSame(await hashes(header.revision), at, 'a second call gives the same hashes');
     // after a restart, a member has only the compacted data from its disk

@@ -30,8 +30,8 @@ function fingerprint(): number {
 export const hashScheme = fingerprint();
 
 /**
- * Waits until the clean-up after a compaction is complete. After that, the remaining data is the same
- * on all members, and hashing it does not block other work.
+ * Waits until the clean-up after a compaction is complete. Only then is the data the same on all members, and hashing
+ * no longer has to finish the clean-up synchronously.
  */
 export async function waitForCompactionCleanup(machine: MemberContext['machine'], clock: Clock): Promise<void> {
   // read the store again each time, because a snapshot may replace it
@@ -51,7 +51,7 @@ export async function answerHash(context: MemberContext, request: HashRequest): 
     return revision < request.revision || compactRevision < request.compactRevision || compactPending;
   };
   while (behind() && !machine.stopped && clock.monotonicMs() < deadlineMs) await sleep(pollMs, clock);
-  // `hash` would first finish the clean-up synchronously, which would block all other work
+  // refuse, because `hash` would first finish the compaction's clean-up synchronously and block all other work
   if (machine.state.mvcc.compactPending) throw new GrpcError(grpcCode.unavailable, 'a compaction is under way');
   const { hash, revision, compactRevision } = machine.state.mvcc.hash(request.revision);
   return { id: node.id, hash, revision, compactRevision, scheme: hashScheme };

@@ -4,17 +4,17 @@ import type { MemberHash } from '../driver/ask-peer.ts';
 export type Verdict =
   /** `checked` members, including this one, have the same data */
   | { readonly kind: 'same'; readonly checked: number }
-  /** a majority of all members has the same data, and these members differ */
+  /** a majority of all members has the same data; `members` lists those whose data differs from it */
   | { readonly kind: 'odd'; readonly members: readonly string[] }
   /** members differ, and no majority shows which ones are damaged */
   | { readonly kind: 'split'; readonly groups: readonly (readonly string[])[] };
 
 /**
  * Finds members whose data differs from the majority's (etcd's rule for compaction hashes).
- * Ignores hashes taken at a different revision than `own`. Below, each letter is a member and each number its hash:
+ * Ignores hashes taken at a different revision than `own`. Examples, with letters for members and numbers for hashes:
  *
- *     of three: A 7, B 7, C 9 → C is odd        A 7, B 8, C 9 → split        A 7, B 9, C silent → split
- *     of five:  A 7, B 7, C 7, D 9, E silent → D is odd
+ *     3 members: A 7, B 7, C 9 → 'odd' (C)      A 7, B 8, C 9 → 'split'      A 7, B 9, C no answer → 'split'
+ *     5 members: A 7, B 7, C 7, D 9, E no answer → 'odd' (D)
  */
 export function judge(own: MemberHash, answers: readonly MemberHash[], memberCount: number): Verdict {
   const groups = new Map<number, string[]>();

@@ -18,12 +18,12 @@ export interface JoinTrackerOptions {
 }
 
 /**
- * Tracks whether a member has "arrived" in its cluster. The member publishes its client URLs through the log. It has
- * arrived once its own store contains these URLs, because by then it has applied all entries that were committed before
- * its first start. Until then its store is empty or partial, and must not be used to serve clients.
+ * Tracks whether a member has finished joining its cluster. The member publishes its client URLs through the Raft log.
+ * It has joined once its own store contains these URLs, because by then it has applied all entries that were committed
+ * before its first start. Until then its store is empty or partial, and must not be used to serve clients.
  */
 export class JoinTracker {
-  /** resolves when the member has arrived, and has contacted a quorum at least once since its process started */
+  /** resolves when the member has joined, and has contacted a quorum at least once since its process started */
   readonly ready: Promise<void>;
   readonly #options: JoinTrackerOptions;
   readonly #waiting = new Set<() => void>();
@@ -35,19 +35,19 @@ export class JoinTracker {
     this.ready = new Promise((resolve) => (this.#resolveReady = resolve));
   }
 
-  /** true once the member has arrived; it stays true even if the member is removed later */
+  /** true once the member has joined; it stays true even if the member is removed later */
   get isDone(): boolean {
     return this.#isDone;
   }
 
-  /** Checks whether the member has arrived. Call it at startup, and after each change of the member list. */
+  /** Checks whether the member has joined. Call it at startup, and after each change of the member list. */
   check(): void {
     const { id, state } = this.#options;
     this.#isDone ||= (state().members.get(id)?.clientUrls.length ?? 0) > 0;
     if (this.#isDone) for (const wake of this.#waiting) wake();
   }
 
-  /** Resolves when the member has arrived, or rejects after the request timeout. */
+  /** Resolves when the member has joined, or rejects after the request timeout. */
   wait(): Promise<void> {
     if (this.#isDone) return Promise.resolve();
     const { clock, timeoutMs } = this.#options;

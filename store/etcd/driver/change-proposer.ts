@@ -26,7 +26,7 @@ interface Pending {
 
 /** the maximum number of pending changes on this member */
 const pendingMax = 64;
-/** We retry a change at this interval, because a leader does not tell us when it drops one. */
+/** We propose a change again at this interval, because the leader may drop a proposal without telling us. */
 const repeatEveryMs = 250;
 
 /**

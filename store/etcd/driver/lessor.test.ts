@@ -86,7 +86,7 @@ void t.test('a leader renews a lease without a log entry once a quorum confirms 
   t.equal(lessor.remainingS(1n), 5);
   const renewing = lessor.renew(1n);
   fixture.term = 4;
-  t.equal(await renewing, undefined, 'deposed while confirming its leadership');
+  t.equal(await renewing, undefined, 'a leader that is deposed during its quorum check does not renew');
   const late = lessor.renew(1n);
   leases.delete(1n);
   t.equal(await late, 0, 'the lease was revoked during the leadership check (etcd issue 20271)');
@@ -122,7 +122,7 @@ void t.test('a new leader resets the TTL of every lease', async (t) => {
   t.equal(lessor.remainingS(1n), 1);
 });
 
-void t.test('advancing the test clock expires long leases, but not short heartbeat leases', async (t) => {
+void t.test('advanceWallClock expires long leases, but spares short ones, which serve as heartbeats', async (t) => {
   const { lessor, fixture, grant, advance } = make();
   fixture.term = 1;
   grant(1n, 3660);

@@ -19,8 +19,8 @@ export interface LessorOptions {
 const checkEveryMs = 500;
 const revokesPerCheckMax = 500;
 /**
- * When a test advances the clock, leases up to this TTL keep their remaining time. We assume that they are liveness
- * leases, which a running client would have kept renewing.
+ * When a test advances the clock, leases up to this TTL keep their remaining time. We assume that they serve as
+ * heartbeats, which a running client would have kept renewing.
  */
 const heartbeatSecondsMax = 60;
 
@@ -28,7 +28,7 @@ const heartbeatSecondsMax = 60;
  * Tracks lease expiry. Time is not part of the replicated state: the leader counts from the grant or the last
  * renewal, and only the leader proposes to revoke expired leases. A new leader resets all TTLs. So a lease
  * may last longer than requested, but never shorter.
- * A renewal skips the Raft log if the leader can tell whether it comes before or after the lease's revocation:
+ * A renewal skips the Raft log if the leader can tell whether the renewal precedes or follows the lease's revocation:
  *
  *     keep-alive ──▶ a quorum confirms our leadership ──▶ all earlier entries are applied: does the lease still exist?
  *

@@ -28,7 +28,7 @@ export interface MemberLimits {
 export interface MemberContext {
   readonly memberId: bigint;
   readonly clusterId: bigint;
-  /** the cluster id that the flags imply; set only after a restore, which gives the cluster a new `clusterId` */
+  /** the cluster id computed from the command-line flags; set only after a restore, which changes `clusterId` */
   readonly restoredFor: string | undefined;
   readonly node: RaftNode;
   readonly machine: StoreMachine;

@@ -12,7 +12,7 @@ void t.test('a cluster of one grows to three, member by member, through learners
   const { cluster, client } = await start(t, 1);
   await client(0).call('KV/Put', { key: bytes('a'), value: bytes('1') });
 
-  await t.test('a learner is listed, serves few requests, and must be running to be promoted', async (t) => {
+  await t.test('a learner is listed, refuses most requests, and must be running to be promoted', async (t) => {
     const place = await cluster.reserve();
     const peerURLs = [peerUrlOf(cluster, place)];
     const added = await client(0).call<Changed>('Cluster/MemberAdd', { peerURLs, isLearner: true });
@@ -64,7 +64,7 @@ void t.test('a cluster of one grows to three, member by member, through learners
     t.equal(cluster.members[place]!.status().confState.voters.length, 3);
   });
 
-  await t.test('all members restart from their data, regardless of their flags', async (t) => {
+  await t.test('restarted members read the membership from their data, not from their flags', async (t) => {
     const places = [0, 1, 2];
     await Promise.all(places.map((i) => cluster.stopMember(i)));
     await Promise.all(places.map((i) => cluster.startMember(i)));
@@ -105,7 +105,7 @@ void t.test('invalid changes are refused with etcd’s codes and messages', asyn
   t.equal((await asked.call<Changed>('Cluster/MemberList', {})).members.length, 3, 'nothing changed');
 });
 
-void t.test('with one of three members down, the strict check allows only that member’s removal', async (t) => {
+void t.test('with one of three members down, strictReconfigCheck allows only that member’s removal', async (t) => {
   const { cluster, client } = await start(t, 3, { healthyAfterMs: 300 });
   const down = ((await cluster.leader()) + 1) % 3;
   const [a = 0, b = 0] = [0, 1, 2].filter((i) => i !== down);

@@ -31,7 +31,7 @@ export interface MembershipOptions {
   readonly state: () => StoreState;
   /** the members to contact while this member joins and its state is still empty */
   readonly known: ReadonlyMap<string, MemberRecord>;
-  /** records on disk that this member was removed */
+  /** persists the fact that this member was removed */
   readonly keepRemoved: () => Promise<void>;
   readonly onRemoved: (error: MemberRemovedError) => void;
   readonly clock: Clock;
@@ -93,7 +93,7 @@ export class Membership {
     this.changes.restored();
   }
 
-  /** Handles this member's removal. We learn of it from the Raft log, or when a peer refuses us as removed. */
+  /** Handles this member's removal. We learn of it from the Raft log, or when a peer rejects us because of it. */
   toldRemoved(): void {
     if (this.#removed) return;
     this.#removed = true;

@@ -90,7 +90,7 @@ void t.test('after a change of the leader, pending requests are retried with the
   t.equal(proposed.length, 2);
 });
 
-void t.test('a leader with a slow disk does not retry requests that are in its log', async (t) => {
+void t.test('a leader with a slow disk does not retry requests that are already in its log', async (t) => {
   const { proposer, proposed, node, clock } = make();
   node.leads = { role: 'leader', term: 2 };
   const waiting = failure(proposer.submit(put));
@@ -118,7 +118,7 @@ void t.test('a request counts as lost if a later one is applied first, but not i
   const sequences = (): number[] => proposed.splice(0).map(({ sequence }) => sequence);
   t.strictSame(sequences(), [1, 2, 3, 4, 5]);
   clock.advance(1500);
-  t.strictSame(sequences(), [1], 'only the oldest is retried, in case all were lost');
+  t.strictSame(sequences(), [1], 'only the oldest request is retried, to find out whether all were lost');
   clock.advance(1500);
   t.strictSame(sequences(), [], 'the next retry waits longer');
   proposer.applied(5n, { sequence: 1, proposal: 1 }, [{ result: {} }]);
@@ -155,7 +155,7 @@ void t.test('requests wait in order while the log is full', async (t) => {
   await Promise.all([first, ...others]);
 });
 
-void t.test('a request whose entry arrives inside a snapshot fails at once with a timeout error', async (t) => {
+void t.test('a request fails at once with a timeout error if a snapshot already covers its entry', async (t) => {
   const { proposer, arrived } = make();
   const waiting = failure(proposer.submit(put));
   await turn();

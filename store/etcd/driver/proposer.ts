@@ -36,7 +36,7 @@ interface PendingEntry {
 
 /** the maximum number of pending commands on this member */
 export const pendingCommandsMax = 8192;
-/** the maximum number of entries in flight. It stays well within `sessionWindow`, in which duplicates are detected */
+/** the maximum number of entries in flight. Duplicates are detected only among the last `sessionWindow` entries */
 const pendingEntriesMax = sessionWindow / 2;
 const entryBytesMax = 512 * 1024;
 /** the maximum total size of the pending commands */
@@ -52,9 +52,9 @@ const repeatAfterMs = 1500;
  * that may have been lost when the leader changed is proposed again with the same sequence number, and is still applied
  * only once (see Sessions). So when the leader fails, the clients of the remaining members notice only a delay.
  *
- * Proposals reach the log in order. So a proposal is lost if a later one is applied first. We retry a proposal when
- * that happens, and after a change of leader. After a timeout we retry only the oldest entry: the others may just be
- * slow, and duplicates of them would add to the load. While the log is full, proposals wait in a queue.
+ * Proposals reach the log in order. So if a later proposal is applied first, the earlier one was lost. We retry a
+ * proposal when that happens, and after a change of leader. After a timeout we retry only the oldest entry: the others
+ * may just be slow, and duplicates of them would add to the load. While the log is full, proposals wait in a queue.
  */
 export class Proposer {
   readonly #options: ProposerOptions;
@@ -226,7 +226,7 @@ export class Proposer {
       entry.ownTerm = this.#ownTerm();
       this.#inFlight.set(proposal, entry);
     } catch {
-      // There is no leader, or the log is full. Try again after the next election, applied entry or sweep.
+      // There is no leader, or the log is full. Retry after the next election, applied entry or timeout check.
       this.#hasBacklog = true;
       this.#sweeps.expect(this.#clock.monotonicMs() + sweepEveryMs);
     }

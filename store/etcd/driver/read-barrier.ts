@@ -5,8 +5,8 @@ import { etcdError, toGrpcError } from '../state-machine/errors.ts';
  * Makes reads linearizable: it delays a read until this member has applied all earlier commits. Without a leader, it
  * waits for one up to the request timeout.
  *
- * A read makes only one call to the Raft node, which repeats lost requests itself. A second call would get a newer
- * read index, so a member that always lags behind the leader would never answer.
+ * We never retry a read here, because the Raft node resends lost ReadIndex requests itself. Each retry would get a
+ * newer read index, so a member that always lags behind the leader would never reach it.
  */
 export class ReadBarrier {
   readonly #node: RaftNode;

@@ -65,7 +65,7 @@ function make() {
   return { store, hub, recorder, outlet, put, watch };
 }
 
-void t.test('a watcher gets matching events once, in order, and no revision is split', async (t) => {
+void t.test('a watcher gets matching events once and in order, with each revision in one response', async (t) => {
   const { store, hub, recorder, put, watch } = make();
   watch('a', 'c');
   put('a', 'x', 'b');
@@ -96,7 +96,7 @@ void t.test('a watch from a past revision catches up and continues without a gap
   t.strictSame(recorder.take(), ['+a@2 +a@4 +a@5 to 5', '+a@6 to 6']);
 });
 
-void t.test('a watch from a future revision gets no older events (etcd 20221)', (t) => {
+void t.test('a watch from a future revision gets no older events (etcd issue 20221)', (t) => {
   const { recorder, hub, put, watch } = make();
   watch('a', '', 5);
   put('a', 'a');
@@ -149,7 +149,7 @@ void t.test('a slow client catches up from the history, without delaying others'
   t.strictSame(recorder.take(), ['+e@6 to 6']);
 });
 
-void t.test('progress comes after all events up to its revision (etcd 15220)', async (t) => {
+void t.test('a progress notification follows all events up to its revision (etcd issue 15220)', async (t) => {
   const { hub, recorder, outlet, put, watch } = make();
   put('a', 'a');
   watch('a', '', 1);
@@ -201,7 +201,7 @@ void t.test('a lagging watcher does not delay other watchers on its stream', asy
   t.ok(recorder.take().some((line) => line.startsWith('+quiet')));
 });
 
-void t.test('closing an outlet removes all its watchers', (t) => {
+void t.test('closing a stream removes all its watchers', (t) => {
   const { hub, recorder, outlet, put, watch } = make();
   watch('a');
   watch('a', 'z');

@@ -29,12 +29,12 @@ export interface WatchOutlet {
 export class Watcher {
   readonly options: WatchOptions;
   readonly outlet: Outlet;
-  /** the next revision to report; for a synced watcher, this is only a lower bound, and may be a future revision */
+  /** the next revision to report. It is not advanced while the watcher is synced, and may be a future revision */
   next: number;
   /** synced watchers get each commit; others catch up from the history */
   synced = false;
   closed = false;
-  /** true if the watcher got events in the current interval for progress notifications */
+  /** true if the watcher got events since the last periodic progress check, so it needs no progress notification */
   busy = false;
 
   constructor(outlet: Outlet, options: WatchOptions, next: number) {
@@ -67,7 +67,7 @@ export class Outlet {
 const feedCommitsMax = 2000;
 /** the approximate size of a response for a lagging watcher; the events of one revision are never split */
 const feedBytesMax = 1024 * 1024;
-/** the approximate byte limit for all lagging watchers in one turn */
+/** the approximate limit of bytes sent to all lagging watchers in one turn of the event loop */
 const turnBytesMax = 4 * 1024 * 1024;
 
 const eventBytes = (event: StoreEvent): number =>
@@ -155,7 +155,7 @@ export class WatchHub {
     this.#maybeProgress(outlet);
   }
 
-  /** true if the watcher has everything up to the hub's revision */
+  /** true if the watcher has received all events up to the hub's revision */
   isCurrent(watcher: Watcher): boolean {
     return watcher.synced && watcher.next <= this.#seen + 1 && !watcher.outlet.blocked;
   }
@@ -337,6 +337,6 @@ export class WatchHub {
 }
 
 function addEvent(found: Map<Watcher, StoreEvent[]>, watcher: Watcher, change: Change, revision: number): void {
-  // a watcher that starts in the future gets no older events (etcd issue 20221)
+  // a watcher that starts at a future revision gets no events before that revision (etcd issue 20221)
   if (revision >= watcher.next && watcher.wants(change)) addToGroup(found, watcher, change.event);
 }

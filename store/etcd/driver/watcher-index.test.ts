@@ -3,7 +3,7 @@ import { seededRandom } from '../../../base/random.ts';
 import { inRange, type KeyRange } from '../../mvcc/key-name.ts';
 import { WatcherIndex } from './watcher-index.ts';
 
-void t.test('WatcherIndex visits exactly the watchers whose range has the key, each once', async (t) => {
+void t.test('WatcherIndex visits exactly the watchers whose range contains the key, each once', async (t) => {
   const random = seededRandom(11);
   const bytes = ['\0', '/', '0', 'a', '\xfe', '\xff'];
   const name = (): string => Array.from({ length: random.below(4) }, () => bytes[random.below(bytes.length)]).join('');

@@ -13,7 +13,7 @@ function isPrefix({ start, end, single }: KeyRange): boolean {
   return end === start.slice(0, last) + String.fromCharCode(start.charCodeAt(last) + 1);
 }
 
-/** Packs a prefix's length and last byte into one number. Comparing it rules out most keys without a map lookup. */
+/** A prefix's "shape" is its length and last byte in one number. It rules out most keys without a map lookup. */
 const shapeOf = (name: KeyName, length = name.length): number => length * 256 + name.charCodeAt(length - 1);
 
 function addTo<K, V>(map: Map<K, Set<V>>, key: K, value: V): void {

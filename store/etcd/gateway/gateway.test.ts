@@ -60,7 +60,7 @@ function overHttp2(path: string): Exchange {
   return { request: stream, response: Promise.resolve(stream), destroy: () => session.destroy() };
 }
 
-/** For the grpc-js server: it treats all HTTP/2 traffic as gRPC, so the gateway needs HTTP/1.1 there. */
+/** Used if the member serves with grpc-js, which treats all HTTP/2 traffic as gRPC, so the gateway needs HTTP/1.1. */
 function overHttp1(path: string): Exchange {
   const request = httpRequest(`${url}${path}`, { method: 'POST', agent: false });
   request.on('error', () => {});
@@ -193,7 +193,7 @@ void t.test(
   },
 );
 
-void t.test('invalid bodies do no harm (600 seeded bodies)', async (t) => {
+void t.test('600 random bodies get well-formed responses, and the member keeps serving', async (t) => {
   const random = seededRandom(23);
   // left out: methods that change the membership, enable authentication, or block
   const left = /cluster|enable|watch|lock\/lock|campaign|observe|defragment|snapshot|keepalive/;

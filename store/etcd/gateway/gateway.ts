@@ -21,7 +21,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 
 export interface GatewayOptions {
   readonly methods: readonly Method[];
-  /** the size limit of a message in gRPC's encoding */
+  /** the size limit of a request, measured in its protobuf encoding */
   readonly maxRequestBytes: number;
   readonly context: Pick<MemberContext, 'auth' | 'clock'>;
 }
@@ -83,8 +83,8 @@ class Route {
 
   /**
    * Passes the body's first JSON value to `take`, and ignores the text after it. It still reads the whole body, up to a
-   * limit, because some clients send everything before they read the response. If the body ends without a complete
-   * value, it returns the unfinished text instead.
+   * limit, because some clients send everything before they read the response. If the body ends before a value is
+   * complete, it returns the text so far and does not call `take`.
    */
   async #each({ parts }: HttpRequest, take: (text: string) => void): Promise<string | undefined> {
     const splitter = new JsonSplitter(this.#bytesMax);
@@ -198,7 +198,7 @@ async function streamAnswer(
   return { status: 200, headers, body: lines };
 }
 
-/** etcd's message for clients that expect to be identified by their certificate */
+/** etcd's error for a client certificate with a common name, because the gateway cannot authenticate by it */
 const notByName = 'CommonName of client sending a request against gateway will be ignored and not used as expected';
 
 /** etcd's JSON gateway: POST /v3/… calls the methods of the client port. */

@@ -90,7 +90,7 @@ void t.test('leader and followers can renew a lease and report its remaining TTL
   const left = async (ID: bigint): Promise<number> =>
     (await clients[other]!.call<LeaseTimeToLiveResponse>('Lease/LeaseTimeToLive', { ID })).TTL;
   const leases = [await grant(), await grant()] as const;
-  // let the remaining TTL drop by several seconds, so that a renewal is still visible if the query after it is delayed
+  // let the TTL drop by several seconds first, so that even a delayed query sees a higher TTL after the renewal
   await eventually('part of the TTL has elapsed', async () => (await left(leases[1])) < 95);
   for (const [ID, keeper] of [
     [leases[0], leader],

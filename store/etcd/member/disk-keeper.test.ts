@@ -14,7 +14,7 @@ void t.test('isWasteful is true if the files exceed twice the used size plus a f
   t.end();
 });
 
-void t.test('startDiskReclaimer rewrites wasteful files, but not again if that freed no space', async (t) => {
+void t.test('startDiskReclaimer rewrites files that waste space, but does not repeat a useless rewrite', async (t) => {
   const clock = new TestClock();
   const state = { mvcc: { sizeBytes: 10 * mib, compactPending: true } };
   let disk = 500 * mib;

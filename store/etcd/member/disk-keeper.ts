@@ -36,7 +36,7 @@ export function startDiskReclaimer({ clock, machine, log, diskBytes }: MemberCon
   return clock.every(checkEveryMs, () => {
     const { sizeBytes, compactPending } = machine.state.mvcc;
     if (busy || compactPending || machine.stopped || clock.monotonicMs() - lastMs < againAfterMs) return;
-    // require that the files have grown since the last rewrite, because rewriting the same files would free nothing
+    // rewrite again only if the files have grown since the last rewrite; otherwise there is nothing more to free
     if (leftBytes === 0) leftBytes = diskBytes();
     const grown = lastMs === -Infinity || diskBytes() > leftBytes + spareBytes;
     if (grown && isWasteful(diskBytes(), sizeBytes)) void tidy();

@@ -129,7 +129,7 @@ void t.test('recovery works even if the log already has uncommitted removals of 
   t.strictSame(member.status().confState.voters, [nodeId]);
 });
 
-void t.test('--force-new-cluster makes a member a cluster of one, and is harmless at the next start', async (t) => {
+void t.test('--force-new-cluster makes a single-member cluster, and may stay set for the next start', async (t) => {
   const { cluster, client } = await start(t, 3);
   await client(0).call('KV/Put', { key: bytes('k'), value: bytes('1') });
   await cluster.settled();

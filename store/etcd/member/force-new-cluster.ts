@@ -12,14 +12,14 @@ import type { Survivor } from './survivor.ts';
 
 const leaveJoint: ConfChange = { transition: 'auto', changes: [], data: new Uint8Array(0) };
 
-/** The steps that remove all members but `id`. Each changes one member, as a running cluster would. */
+/** Returns the membership changes that leave only member `id`. As in a running cluster, each affects one member. */
 function changesTo(id: string, { voters, votersOutgoing, learners, learnersNext }: ConfState): MemberChange[] {
   const others = [...new Set([...voters, ...votersOutgoing, ...learners, ...learnersNext])].filter((m) => m !== id);
   const promoted: MemberChange[] = voters.includes(id) ? [] : [{ kind: 'promote', id }];
   return [...promoted, ...others.map((other): MemberChange => ({ kind: 'remove', id: other }))];
 }
 
-/** The entries that make the survivor the only member; empty if it already is. */
+/** Returns the Raft log entries that make the surviving member the only one; none if it already is. */
 export function entriesForNewCluster(survivor: Survivor, term: number, session: bigint): Entry[] {
   const { memberId, confState, members, log } = survivor;
   const known = [...confState.voters, ...confState.votersOutgoing, ...confState.learners, ...confState.learnersNext];

@@ -14,9 +14,9 @@ export interface HandOverOptions {
 }
 
 /**
- * Before a leader stops, it transfers leadership to the most up-to-date follower, which avoids an election timeout. The
- * old leader keeps running until it has answered its clients, but for at most half an election timeout. If the transfer
- * fails, for example because all members are stopping, it just stops.
+ * Before a leader stops, it transfers leadership to the most up-to-date follower, so that the cluster need not wait for
+ * an election timeout. The old leader keeps running until it has answered its clients, but for at most half an election
+ * timeout. If the transfer fails, for example because all members are stopping, it just stops.
  */
 export async function handOverBeforeStop(node: RaftNode, options: HandOverOptions): Promise<void> {
   const { clock, log, electionMs, pendingCommands } = options;

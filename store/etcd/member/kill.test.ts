@@ -49,7 +49,7 @@ async function leaderOf(clients: readonly TestClient[], except = -1): Promise<nu
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
 
-void t.test('after kill -9 of the leader and then of all members, each acknowledged write exists once', async (t) => {
+void t.test('acknowledged writes apply exactly once despite kill -9 of the leader, then all members', async (t) => {
   const { options, remove } = await reserveOptions(3);
   const processes = new Processes(options);
   const clients = options.map((o) => new TestClient(o.listenClientUrls[0]!));

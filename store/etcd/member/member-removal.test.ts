@@ -135,7 +135,7 @@ void t.test('a new member is refused if its flags do not describe the cluster', 
 void t.test('a member without its data cannot join again', async (t) => {
   const { cluster, client } = await start(t, 1);
   const place = await grow(cluster, client(0));
-  await eventually('its client URLs are known', () =>
+  await eventually('the new member has published its client URLs', () =>
     cluster.members[0]!.describe().members.every(({ clientUrls }) => clientUrls.length > 0),
   );
   await cluster.stopMember(place);

@@ -121,7 +121,7 @@ void t.test('watch: created, events with previous values, progress, cancel, comp
   t.match(await watch.next(), { canceled: true, compactRevision: 5 });
 });
 
-void t.test('watch: fragments keep a large revision under the message size limit', async (t) => {
+void t.test('watch: a revision that exceeds the message size limit is sent in fragments', async (t) => {
   const { client } = await single(t, { maxRequestBytes: 10_000 });
   const watch = client.watch();
   t.teardown(() => watch.cancel());

@@ -49,7 +49,7 @@ void t.test('NOSPACE is raised above the quota, and cleared when there is space'
 });
 
 void t.test(
-  'a NOSPACE alarm that a client raised is not cleared automatically, nor by an invalid Alarm request',
+  'a NOSPACE alarm that a client raised is cleared neither automatically nor by an invalid Alarm request',
   async (t) => {
     const { client } = await startCluster(t, mib);
     const { header } = await client.call<{ header: { memberId: bigint } }>('KV/Range', { key: bytes('a') });
@@ -58,7 +58,7 @@ void t.test(
       const request = { action, memberID: header.memberId, alarm: 1 };
       await t.rejects(client.call('Maintenance/Alarm', request), { message: /unknown alarm action/ });
     }
-    await new Promise((resolve) => setTimeout(resolve, 1200)); // wait for one periodic check of the space
+    await new Promise((resolve) => setTimeout(resolve, 1200)); // wait for one periodic quota check
     t.equal(await alarms(client), 1);
   },
 );
@@ -85,7 +85,7 @@ void t.test('the leader clears the NOSPACE alarm of a member that has stopped', 
   await eventually('the alarm is cleared', async () => (await alarms(client)) === 0);
 });
 
-void t.test('NOSPACE stays while there is almost no space, and etcdctl can disarm it', async (t) => {
+void t.test('NOSPACE stays raised while usage is near the quota, and a client can disarm it', async (t) => {
   const { client } = await startCluster(t, mib);
   const put = (key: string, content = value): Promise<Put> =>
     client.call<Put>('KV/Put', { key: bytes(key), value: content });

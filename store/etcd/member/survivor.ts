@@ -11,7 +11,7 @@ import { type StoreState, loadState } from '../state-machine/store-state.ts';
 import type { MemberRecord } from '../options/member-record.ts';
 import { noSink, applyEntry } from '../state-machine/apply-entry.ts';
 
-/** The contents of a stopped member's data directory. */
+/** The contents of a stopped member's data directory, from which a cluster without a quorum can be recovered. */
 export interface Survivor {
   readonly dataDir: string;
   /** 16 hex digits */
@@ -21,7 +21,7 @@ export interface Survivor {
   readonly log: OfflineLog;
   /** the last entry that the member knows to be committed; at most `log.lastIndex` */
   readonly commit: number;
-  /** the store's revision after applying the log up to `commit`; for `lastRevision`, up to the end of the log */
+  /** the store's revision after applying the log up to `commit`; `lastRevision` is the one after the whole log */
   readonly commitRevision: number;
   readonly lastRevision: number;
   /** the Raft membership at the end of the log */
@@ -91,7 +91,7 @@ export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor>
 }
 
 /**
- * Returns the survivor with the latest term and then the longest log.
+ * Returns the survivor whose last entry has the highest term; the longer log wins a tie.
  * Its log has every entry that any survivor knows to be committed.
  */
 export function bestSurvivor(survivors: readonly Survivor[]): Survivor | undefined {

@@ -64,7 +64,7 @@ class Folders {
     await this.#join(place);
   }
 
-  /** Makes the member at `place` a cluster of one, and lets the others join it. */
+  /** Turns the member at `place` into a single-member cluster, and lets the others join it. */
   async recover(place: number): Promise<void> {
     const { memberId } = this.#identities[place]!;
     for (const id of this.#members.keys()) if (id !== memberId) applyChange(this.#state, { kind: 'remove', id });
@@ -159,8 +159,8 @@ const steps: readonly Step[] = [
 ];
 
 /**
- * After each step, all members must start as one cluster with their usual flags, and must refuse
- * another cluster's flags.
+ * Runs random steps, and returns the first failure. After any step, the members must be able to start as one cluster
+ * with their usual flags, and must refuse to start with another cluster's flags.
  */
 async function faultOf(seed: number, like010: boolean): Promise<string | undefined> {
   const random = seededRandom(seed);

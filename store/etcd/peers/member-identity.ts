@@ -29,7 +29,7 @@ import type { Identity } from '../state-machine/identity.ts';
 /** The identity with which a member starts. */
 export interface MemberIdentity extends Bootstrap {
   readonly initialState: 'new' | 'existing';
-  /** only in a restored cluster: the cluster id that the flags describe. A joining member learns it from its peers */
+  /** only in a restored cluster: the cluster id computed from the flags. A joining member gets it from its peers */
   readonly restoredFor: string | undefined;
 }
 
@@ -85,8 +85,8 @@ export const knownIdsOf = ({ members, removed }: KnownMembers): KnownIds => new 
 /**
  * True if the data belongs to the cluster that the flags describe.
  *
- * Kuorum 0.1.0 did not tell joining members that a cluster was restored. So a joined member's data also matches if it
- * has all member ids derived from the flags. No other cluster has these ids: they depend on peer URLs and the token.
+ * Kuorum 0.1.0 did not tell joining members that a cluster was restored. So such a member's data also matches if it has
+ * all member ids derived from the flags. Other cluster tokens or peer URLs give other ids.
  */
 export function isOfCluster(
   { clusterId, restoredFor, joined }: Identity,

@@ -20,8 +20,8 @@ void t.test('spelledAs returns the known URLs that resolve to the same addresses
   const cases: [name: string, given: string[], expected: string[]][] = [
     ['a host name matches a known IP address', ['http://db2:2380'], ['http://10.0.0.2:2380']],
     ['an IP address matches a known host name', ['http://10.0.0.1:2380'], ['http://db1:2380']],
-    ['letter case', ['http://DB1:2380'], ['http://db1:2380']],
-    ['forms and order of addresses', ['http://10.0.0.3:80', 'http://[0:0:0:0:0:0:0:1]:80'], known[2]!],
+    ['letter case is ignored', ['http://DB1:2380'], ['http://db1:2380']],
+    ['URL order and IPv6 notation are ignored', ['http://10.0.0.3:80', 'http://[0:0:0:0:0:0:0:1]:80'], known[2]!],
     ['another port', ['http://db1:2381'], ['http://db1:2381']],
     ['another scheme', ['https://db1:2380'], ['https://db1:2380']],
   ];

@@ -38,7 +38,7 @@ export class PeerAddresses {
     this.#untilMs = clock.monotonicMs() + timeoutMs;
   }
 
-  /** Returns the list in `known` that resolves to the same addresses as `urls`; `urls` itself if there is none. */
+  /** Finds the URL list in `known` that resolves to the same addresses as `urls`. Falls back to `urls`. */
   async spelledAs<Urls extends PeerUrls>(urls: Urls, known: readonly Urls[]): Promise<Urls> {
     const exact = known.find((each) => sorted(each) === sorted(urls));
     if (exact !== undefined) return exact;

@@ -15,7 +15,7 @@ const promotePath = '/kuorum.store.v1.Peer/Promote';
 /** The response of `Members`, for a joining member. */
 export interface ClusterInfo {
   readonly clusterId: string;
-  /** the cluster id that the flags imply; set only after a restore, which gives the cluster a new `clusterId` */
+  /** only in a restored cluster: the cluster id computed from the flags. The restore assigned a new `clusterId` */
   readonly restoredFor?: string;
   readonly members: readonly (MemberRecord & { readonly id: string })[];
   readonly removed: readonly string[];

@@ -61,11 +61,11 @@ void t.test('after the CA is replaced, a restarted member connects to the member
   await eventually('a write succeeds', () => put('1'));
   await members[2]?.stop();
   members[2] = undefined;
-  // the old CA is removed completely: open connections stay open, and new ones use the new CA
+  // the new CA replaces the old one, with no overlap. Open connections stay open, and new ones use the new CA
   await write(next, 'two');
   await start(2);
   await eventually('another write succeeds', () => put('2'));
-  // do not write while waiting, because followers would always be one revision behind
+  // do not write while polling: each write would leave the follower one revision behind the leader again
   await eventually('the restarted member has caught up', () => revisionOf(2) === revisionOf(0));
   t.ok(revisionOf(2)! > 2);
 });

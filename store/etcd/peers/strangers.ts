@@ -37,8 +37,8 @@ async function foreignClusterIds(
 /**
  * Fails the member if so many peers have another cluster ID that it cannot reach a quorum. That happens if the peers
  * were restored from a backup and this member was not: it starts normally, but they refuse it, so it would wait
- * forever. A new member without data does not fail, because its peers may be about to be replaced too. The checks
- * repeat until there is a leader, or until the returned function is called.
+ * forever. A new member without data only logs a warning, because its peers may soon be replaced too. The checks repeat
+ * until there is a leader, or until the returned function is called.
  */
 export function failOnClusterIdMismatch(
   context: MemberContext,

@@ -34,7 +34,7 @@ export function answerRange(context: MemberContext, request: RangeRequest): obje
   return isLast ? withHeader(context, result) : inSlices(context, request, revision, result, slices);
 }
 
-/** Joins encoded slices. In protobuf, the concatenation of messages is one message with all their list items. */
+/** Encodes the slices one by one and concatenates them: protobuf merges the repeated fields of joined messages. */
 async function inSlices(
   context: MemberContext,
   request: RangeRequest,

@@ -129,7 +129,7 @@ void t.test('concurrent logins succeed while roles are being added', async (t) =
   }
 });
 
-void t.test('a watch needs read permission to start, and continues after that is revoked', async (t) => {
+void t.test('a watch needs read permission to start, but continues after the permission is revoked', async (t) => {
   const { client, cluster } = await start(t, 1, { auth });
   const root = await enableAuth(client(0));
   await addUser(client(0), 'u', 'mine/', 0, root);

@@ -35,8 +35,8 @@ async function checkPassword(context: MemberContext, { name, password }: Authent
 }
 
 /**
- * Checks the password on this member. The log entry records only the result, which stays valid as long as users and
- * roles do not change.
+ * Checks the password on this member. The Raft log entry records only the result, which stays valid as long as users
+ * and roles do not change.
  */
 async function authenticate(context: MemberContext, request: AuthenticateRequest, peer: string): Promise<object> {
   await context.barrier.wait();
@@ -67,7 +67,7 @@ async function hashed(context: MemberContext, call: Caller, password: string): P
   return Buffer.from(await context.auth.passwords.hash(password)).toString('base64');
 }
 
-/** Replaces the password by its hash before the request goes to the log. */
+/** Replaces the password by its hash before the request goes to the Raft log. */
 async function withoutPassword(
   context: MemberContext,
   request: AuthUserAddRequest,
@@ -87,7 +87,7 @@ async function changedPassword(
   return { ...request, password: '', hashedPassword };
 }
 
-/** Makes a read linearizable without a log entry. */
+/** Runs `act` as a linearizable read, without a Raft log entry. If auth is enabled, `check` authorizes the caller. */
 async function read<T>(
   context: MemberContext,
   call: Caller,

@@ -28,8 +28,8 @@ const services = [
 ];
 
 /**
- * Delays a call until a newly joined member has received the cluster's data. The wait comes before the access check,
- * because that check needs the users and roles in this data.
+ * Delays a call until a newly joined member has received the cluster's data. The call waits before it is authorized,
+ * because authorization needs the users and roles in this data.
  */
 function afterArrival({ arrival, node }: MemberContext, method: Method): Method {
   const handle = method.handle as (first: unknown, call?: CallContext) => unknown;

@@ -50,9 +50,9 @@ function faultOf({ node, machine, membership }: MemberContext, change: MemberCha
 }
 
 /**
- * Refuses a change that is unsafe in the cluster's newest state. Reading that state needs a quorum. If no quorum
- * answers within half an election timeout, and the change is unsafe in this member's own state, it is refused anyway,
- * because a refusal is more helpful than a timeout.
+ * Refuses an unsafe membership change, based on a linearizable read. If the change already looks unsafe in this
+ * member's local state, we wait only half an election timeout for that read and then refuse, because a refusal is more
+ * helpful than a timeout.
  */
 async function checkSafeNow(context: MemberContext, wanted: MemberChange): Promise<void> {
   const fresh = context.barrier.wait();

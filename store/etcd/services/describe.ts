@@ -54,7 +54,7 @@ export interface MemberDescription {
   readonly recentLeaderChanges: readonly LeaderChangeDescription[];
   /** the number of leader changes by reason */
   readonly leaderChangesByReason: Readonly<Record<string, number>>;
-  /** the hash of the whole store at `revision` and `compactRevision`, equal on all healthy members */
+  /** the hash of the whole store. Healthy members with the same `revision` and `compactRevision` have the same hash */
   readonly hash: number;
   readonly auth: {
     readonly enabled: boolean;

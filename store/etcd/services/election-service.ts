@@ -17,7 +17,7 @@ import { streaming, unary } from './service.ts';
 import { enter, leaseOf, nextEvent, oldestUnder, prefixOf, waitForTurn, whileHeld } from './waiting-line.ts';
 import type { WatchHub } from '../driver/watch-hub.ts';
 
-/** makes an error as etcd's client library does: it has a message, and the gRPC code Unknown */
+/** In etcd, these errors come from its client library, so they have the gRPC code Unknown. */
 const electionError = (text: string): GrpcError => new GrpcError(grpcCode.unknown, text);
 const notLeader = 'election: not leader';
 const noLeader = 'election: no leader';

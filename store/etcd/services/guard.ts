@@ -4,8 +4,8 @@ import type { MemberContext } from '../driver/member-context.ts';
 import { type AccessRule, accessRule } from '../auth/access-rules.ts';
 
 /**
- * Wraps methods so that they first authorize the caller according to access-rules.ts. Methods that anyone may call, or
- * whose handlers check access themselves, stay unwrapped. Throws if a method has no rule.
+ * Wraps gRPC methods so that they first authorize the caller according to access-rules.ts. Methods that anyone may
+ * call, or whose handlers check access themselves, stay unwrapped. Throws if a method has no rule.
  */
 export const guarded = (
   context: MemberContext,

@@ -24,8 +24,8 @@ const leaseBytes = 1024;
 const goneTtl = -1;
 
 /**
- * The maximum number of renewals that one stream handles at the same time. All leases of a client use one stream, and
- * concurrent renewals share a leadership confirmation. The limit keeps renewals from crowding out writes.
+ * The maximum number of renewals that one stream handles at the same time. A client renews all its leases on one
+ * stream, and concurrent renewals need only one leadership check. The limit keeps them from crowding out writes.
  */
 const renewalsMax = 64;
 

@@ -15,7 +15,7 @@ export function putBytes(t: TxnRequest): number {
 }
 
 /**
- * Refuses a write that would exceed the quota, and raises the alarm that makes all members refuse writes.
+ * Refuses a write that would exceed the quota, and raises the NOSPACE alarm, so that all members refuse writes.
  * The quota counts record sizes, not file sizes, so a compaction frees space at once, without defragmentation.
  */
 export function ensureSpace(context: MemberContext, bytes: number): Promise<never> | undefined {

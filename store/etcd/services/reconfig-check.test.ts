@@ -3,8 +3,8 @@ import { reconfigFault } from './reconfig-check.ts';
 import type { MemberChange } from '../state-machine/member-change.ts';
 
 /**
- * Builds a cluster view from a short notation. A letter names a member (`A` is this one; lowercase is a learner). Its
- * digit means: 3 = connected for a long time, 2 = just connected, 1 = started but not connected, 0 = never started.
+ * Builds a cluster view from a short notation. A letter names a member (`A` is the local one; lowercase is a learner).
+ * Its digit means: 3 = connected for a long time, 2 = just connected, 1 = started but not connected, 0 = never started.
  */
 function view(text: string) {
   const parts = text.split(' ').map((part) => [part[0]!.toLowerCase(), part[0]!, Number(part[1])] as const);
@@ -28,22 +28,22 @@ const remove = (id: string): MemberChange => ({ kind: 'remove', id });
 const promote = (id: string): MemberChange => ({ kind: 'promote', id });
 
 const cases: readonly [string, string, MemberChange, string | undefined][] = [
-  ['a second voter for a cluster of one', 'A3', voter, undefined],
-  ['a third voter while the second has not started', 'A3 B0', voter, 'not-enough-started'],
-  ['a fourth voter for three healthy ones', 'A3 B3 C3', voter, undefined],
-  ['a fourth voter while one of three is down', 'A3 B3 C1', voter, 'unhealthy-cluster'],
-  ['a learner while one of three is down', 'A3 B3 C1', learner, 'unhealthy-cluster'],
-  ['a learner while one of four is down', 'A3 B3 C3 D1', learner, undefined],
-  ['a voter while one of five is down', 'A3 B3 C3 D3 E1', voter, undefined],
-  ['a learner while two of five are down', 'A3 B3 C3 D1 E1', learner, 'unhealthy-cluster'],
-  ['a learner just after a voter has reconnected', 'A3 B3 C2', learner, 'unhealthy-cluster'],
-  ['a learner while another learner is down', 'A3 B3 c1', learner, undefined],
-  ['a learner while a voter never started', 'A3 B3 C0', learner, 'unhealthy-cluster'],
+  ['adding a second voter to a cluster of one', 'A3', voter, undefined],
+  ['adding a third voter while the second has not started', 'A3 B0', voter, 'not-enough-started'],
+  ['adding a fourth voter to three healthy ones', 'A3 B3 C3', voter, undefined],
+  ['adding a fourth voter while one of three is down', 'A3 B3 C1', voter, 'unhealthy-cluster'],
+  ['adding a learner while one of three is down', 'A3 B3 C1', learner, 'unhealthy-cluster'],
+  ['adding a learner while one of four is down', 'A3 B3 C3 D1', learner, undefined],
+  ['adding a voter while one of five is down', 'A3 B3 C3 D3 E1', voter, undefined],
+  ['adding a learner while two of five are down', 'A3 B3 C3 D1 E1', learner, 'unhealthy-cluster'],
+  ['adding a learner just after a voter has reconnected', 'A3 B3 C2', learner, 'unhealthy-cluster'],
+  ['adding a learner while another learner is down', 'A3 B3 c1', learner, undefined],
+  ['adding a learner while a voter never started', 'A3 B3 C0', learner, 'unhealthy-cluster'],
   ['removal of the last voter', 'A3', remove('a'), 'not-enough-started'],
-  ['removal of the last voter beside a learner', 'A3 b3', remove('a'), 'not-enough-started'],
+  ['removal of the last voter if a learner remains', 'A3 b3', remove('a'), 'not-enough-started'],
   ['removal of the dead voter of three', 'A3 B3 C1', remove('c'), undefined],
-  ['removal of a working one of three while another is dead', 'A3 B3 C1', remove('b'), 'unhealthy-cluster'],
-  ['self-removal while another of three is dead', 'A3 B3 C1', remove('a'), 'unhealthy-cluster'],
+  ['removal of a live voter while one of three is dead', 'A3 B3 C1', remove('b'), 'unhealthy-cluster'],
+  ['self-removal while one of three voters is dead', 'A3 B3 C1', remove('a'), 'unhealthy-cluster'],
   ['removal of one of three healthy voters', 'A3 B3 C3', remove('b'), undefined],
   ['self-removal among three healthy voters', 'A3 B3 C3', remove('a'), undefined],
   ['removal of one of two healthy voters', 'A3 B3', remove('b'), undefined],

@@ -21,7 +21,7 @@ function textOf(action: () => void): string {
   }
 }
 
-void t.test('checkTxn checks operations, keys and overlaps like etcd', (t) => {
+void t.test('checkTxn refuses too many operations, empty keys and overlapping writes, like etcd', (t) => {
   const duplicate = 'duplicate key given in txn request';
   const table: Record<string, [object[], string]> = {
     nothing: [[], 'ok'],

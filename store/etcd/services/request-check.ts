@@ -23,8 +23,8 @@ export function checkDelete(d: { key: Uint8Array }): void {
 }
 
 /**
- * Throws if a transaction has an invalid operation, overlapping writes, or too many operations. The limit for a nested
- * transaction is its parent's limit minus its parent's number of operations.
+ * Throws if a transaction has an invalid operation, overlapping writes, or too many operations. A nested transaction's
+ * operation limit is its parent's limit minus its parent's number of operations.
  */
 export function checkTxn(t: TxnRequest, maxOps: number): void {
   checkShape(t, maxOps);

@@ -8,7 +8,7 @@ import type { MemberContext } from '../driver/member-context.ts';
 export const needsLeader = (call: { metadata(name: string): string | undefined }): boolean =>
   call.metadata('hasleader') === 'true';
 
-/** a stream that requires a leader ends after this many election timeouts without one, as in etcd */
+/** as in etcd, a stream that requires a leader ends if there has been no leader for this many election timeouts */
 const leaderlessElections = 3;
 
 /**

@@ -50,7 +50,7 @@ export async function leaseOf(calls: LocalCalls, lease: bigint, call: CallContex
   return lease === 0n ? (await calls.leaseGrant({ TTL: ownLeaseTtl }, call)).ID : lease;
 }
 
-/** Adds a key to the queue. If the lease already has a key there, that key is reused, and `found` is its value. */
+/** Adds a key to the queue. If the lease already has a key there, reuses it, and returns its value as `found`. */
 export async function enter(
   calls: LocalCalls,
   wanted: { name: Uint8Array; lease: bigint; value: Uint8Array },
@@ -88,8 +88,8 @@ export const whileHeld = (
   );
 
 /**
- * Resolves with the current header once the queue has no older key. Rejects with the message `expired` if our own key
- * is deleted first, and with the signal's reason if the caller gives up.
+ * Resolves with the current header once the queue has no older key. Rejects with `expired` as the error text if our own
+ * key is deleted first, and with the signal's reason if the caller gives up.
  */
 export async function waitForTurn(
   { calls, hub }: { calls: LocalCalls; hub: WatchHub },
@@ -126,7 +126,7 @@ function throwIfAborted(signal: AbortSignal): void {
 }
 
 /**
- * Resolves with the first event of any watch, or with undefined if events were compacted: the caller must then reread.
+ * Resolves with the first event of any of `watches`. Undefined means that events were compacted: read the keys again.
  */
 export function nextEvent(
   hub: WatchHub,

@@ -32,7 +32,7 @@ const fragmentField = Uint8Array.of(0x38, 1);
 export class WatchResponseEncoder {
   readonly #plain = new WeakMap<StoreEvent, Uint8Array>();
   readonly #withPrevious = new WeakMap<StoreEvent, Uint8Array>();
-  /** the encoded watch ids, indexed by id. An array fits, because each stream numbers its watches from 0 */
+  /** the encoded watch ids, indexed by id. An array suffices, because each stream numbers its watches from 0 */
   readonly #ids: Uint8Array[] = [];
   #header: { readonly revision: number; readonly raftTerm: number; readonly bytes: Uint8Array } | undefined;
 

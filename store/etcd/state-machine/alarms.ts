@@ -15,6 +15,6 @@ export function alarmsOf(state: Pick<StoreState, 'alarms'>, kind = alarmKind.non
     .filter((found) => kind === alarmKind.none || found.alarm === kind);
 }
 
-/** True if an alarm of this kind is active. It runs for each applied command, so it must be fast without alarms. */
+/** True if an alarm of this kind is active. Called for each applied command, so the no-alarm case must be fast. */
 export const isRaised = ({ alarms }: Pick<StoreState, 'alarms'>, kind: number): boolean =>
   alarms.size > 0 && [...alarms].some((name) => name.endsWith(`/${kind}`));

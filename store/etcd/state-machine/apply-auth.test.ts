@@ -84,7 +84,7 @@ void t.test('revoking a permission also affects a command that is in flight', as
   t.equal(apply({ deleteRange: { key: b('k'), rangeEnd: b('l') } }, 'u'), denied);
   t.equal(apply({ auth: { userDelete: { name: 'u' } } }, 'root'), 'done');
   t.equal(apply(put('k'), 'u'), denied, 'a deleted user');
-  t.equal(apply(put('k')), 'etcdserver: user name is empty', 'proposed without a user while authentication was off');
+  t.equal(apply(put('k')), 'etcdserver: user name is empty', 'a command proposed before auth was enabled is refused');
   t.equal(machine.state.mvcc.revision, 2);
   await machine.stop();
 });
@@ -186,7 +186,7 @@ void t.test('users and roles survive a restart and a snapshot', async (t) => {
   await other.machine.stop();
 });
 
-void t.test('two state machines with the same entries have the same records', async (t) => {
+void t.test('two state machines that apply the same entries store the same bytes', async (t) => {
   const one = await open();
   const two = await open();
   for (const opened of [one, two]) {

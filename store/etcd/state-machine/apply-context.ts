@@ -2,8 +2,8 @@ import type { Lease } from '../../mvcc/types.ts';
 import type { StoreState } from './store-state.ts';
 
 /**
- * Effects of an auth command. 'records' means that the auth store may have changes to persist; the others concern the
- * tokens that each member keeps in memory.
+ * Effects of an auth command. The kind 'records' means that the auth store may have changes to persist. The other kinds
+ * concern the tokens that each member keeps in memory.
  */
 export type AuthEvent =
   | { readonly kind: 'records' }

@@ -91,8 +91,8 @@ const appliers: Appliers = {
 const names = Object.keys(appliers) as (keyof Command)[];
 
 /**
- * Applies a command. The result depends only on state, term and command. If the command is refused, it throws the error
- * for the client and leaves the state unchanged.
+ * Applies a command. The result depends only on state, term and command. To refuse a command, it throws the error that
+ * the client will get, and leaves the state unchanged.
  */
 export function applyCommand(context: ApplyContext, command: SignedCommand): object {
   if (context.state.auth.enabled) checkAccess(context.state, command);

@@ -71,8 +71,8 @@ export interface Entry {
 export interface LeaseRevoke {
   id: bigint;
   /**
-   * Set if the leader revokes an expired lease. The command is valid only if the entry was appended in that leader's
-   * term, and if the lease was not renewed meanwhile. So a deposed leader cannot revoke (etcd PR 17425).
+   * Set if the leader revokes an expired lease. The command takes effect only if its entry was appended in that
+   * leader's term and the lease was not renewed meanwhile. So a deposed leader cannot revoke leases (etcd PR 17425).
    */
   expiry: { term: number; renewals: number } | undefined;
 }
@@ -94,7 +94,7 @@ export interface Command {
   publish: Publish | undefined;
   auth: AuthCommand | undefined;
 }
-/** A command with the user who sent it. Both added fields are empty while authentication is disabled. */
+/** A command with the user who sent it. `user` and `authRevision` are empty while authentication is disabled. */
 export interface SignedCommand extends Command {
   user: string;
   /** the auth store's revision when the user was authenticated */

@@ -11,8 +11,8 @@ import { walFormatVersion } from '../../../raft/runtime/wal/record.ts';
  *
  *     {"kuorum": "0.2.0", "format": {"log": 1, "store": 2}}
  *
- * A directory without the file was written by the first version. `store` versions the store's records and the commands
- * in the Raft log. Increase it if an older Kuorum would reject or silently ignore the new data:
+ * A directory without the file is from the first Kuorum version. `format.store` is the format of the store's records
+ * and of the commands in the Raft log. Increase it if an older Kuorum would reject or silently ignore the new data:
  *
  *     1   early builds of 0.1.0
  *     2   users and roles

@@ -67,7 +67,7 @@ const registry = {
   'auth-old-revision': [grpcCode.invalidArgument, 'etcdserver: revision of auth store is old'],
   'invalid-auth-token': [grpcCode.unauthenticated, 'etcdserver: invalid auth token'],
   'invalid-auth-management': [grpcCode.invalidArgument, 'etcdserver: invalid auth management'],
-  // etcd maps these errors to no gRPC code, so clients get Unknown with etcd's internal message
+  // etcd has no gRPC code for the next three errors, so clients get Unknown with etcd's internal message
   'no-password-user': [grpcCode.unknown, 'auth: authentication failed, password was given for no password user'],
   'password-too-long': [grpcCode.unknown, 'bcrypt: password length exceeds 72 bytes'],
   'verify-only': [grpcCode.unknown, 'auth: token signing attempted with verify-only key'],

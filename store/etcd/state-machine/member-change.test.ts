@@ -29,7 +29,7 @@ const cases: readonly [string, MemberChange, string | undefined][] = [
   ['promotion of an unknown member', { kind: 'promote', id: 'x' }, 'member-not-found'],
   ['removal', { kind: 'remove', id: 'a' }, undefined],
   ['removal of an unknown member', { kind: 'remove', id: 'x' }, 'member-not-found'],
-  ['removal of one that was removed', { kind: 'remove', id: 'gone' }, 'member-not-found'],
+  ['removal of an already removed member', { kind: 'remove', id: 'gone' }, 'member-not-found'],
   ['new URLs', { kind: 'update', id: 'a', peerUrls: ['http://a:2'] }, undefined],
   ['the same URLs again', { kind: 'update', id: 'a', peerUrls: ['http://a:1'] }, undefined],
   ['an update to another member’s URLs', { kind: 'update', id: 'a', peerUrls: ['http://b:1'] }, 'peer-urls-exist'],
@@ -51,7 +51,7 @@ void t.test('changeFault refuses to remove the last voter', (t) => {
   t.end();
 });
 
-void t.test('applyChange: a member from its addition to its removal', (t) => {
+void t.test('applyChange adds, updates, promotes and removes a member', (t) => {
   const s = state();
   s.members.delete('l');
   applyChange(s, { kind: 'add', id: 'n', peerUrls: ['http://n:1'], learner: true });

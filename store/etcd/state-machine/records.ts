@@ -11,8 +11,8 @@
  *     s <session>                          a session's applied sequence numbers, to skip duplicate proposals
  *     u <name>, o <name>                   a user, a role (see auth-records.ts)
  *     x index, x meta, x auth              applied index; revision and compaction revision; state of authentication
- *     y identity                           this member's id and cluster id; stays when a snapshot replaces the rest
- *     y removed                            this member knows that it was removed from its cluster
+ *     y identity                           this member's id and cluster id; kept when a snapshot is installed
+ *     y removed                            set once this member learns that it was removed from its cluster
  */
 import { etcd } from './command.ts';
 import type { KeyValue } from '../../../wire/proto/etcd-types.ts';

@@ -11,7 +11,7 @@ void t.test('admit accepts each entry once, in any order', (t) => {
   t.end();
 });
 
-void t.test('an entry that is older than the session window is never applied', (t) => {
+void t.test('admit refuses a sequence number that is at least sessionWindow below an admitted one', (t) => {
   const sessions = new Sessions();
   t.ok(sessions.admit('a', sessionWindow + 10, 1));
   t.notOk(sessions.admit('a', 10, 2));

@@ -1,6 +1,6 @@
-/** an entry is never applied if its sequence number is at least this far below an applied one of its session */
+/** once a session's sequence number n is applied, its entries numbered `n - sessionWindow` or lower are refused */
 export const sessionWindow = 4096;
-/** the maximum number of remembered sessions (one per start of a member); the least recently used are dropped */
+/** each start of a member begins a new session. Above this many sessions, the least recently used are dropped */
 const sessionsMax = 64;
 
 interface Session {

@@ -2,9 +2,9 @@ import type { BackendEntry } from '../../backend/backend.ts';
 import { indexKey, jsonValue, parseJson } from './records.ts';
 
 /**
- * Sets the applied index in an image (a snapshot's records) to `index`, so that it replaces the log up to `index`.
+ * Sets the applied index in an image (a snapshot's records) to `index`, so that the image covers the log up to there.
  * The image's own index may be lower, if the last entries had no effect on the store (such as a new leader's empty
- * entry). If it is higher, the iteration throws, so the restore fails and the old state remains.
+ * entry). If it is higher, this generator throws, so the restore fails and the old state remains.
  */
 export async function* imageAsOf(
   index: number,

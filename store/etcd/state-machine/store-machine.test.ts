@@ -153,10 +153,10 @@ void t.test(
     const { machine, apply } = await open();
     apply(1, { leaseGrant: { ID: 7n, TTL: 60 } }, 3);
     apply(2, { leaseRevoke: { id: 7n, expiry: { term: 3, renewals: 0 } } }, 4);
-    t.ok(machine.state.mvcc.leases.has(7n), 'proposed in term 3, appended in term 4');
+    t.ok(machine.state.mvcc.leases.has(7n), 'a revocation from term 3 is ignored in term 4');
     apply(3, { leaseRenew: { id: 7n } }, 4);
     apply(4, { leaseRevoke: { id: 7n, expiry: { term: 4, renewals: 0 } } }, 4);
-    t.ok(machine.state.mvcc.leases.has(7n), 'renewed meanwhile');
+    t.ok(machine.state.mvcc.leases.has(7n), 'a revocation from before the renewal is ignored');
     apply(5, { leaseRevoke: { id: 7n, expiry: { term: 4, renewals: 1 } } }, 4);
     t.notOk(machine.state.mvcc.leases.has(7n));
     t.hasStrict(apply(6, { leaseRenew: { id: 7n } }, 4), { error: { kind: 'lease-not-found' } });
@@ -220,7 +220,7 @@ void t.test(
   },
 );
 
-void t.test('a snapshot whose data is ahead of its index is refused, and the store stays unchanged', async (t) => {
+void t.test('a snapshot with data newer than its Raft index is refused, and the store stays unchanged', async (t) => {
   const { machine, apply } = await open();
   for (let i = 1; i <= 5; i++) apply(i, put(String(i)));
   const { chunks } = await machine.openSnapshot();

@@ -128,8 +128,8 @@ export class StoreMachine implements StateMachine {
   }
 
   static async open(options: StoreMachineOptions): Promise<StoreMachine> {
-    // loading may delete records that an interrupted compaction left, and writes nothing else. Collect these deletions,
-    // and stage them once the state machine exists
+    // The only writes during loading are deletions of records that an interrupted compaction left behind. Collect these
+    // deletions, and stage them once the state machine exists
     const early: { key: Uint8Array; value: undefined }[] = [];
     let machine: StoreMachine | undefined;
     const stage = (key: Uint8Array, value: Uint8Array | undefined): void => {
@@ -352,7 +352,7 @@ export class StoreMachine implements StateMachine {
   }
 
   /**
-   * Returns the last records of a batch: changed sessions, the current and compaction revisions, and the applied index.
+   * Returns the writes that end a batch: changed sessions, the current and compaction revisions, and the applied index.
    * They change with every entry, but we write them only once per batch, because a session's record can be large: after
    * a gap in the sequence numbers, it lists every later proposal that was applied.
    */

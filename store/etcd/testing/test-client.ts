@@ -41,7 +41,7 @@ export class TestClient {
     this.#calls = new EtcdCalls(url, credentials);
   }
 
-  /** `call('KV/Put', {...})`, or a whole path (`/v3lockpb.Lock/Lock`); rejects with grpc's ServiceError */
+  /** `method` is a name such as `KV/Put`, or a path such as `/v3lockpb.Lock/Lock`. Rejects with a ServiceError. */
   call<Res extends object = Record<string, never>>(
     method: string,
     request: object,

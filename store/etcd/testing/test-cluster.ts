@@ -59,7 +59,7 @@ export class TestCluster {
 
   /**
    * Reserves ports for another member that will join the current ones, and returns its index.
-   * Call MemberAdd before you start it.
+   * Call MemberAdd before you start the new member.
    */
   async reserve(more: Partial<EtcdMemberOptions> = {}): Promise<number> {
     const memberIndex = this.#options.length;

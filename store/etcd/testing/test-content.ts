@@ -5,7 +5,7 @@ import type { TestClient } from './test-client.ts';
 
 export const zero = new Uint8Array(1);
 
-/** Writes values, deletions (one at the compaction revision), transactions and leases. `// 22` etc. are revisions. */
+/** Writes puts, deletions (one at the compaction revision), transactions and leases. Comments give the revisions. */
 export async function fill(client: TestClient): Promise<void> {
   const put = (key: string, value: string, lease = 0n) =>
     client.call('KV/Put', { key: bytes(key), value: bytes(value), lease });

@@ -9,7 +9,7 @@ import { etcd } from '../state-machine/command.ts';
 const timeoutMs = 60_000;
 const path = '/etcdserverpb.Maintenance/Snapshot';
 
-/** Yields the responses. The stream has backpressure: it pauses until you read the next one. */
+/** Yields the responses. The stream has backpressure, so it pauses while the caller does not read. */
 export async function* snapshotResponses(url: string, metadata = {}): AsyncGenerator<SnapshotResponse> {
   const client = new grpc.Client(new URL(url).host, grpc.credentials.createInsecure());
   const { request, response } = etcd.methods.get(path)!;

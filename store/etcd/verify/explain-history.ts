@@ -8,7 +8,7 @@ import { changesSameKeys, differenceFrom, expectedOf } from './write-effects.ts'
 import type { Write } from './write-effects.ts';
 
 /**
- * Finds the revisions that the entries of a Raft log created, without knowing the store's state before the first entry.
+ * Matches the entries of a Raft log to the revisions that they created. The log's start revision is unknown.
  *
  *     log     17 put a=1     18 txn: if b is at 40, put b=2     19 delete c     20 put a=3
  *     store   41 a=1         (the comparison failed)            42 c is gone    43 a=3
@@ -37,8 +37,8 @@ interface Attempt extends Explanation {
 /** the highest `Attempt.doubts` of an acceptable start. It is high, because one damaged block may cause many faults */
 const doubtsAccepted = 64;
 /**
- * the number of anchors to try: enough to find the correct start even if a value is damaged, or a
- * transaction took another branch
+ * how many anchors to try. One is not enough: an anchor may be wrong if a value is damaged, or if a transaction took
+ * its other branch
  */
 const anchorsTried = 16;
 /** the maximum number of no-op writes before an anchor */
@@ -98,8 +98,8 @@ export class HistoryExplainer {
   }
 
   /**
-   * Searches without anchors, because there may be none: every written value may have been deleted, or may equal an
-   * older one.
+   * The fallback if no anchor leads to a start. A log has no anchors if each value that it writes was deleted, or
+   * equals an older one.
    */
   #withoutAnchors(doubtsMax: number): Explanation | undefined {
     for (const place of this.#allStarts()) {

@@ -18,8 +18,8 @@ export interface ValueComparison {
 }
 
 /**
- * Tracks which values each key may have after the writes whose history is compacted. Without the history, we cannot
- * know which branch a transaction took, so the puts of both branches count as possible.
+ * Replays the log's writes whose revisions the store has compacted, and tracks which values each key may have. We
+ * cannot know which branch a transaction took, so the puts of both branches count as possible.
  */
 class LastValues {
   readonly #values = new Map<KeyName, LastValue>();
@@ -29,7 +29,7 @@ class LastValues {
   }
 
   add({ index, operation, endsLease, certain }: Write): void {
-    if (endsLease !== undefined) return; // values with a lease are never certain
+    if (endsLease !== undefined) return; // ignore it: keys with a lease already count as possibly deleted
     this.#operation(operation, certain ? index : undefined);
   }
 

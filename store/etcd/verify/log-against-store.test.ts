@@ -44,7 +44,7 @@ class Member {
     await this.#append(entryCodec.encode({ session, sequence, proposal, commands: [commandCodec.encode(command)] }));
   }
 
-  /** Appends a retry of the entry that is `back` places before the last. The store must not apply it again. */
+  /** Appends a retry of an earlier entry (`back` is 0 for the last entry). The store must not apply it again. */
   async repeat(back: number): Promise<void> {
     const entry = this.entries.at(-1 - back);
     if (entry === undefined) return;

@@ -18,7 +18,7 @@ function operationOf({ put, deleteRange, txn }: SignedCommand): RequestOp | unde
   return txn && writes(txn) ? { ...nothing, requestTxn: txn } : undefined;
 }
 
-/** Reads a log's writes, and decides which of them were definitely applied. */
+/** Reads the writes in a Raft log, and decides which of them definitely took effect. */
 class WriteReader {
   /** the highest sequence number of each session so far */
   readonly #highest = new Map<bigint, number>();
@@ -62,7 +62,7 @@ class WriteReader {
     this.writes.push({ ...entry, operation, certain });
   }
 
-  /** True if the operation succeeds whatever keys the store contains. */
+  /** True if the operation succeeds regardless of which keys the store contains. */
   #cannotFail({ requestPut: put, requestRange: range, requestTxn: txn }: RequestOp): boolean {
     if (put) return !put.ignoreValue && !put.ignoreLease && (put.lease === 0n || this.#leases.has(put.lease));
     if (range) return range.revision === 0;

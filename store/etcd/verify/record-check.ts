@@ -55,7 +55,7 @@ export class RecordCheck {
     this.#checkKey(record);
   }
 
-  /** Returns all faults. `leases` are the ids of the leases in the store. */
+  /** Returns all inconsistencies found. `leases` are the ids of the leases in the store. */
   finish(leases: ReadonlySet<bigint>): Fault[] {
     const { revision, compactRevision } = this.#meta;
     const last = Math.max(this.#revision, compactRevision, 1);
@@ -77,7 +77,7 @@ export class RecordCheck {
     if (modRevision !== revision) this.#fault(`the record of revision ${revision} has mod revision ${modRevision}`);
     if (key.length === 0) this.#fault(`the record of revision ${revision} has no key`);
     // look for gaps only after the compaction revision, because compaction removes earlier records.
-    // At the compaction revision itself, etcd may have dropped a deletion
+    // Even the compaction revision itself may have a gap, because etcd may have dropped a tombstone there
     if (revision > compactRevision) {
       const from = Math.max(this.#revision, compactRevision, 1);
       if (revision > from + 1) this.#fault(`revisions ${from + 1} to ${revision - 1} are missing`);

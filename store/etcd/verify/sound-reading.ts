@@ -5,9 +5,9 @@ import { differenceFrom, expectedOf } from './write-effects.ts';
 import type { Write } from './write-effects.ts';
 
 /**
- * The maximum number of coincidences allowed when matching the log's writes to revisions. A coincidence is a write that
- * looks applied but did not create the matching revision: either it duplicates an entry from before the log's start, or
- * an older write had the same value. A real log has only a few.
+ * How many "coincidences" we allow when matching the log's writes to revisions; a real log has only a few. A
+ * coincidence is a write that seems to have created a revision but did not: either the store ignored it as a retry of
+ * an entry from before the log's start, or an older write of the same value created that revision.
  */
 const coincidencesMax = 4;
 /** the maximum number of search steps, because many writes of equal values make the search very long */
@@ -61,6 +61,6 @@ export function findConsistentInterpretation(mvcc: MvccStore, writes: readonly W
     }
     after = before;
   }
-  // any revision still reachable will do, because the log may start at any revision after the compaction
+  // all writes are matched. Accept any starting revision, because the log may begin anywhere after the compaction
   return after.size > 0 ? 'possible' : 'impossible';
 }

@@ -20,7 +20,7 @@ export interface VerifyReport {
   /** the member and cluster that the data belongs to; undefined if the directory does not record them */
   readonly identity: Identity | undefined;
   /**
-   * the reason why the comparison of log and store was inconclusive; absent if it had a result, or was not attempted
+   * why comparing the log with the store was inconclusive; absent if it gave a result or was not attempted
    */
   readonly notCompared?: string;
   /** true if the store records that this member was removed from its cluster */

@@ -8,7 +8,7 @@ export interface Write {
   /** the index of its log entry */
   readonly index: number;
   readonly operation: Partial<RequestOp>;
-  /** the lease that is revoked, which deletes its keys */
+  /** set if the write revokes this lease, and so deletes the lease's keys */
   readonly endsLease?: bigint;
   /**
    * True if the write was definitely applied. If false, the store may have refused it for a reason that the log does
@@ -16,8 +16,8 @@ export interface Write {
    */
   readonly certain: boolean;
   /**
-   * True if the entry is certainly not a retry. If false, the original may precede the log's first entry, and the store
-   * may have ignored this entry as a duplicate. That is rare: entries are retried only after a leader is lost.
+   * True if the entry is certainly not a retry. If false, the store may have ignored it as a duplicate of an entry from
+   * before the log's start. That is rare: entries are retried only after a leader is lost.
    */
   readonly isFirstCopy: boolean;
 }

@@ -12,7 +12,7 @@ export interface CallEnd {
 const codes: ReadonlySet<number> = new Set(Object.values(grpcCode));
 const isGrpcCode = (code: number): code is GrpcCode => codes.has(code);
 
-/** Reads a call's result from its trailers. A server that speaks only HTTP sends no gRPC status. */
+/** Reads a call's result from its trailers. If `grpc-status` is missing (a plain HTTP server), the code is Unknown. */
 export function callEnd(fields: HeaderFields): CallEnd {
   const status = Number(fieldOf(fields, 'grpc-status') ?? grpcCode.unknown);
   const code = isGrpcCode(status) ? status : grpcCode.unknown;

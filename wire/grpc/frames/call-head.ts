@@ -8,7 +8,7 @@ export interface CallHead extends RequestHead {
   /** false for plain HTTP */
   readonly isGrpc: boolean;
   readonly encoding: string | undefined;
-  /** undefined without a time limit */
+  /** undefined if the call has no deadline */
   readonly timeoutMs: number | undefined;
 }
 
@@ -37,7 +37,7 @@ export function callBlock(url: string, path: string, more: Readonly<Record<strin
     ':method': 'POST',
     ':scheme': protocol === 'https:' ? 'https' : 'http',
     ':path': path,
-    // some servers refuse a socket's path as the host name
+    // a Unix socket's URL has no host, and some servers would refuse the socket's path as the authority
     ':authority': host || 'localhost',
     te: 'trailers',
     'content-type': 'application/grpc',

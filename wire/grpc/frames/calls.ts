@@ -17,9 +17,8 @@ import type { PlainHead } from './plain-http.ts';
 /** The maximum total size of partly received messages on one connection. */
 const assemblingBytesMax = 64 * 1024 * 1024;
 /**
- * The maximum size of the responses queued for a client. Above that, we refuse new calls if the client has stopped
- * reading. A client that keeps reading, such as one with a large range response, is limited only by
- * `queuedBytesHardMax`.
+ * We refuse a client's new calls if more than this many response bytes are queued for it and it has stopped reading. A
+ * client that keeps reading, such as one with a large range response, is limited only by `queuedBytesHardMax`.
  */
 const queuedBytesMax = 32 * 1024 * 1024;
 const queuedBytesHardMax = 1024 * 1024 * 1024;

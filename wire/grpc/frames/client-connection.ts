@@ -43,7 +43,7 @@ export interface ClientConnectionOptions {
   readonly soon?: (write: () => void) => void;
 }
 
-/** The calls of one connection to a server. */
+/** One HTTP/2 connection to a gRPC server, and the calls that run on it. */
 export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   readonly #socket: Socket;
   readonly #writer: ClientWriter;
@@ -254,7 +254,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
     if (this.#isClosing && this.#calls.size === 0) this.#socket.end();
   }
 
-  /** Handles a GOAWAY: the server finishes its current calls and accepts no new ones. */
+  /** Handles a GOAWAY: the server finishes the calls up to `lastStreamId`. Later calls fail as `unsent`. */
   #goAway(lastStreamId: number): void {
     this.#isClosing = true;
     const unseen = [...this.#calls.values()].filter(({ id }) => id > lastStreamId);

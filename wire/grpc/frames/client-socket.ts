@@ -19,7 +19,7 @@ export function openSocket(url: string, tls: ClientTls | undefined, dial?: Dial)
   const dialled = dial !== undefined && 'host' in place ? dial(place) : undefined;
   if (!needsTls(url)) return (dialled as Socket | undefined) ?? connect(place);
   if (tls === undefined) throw new Error(`${url} needs a certificate, a key and a CA`);
-  // a server on a Unix socket has a certificate for localhost
+  // a Unix socket has no host name, so we expect a server certificate for localhost
   const host = 'host' in place ? place.host : 'localhost';
   const servername = isIP(host) === 0 ? { servername: host } : {};
   return connectTls({

@@ -111,7 +111,7 @@ for (const [name, serve] of [
   ['our server', serveGrpc],
   ['grpc-js', serveGrpcJs],
 ] as const) {
-  void t.test(`${name}: many concurrent answers of all sizes each reach their own call`, async (t) => {
+  void t.test(`${name}: each of many concurrent calls gets its own response, whatever the size`, async (t) => {
     const client = await connected(t, serve);
     const requests = [...sizes, ...Array.from({ length: 500 }, (_, i) => i)].map((size, i) => Buffer.alloc(size, i));
     const answers = await Promise.all(requests.map((request) => client.unary(echo, request, timeoutMs)));

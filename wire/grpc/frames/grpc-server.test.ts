@@ -204,7 +204,7 @@ void t.test('data on a stream that the server has reset is ignored', async (t) =
   const bytes = Buffer.concat([hello, openCall(1), provoked, ...late, badPing]);
   t.equal(await goAwayAfter(port, bytes), errorCode.frameSizeError, 'the connection lives until the broken PING');
   const ended = Buffer.concat([hello, openCall(1), trailers(1), reset(1), trailers(1)]);
-  t.equal(await goAwayAfter(port, ended), errorCode.streamClosed, 'a stream that the client has ended stays closed');
+  t.equal(await goAwayAfter(port, ended), errorCode.streamClosed, 'headers after a reset by the client are an error');
 });
 
 void t.test(
@@ -276,8 +276,8 @@ void t.test('random bytes and broken frames never harm the server (2,000 seeded 
 });
 
 void t.test('h2spec passes', { skip: skipUnlessInstalled('h2spec') }, async (t) => {
-  // Wait for the request body, because after responding we could no longer report a wrong content-length.
-  // Some cases never end their body, so limit the wait.
+  // Read the request body before responding, so that the server can still report a wrong content-length.
+  // Some h2spec cases never end their body, so limit the wait.
   const http: HttpHandler = async (request) => {
     await Promise.race([wholeBody(request, 1 << 20), sleep(1000)]);
     return plainText(200, 'an answer of some bytes');

@@ -159,7 +159,7 @@ for (const [name, open] of Object.entries({ 'HTTP/1.1': overHttp1, 'HTTP/2': ove
   });
 }
 
-void t.test('an interrupted body does not count as complete', async (t) => {
+void t.test('an interrupted request body does not count as complete', async (t) => {
   const outcomes: string[] = [];
   let started = 0;
   const url = await serve(t, async (request) => {

@@ -15,8 +15,8 @@ const headersAtNewest = Buffer.of(0x88, 0x80 | 62);
 const headersAtSecond = Buffer.of(0x88, 0x80 | 63);
 
 /**
- * Makes the header blocks of responses. All successful responses have the same two blocks. They are added to the
- * client's HPACK table once; after that, the headers take two bytes and the trailers one. All other blocks are
+ * Makes the header blocks of responses. All successful responses have the same headers and trailers. These are added to
+ * the client's HPACK table once; after that, the headers take two bytes and the trailers one. All other blocks are
  * literals, which do not change the table. Send the blocks in the order in which this class returned them.
  */
 export class ResponseBlocks {
@@ -56,7 +56,7 @@ function shortened(text: string): string {
   return shortened(text.slice(0, Math.floor((text.length * messageBytesMax) / encoded.length)));
 }
 
-/** Returns the trailers for an error. With `alone`, no headers were sent before, so the block includes them. */
+/** Returns the trailers for an error. If `alone`, no headers were sent yet, so the block includes them too. */
 export function errorTrailers(code: GrpcCode, message: string, alone: boolean): Buffer {
   return Buffer.concat([
     ...(alone ? [literalHeaders] : []),

@@ -96,7 +96,7 @@ for (const seed of [1, 2, 3]) {
     const { volumes, plug, describe, podDir } = await start(t, async (call, volume, path) => {
       if (busy.has(volume)) wrong.push(`${call} ${volume} during another call`);
       if (call === 'publish' && !staged.has(volume)) wrong.push(`${volume} is published without staging`);
-      if (call === 'unstage' && [...published.values()].includes(volume)) wrong.push(`${volume} is unstaged in use`);
+      if (call === 'unstage' && [...published.values()].includes(volume)) wrong.push(`${volume} unstaged too early`);
       busy.add(volume);
       await sleep(random.below(15));
       busy.delete(volume);
@@ -130,7 +130,7 @@ for (const seed of [1, 2, 3]) {
   });
 }
 
-void t.test('a driver gets only volumes whose lifecycle mode its CSIDriver lists', async (t) => {
+void t.test('a volume is mounted only if the CSIDriver object lists its lifecycle mode', async (t) => {
   const cases: [modes: string[] | undefined, inline: RegExp, persistent: RegExp][] = [
     [
       undefined,
@@ -155,7 +155,7 @@ void t.test('a driver gets only volumes whose lifecycle mode its CSIDriver lists
   }
 });
 
-void t.test('each new socket is registered, with any name and in any subfolder', async (t) => {
+void t.test('each new socket in plugins_registry is registered, whatever its name or subfolder', async (t) => {
   const { drivers, plug, nodeIds } = await start(t);
   const first = await plug('registrar', 'first');
   await writeFile(join(dirname(first), 'file.sock'), '');

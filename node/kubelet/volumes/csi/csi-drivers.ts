@@ -74,7 +74,7 @@ export class CsiDrivers {
   readonly #drivers = new Map<string, Driver>();
   #rounds: Repeated | undefined;
   #watchers: FSWatcher[] = [];
-  /** true if the API server may list a driver that is gone; undefined until the kubelet knows its Node */
+  /** true if the Node or CSINode may still list a removed driver; undefined until the kubelet knows its Node */
   #isUnpublished: boolean | undefined;
 
   constructor(options: CsiDriversOptions) {

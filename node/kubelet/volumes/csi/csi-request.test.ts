@@ -11,7 +11,7 @@ const sources = {
   token: (_namespace, account, { audience }) => Promise.resolve(`${account}-${audience}.${payload}.x`),
 } as Partial<PodSources> as PodSources;
 
-void t.test('a driver gets a token per audience, in volumeContext or, on request, in secrets', async (t) => {
+void t.test('a driver gets a token per audience in volumeContext, or in secrets if it asks for that', async (t) => {
   const contextFor = (spec: CSIDriverSpec) => podContext(pod, { spec }, sources, true);
   const tokenRequests = [{ audience: 'vault' }];
   const token = { vault: { token: `default-vault.${payload}.x`, expirationTimestamp: '2027-01-15T08:00:00Z' } };

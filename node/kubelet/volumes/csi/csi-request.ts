@@ -39,7 +39,7 @@ export function capabilityOf(
 }
 
 /**
- * True if the volume's files get the pod's fsGroup. By default, this needs the access mode ReadWriteOnce or
+ * True if the volume's files get the pod's fsGroup. The default fsGroupPolicy requires the access mode ReadWriteOnce or
  * ReadWriteOncePod, and an `fsType`.
  */
 export function takesGroup(driver: CSIDriver | undefined, { source, mode }: WantedVolume): boolean {

@@ -27,7 +27,7 @@ export interface CsiVolumesOptions {
   readonly nodeName: string;
   readonly dataDir: string;
   readonly socketOf: (driver: string) => string | undefined;
-  /** Writes `inUse` into the node's status. */
+  /** Writes `CsiVolumes.inUse` to the node's `status.volumesInUse`. */
   readonly reportInUse: () => Promise<void>;
 }
 
@@ -52,7 +52,7 @@ interface VolumeData {
   readonly targetPath?: string;
 }
 
-/** The data for a driver's calls about one volume. */
+/** Everything needed to call the CSI driver for one volume. */
 interface Mounting {
   readonly wanted: WantedVolume;
   readonly socket: string;
@@ -119,7 +119,7 @@ export class CsiVolumes {
     this.#options = options;
   }
 
-  /** Finds the volumes that an earlier kubelet has mounted. */
+  /** Finds the volumes that were mounted before the kubelet restarted. */
   async start(): Promise<void> {
     this.#inUse = await this.#recorded();
   }

@@ -42,7 +42,7 @@ async function unmountOrRemove(path: string): Promise<void> {
 
 /**
  * Starts a CSI driver whose volumes are folders, which it mounts at the requested paths.
- * Its block volumes are empty devices. It records each call.
+ * Its block volumes are device nodes without storage. The driver records each call in `calls`.
  */
 export async function startFolderDriver(kubeletDir: string, name = 'folders.kuorum.test') {
   const endpoint = join(kubeletDir, 'csi.sock');
