@@ -37,7 +37,9 @@ function canWrite(folder) {
   }
 }
 
-/** Rebuilds a checkout. Uses a read-only dist/ even if the sources look newer, as they can in a copied checkout. */
+/**
+ * Rebuilds a checkout. If dist/ is read-only, uses it even if the sources look newer, as they can in a copied checkout.
+ */
 async function buildCheckout() {
   const isBuilt = existsSync(wholeProgram);
   if (!canWrite(isBuilt ? dirname(wholeProgram) : root)) {

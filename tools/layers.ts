@@ -38,7 +38,7 @@ function problemOf({ file, specifier, target }: Import): string | undefined {
   if (folder === home) return roomProblemOf(file, target);
   const needsEntry = folder === 'cluster' && !['bench', 'tools'].includes(home);
   if (needsEntry && !clusterEntries.includes(target.slice('cluster/'.length)))
-    return `${target} is not an entry of cluster/; import it through cluster/cluster.ts`;
+    return `${target} is not a public entry point of cluster/; import it through cluster/cluster.ts`;
   if (folder === 'base' || allowed.includes(folder)) return undefined;
   return `${home}/ may not import ${folder}/ (${specifier})`;
 }

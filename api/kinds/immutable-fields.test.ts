@@ -24,7 +24,10 @@ const claim = (selector: Empty, limits: Empty): Json => ({
   selector,
 });
 
-/** Each `spec` sets two immutable fields. In Go, `pointer` is a pointer, and `plain` is a map or a struct value. */
+/**
+ * Each `spec` sets two immutable fields. Its first argument goes into a field that is a pointer in Kubernetes' Go type,
+ * and its second into a map or a struct.
+ */
 const cases: [kind: string, group: string, subresource: string, spec: (pointer: Empty, plain: Empty) => Json][] = [
   ['Pod', '', '', pod],
   ['Pod', '', '', (...both) => ({ ...pod(...both), schedulingGates: [{ name: 'g' }] })],

@@ -1,11 +1,11 @@
 /** Requests without credentials run as `system:anonymous` if that is allowed, and are refused otherwise. */
 export interface AnonymousSettings {
   readonly enabled: boolean;
-  /** the exact paths that allow anonymous requests; default: all. Authorization still applies */
+  /** the exact paths that allow anonymous requests; if omitted, all paths. Authorization still applies */
   readonly paths?: readonly string[];
 }
 
-/** By default, anonymous requests may read these paths and all paths below them. */
+/** Without `AnonymousSettings`, anonymous requests may read these paths and all paths below them. */
 const openRoots: readonly string[] = ['/livez', '/readyz', '/healthz', '/version'];
 
 /**
@@ -17,8 +17,8 @@ const clusterInfoPath = '/api/v1/namespaces/kube-public/configmaps/cluster-info'
 export type AllowsAnonymous = (path: string) => boolean;
 
 /**
- * By default, anonymous requests can read only health and version. If bootstrap tokens are enabled, they can also read
- * the cluster-info ConfigMap.
+ * Without `settings`, anonymous requests can read only health and version. If bootstrap tokens are enabled, they can
+ * also read the cluster-info ConfigMap.
  */
 export function anonymousPolicy(settings: AnonymousSettings | undefined, bootstrapTokens = false): AllowsAnonymous {
   const roots = bootstrapTokens ? [...openRoots, clusterInfoPath] : openRoots;

@@ -33,7 +33,10 @@ async function call<Response>(target: StoreTarget, method: string, message: obje
   return client!.call<Response>(method, message).finally(() => client!.close());
 }
 
-/** Returns a member's database size and quota. Rejects if the member has an alarm, or does not report them. */
+/**
+ * Returns a member's database size and quota. Rejects if the member has an alarm, or if it does not report size and
+ * quota.
+ */
 async function spaceOf(target: StoreTarget, url: string): Promise<Space> {
   // some etcd versions allow Status only for the root user, and old ones omit the quota; /metrics is the fallback
   const status = await call<StatusResponse>({ ...target, urls: [url] }, 'Maintenance/Status', {}).catch(

@@ -45,7 +45,7 @@ function campaign(raft: Raft, kind: Campaign): void {
     becomePreCandidate(raft, reason);
     // A pre-vote asks about the next term without entering it.
     requestVotes(raft, 'pre-vote', raft.term + 1, reason);
-    // Count a disconnected leader as voting no. If we lose the pre-vote, we then know before the timeout and can retry.
+    // Count a disconnected leader as voting no. That way we detect a lost pre-vote before the timeout, and can retry.
     if (raft.closedLeader !== '') raft.tracker.recordPreVote(raft.closedLeader, false);
     countPreVote(raft, raft.id, true);
     return;
@@ -97,8 +97,9 @@ export function handlePreVoteResponse(raft: Raft, { from, term, reject }: Messag
 
 /**
  * After its timeout, a candidate asks for pre-votes again but still counts late votes, so an election succeeds even if
- * disks are slower than the timeout. Late votes cannot elect a member twice in one term: they count only while its own
- * vote is in the tally. Restarting, or becoming leader or follower, clears that vote.
+ * disks are slower than the timeout. A leader that has restarted or stepped down must not win the same term again. So
+ * late votes count only while the tally has the candidate's vote for itself, which a restart or becoming leader or
+ * follower clears.
  */
 export function handleVoteResponse(raft: Raft, { from, reject }: Message): void {
   if (from === raft.id && raft.isSavingVote) {
@@ -117,8 +118,8 @@ export function handleVoteResponse(raft: Raft, { from, reject }: Message): void 
  */
 export function handleVoteRequest(raft: Raft, message: Message): void {
   const isPreVote = message.type === 'pre-vote';
-  // Ignore pre-votes while our vote is being written: the running election may need that vote, and any response could
-  // help to start a new election before the vote arrives.
+  // Ignore pre-vote requests while our vote is being written. The current candidate may need that vote, and our
+  // response could let another member start a new term before the candidate has received it.
   if (isPreVote && raft.isSavingVote) return;
   const mayVote =
     raft.vote === message.from || (raft.vote === '' && raft.leader === '') || (isPreVote && message.term > raft.term);

@@ -15,6 +15,8 @@ import type { JobView } from './view.ts';
  *
  * Succeeded pods of an Indexed Job are not listed by uid, because completedIndexes already records them.
  */
+
+/** the maximum number of uids in status.uncountedTerminatedPods */
 const uncountedMax = 500;
 
 export interface Accounting {
