@@ -42,7 +42,7 @@ export function registerImageCommands(program: Command): void {
   const prune = image
     .command('prune')
     .description('remove unnamed images that no container uses')
-    .option('-a, --all', 'also remove named images that no container uses')
+    .option('-a, --all', 'also remove named images that no container uses, except kuorum.dev/hello')
     .action(async (options: { all?: boolean }) => (await actions()).prune(options));
   examples(prune, 'kuorum image prune\nkuorum image prune --all');
 }

@@ -14,7 +14,7 @@ const sizeOf = (kvs: readonly KeyValue[]): number =>
 
 function check(r: RangeRequest): void {
   checkRange(r);
-  // like etcd, this ignores the sort target if there is no sort order
+  // like etcd, accept a sort target without a sort order; unlike etcd, we then do not sort each chunk
   const keyOrder = r.sortOrder === sort.none || (r.sortOrder === sort.ascend && r.sortTarget === sort.byKey);
   if (!keyOrder) {
     throw new GrpcError(grpcCode.unimplemented, 'RangeStream does not support custom sort orders');
