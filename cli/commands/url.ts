@@ -12,6 +12,7 @@ import { loadState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { nodesOf } from '../../cluster/balancer/sockets/cluster-socket.ts';
 import { closest } from '../../base/text/suggest.ts';
+import { balancerOutage } from './balancer-outage.ts';
 
 const apiTimeoutMs = 10_000;
 
@@ -72,7 +73,9 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
 export async function url(dataDir: string, service: string, namespace: string): Promise<void> {
   const layout = loadState(dataDir);
   if (stateOf(layout, 'front').state !== 'running') {
-    throw new UserError('the cluster is not running, so no Service answers; start it with `kuorum up`');
+    throw new UserError(
+      balancerOutage(layout) ?? 'the cluster is not running, so no Service answers; start it with `kuorum up`',
+    );
   }
   const client = createKubeClient({
     ...loadKubeconfig(layout.kubeconfig),

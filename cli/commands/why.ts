@@ -22,6 +22,7 @@ import { clusterOf } from '../choice/kube-access.ts';
 import type { KubeAccess } from '../choice/kube-access.ts';
 import { colors } from '../colors.ts';
 import { clusterReplicas } from '../dashboard/cluster-replicas.ts';
+import { balancerOutage } from './balancer-outage.ts';
 
 export interface WhyFlags extends KubeAccess {
   readonly namespace?: string;
@@ -93,6 +94,8 @@ async function ownProblems(flags: WhyFlags, server: string | undefined): Promise
   if (own === undefined || own.balancerUrl !== server) return [];
   const awaited = awaitedMachines(own);
   if (awaited.length > 0) throw new UserError(`${awaitedText(awaited)}. See \`kuorum status\``);
+  const outage = balancerOutage(own);
+  if (outage !== undefined) throw new UserError(failureText(outage));
   return replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
 }
 

@@ -1,0 +1,34 @@
+/** Commands that need the API name the component that is down, and the command that brings it back. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { kuorum } from '../../testing/local-cluster.ts';
+
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
+
+const skip = process.platform === 'win32' && 'needs SIGSTOP';
+
+void t.test('why and url say what to do while components are down', { skip }, async (t) => {
+  const dataDir = mkdtempSync(join(tmpdir(), 'outage-'));
+  const run = (...words: string[]) => kuorum([...words, '--data-dir', dataDir]);
+  t.teardown(async () => {
+    await run('down');
+    rmSync(dataDir, { recursive: true, force: true });
+  });
+  t.hasStrict(await run('up', '--detach', '--port', '0', '--replicas', '3', '--nodes', '0'), { code: 0 });
+
+  for (const [fault, repair] of [
+    ['pause', 'resume'],
+    ['kill', 'start'],
+  ] as const) {
+    await run(fault, 'balancer');
+    const stderr = new RegExp(`the balancer is .* \`kuorum ${repair} balancer\``);
+    t.match(await run('why'), { code: 2, stderr });
+    t.match(await run('url', 'web'), { code: 1, stderr });
+    t.hasStrict(await run(repair, 'balancer'), { code: 0 });
+  }
+
+  await run('down');
+  t.match(await run('url', 'web'), { code: 1, stderr: /the cluster is not running.*`kuorum up`/ });
+});
