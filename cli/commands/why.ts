@@ -6,7 +6,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { ApiError } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { awaitedMachines, awaitedText } from '../../cluster/cluster.ts';
+import { awaitedMachines, awaitedText, missingMajority, stateOf } from '../../cluster/cluster.ts';
 import { abbreviatedList } from '../../diagnosis/model/causes/cluster-view.ts';
 import { kindId } from '../../diagnosis/model/kinds.ts';
 import type { ObjectLink } from '../../diagnosis/model/object.ts';
@@ -96,7 +96,11 @@ async function ownProblems(flags: WhyFlags, server: string | undefined): Promise
   if (awaited.length > 0) throw new UserError(`${awaitedText(awaited)}. See \`kuorum status\``);
   const outage = balancerOutage(own);
   if (outage !== undefined) throw new UserError(failureText(outage));
-  return replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
+  const problems = replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
+  // without a majority, the remaining API servers let the list of each kind wait until it times out
+  if (stateOf(own, 'front').state === 'running' && missingMajority(own) !== undefined)
+    throw new UserError(failureText('too few replicas are running', problems));
+  return problems;
 }
 
 /** Returns the error's message, with the replicas' problems as hints unless authentication or authorization failed. */

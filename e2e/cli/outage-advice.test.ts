@@ -29,6 +29,13 @@ void t.test('why and url say what to do while components are down', { skip }, as
     t.hasStrict(await run(repair, 'balancer'), { code: 0 });
   }
 
+  await run('kill', 'replica-1');
+  await run('pause', 'replica-2');
+  t.match(await run('why'), {
+    code: 2,
+    stderr: /too few replicas are running\n.*`kuorum start replica-1`.*\n.*`kuorum resume replica-2`/,
+  });
+
   await run('down');
   t.match(await run('url', 'web'), { code: 1, stderr: /the cluster is not running.*`kuorum up`/ });
 });
