@@ -74,6 +74,15 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(folders(), []);
   });
 
+  await t.test('a mistake in --apply gets a message without a stack trace', async (t) => {
+    const file = join(temporary, 'absent.yaml');
+    const { command, args, env } = kuorumProgram(['run', '--apply', file, '--', 'true']);
+    t.hasStrict(await execute(command, args, { env: { ...env, TMPDIR: temporary } }), {
+      code: 1,
+      stderr: `kuorum: ${file}: no such file or folder\n`,
+    });
+  });
+
   await t.test('a failed command leaves a recording, which `kuorum replay` serves as a cluster', async (t) => {
     const failing = kuorumProgram([...shell, 'cat; exit 7']);
     const result = await execute(failing.command, failing.args, {
