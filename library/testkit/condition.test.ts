@@ -54,3 +54,14 @@ void t.test('waitFor and waitUntil time out if the condition function never sett
     t.rejects(kit.waitUntil(never, { timeoutMs: 10 }), /within 10 ms: the function has not returned/),
   ]);
 });
+
+void t.test('a wait refuses a timeout that is not a number', async (t) => {
+  const kit = new TestKit(() => Promise.resolve({ object: deployment }));
+  for (const timeoutMs of ['30s', '5000', Number.NaN] as number[]) {
+    await t.rejects(kit.waitFor('deployment/web', 'Progressing', { timeoutMs }), /timeoutMs must be a number/);
+    await t.rejects(
+      kit.waitUntil(() => true, { timeoutMs }),
+      /timeoutMs must be a number/,
+    );
+  }
+});

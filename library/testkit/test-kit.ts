@@ -1,4 +1,5 @@
 import { resolve } from 'node:path';
+import { inspect } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { checkOptions } from './check-options.ts';
@@ -22,6 +23,12 @@ const recheckMs = 500;
 const pollMs = 50;
 /** How long a user's function may run past the deadline, so that the last check can still give its result. */
 const overrunMsMax = 2000;
+
+/** Throws unless the timeout is a number. With a string such as '30s', or with NaN, a wait would never end. */
+function deadlineAfter(timeoutMs: unknown): number {
+  if (typeof timeoutMs === 'number' && !Number.isNaN(timeoutMs)) return systemClock.monotonicMs() + timeoutMs;
+  throw new TypeError(`timeoutMs must be a number of milliseconds, such as 60_000, not ${inspect(timeoutMs)}`);
+}
 
 /** Rejects if a user's function is still running well after the deadline. */
 function inTime<T>(result: T | Promise<T>, deadline: number): Promise<T> {
@@ -127,7 +134,7 @@ export class TestKit implements ObjectHelpers {
   async waitUntil<T>(check: () => T | Promise<T>, options: Pick<WaitOptions, 'timeoutMs'> = {}): Promise<Truthy<T>> {
     checkOptions('waitUntil', options, ['timeoutMs']);
     const { timeoutMs = timeoutMsDefault } = options;
-    const deadline = systemClock.monotonicMs() + timeoutMs;
+    const deadline = deadlineAfter(timeoutMs);
     for (;;) {
       let why = `this is not true: ${check.toString()}`;
       try {
@@ -149,7 +156,7 @@ export class TestKit implements ObjectHelpers {
     { namespace, timeoutMs = timeoutMsDefault }: WaitOptions,
     judge: (seen: ObservedState) => Promise<string | undefined>,
   ): Promise<{ seen: ObservedState; why: string | undefined }> {
-    const deadline = systemClock.monotonicMs() + timeoutMs;
+    const deadline = deadlineAfter(timeoutMs);
     const object = named(target);
     let seen = await this.#call('observe', object, namespace, '', 0);
     for (;;) {
