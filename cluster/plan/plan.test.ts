@@ -99,6 +99,10 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
       ...inApi,
     ],
   ],
+  'a paused router': [
+    { processes: { ...run(all), boundary: 'paused' }, needsRouter: true },
+    [...unchanged, wait([...all, 'router (paused)']), ...inApi],
+  ],
   'fewer nodes': [
     { stored: configOf('nodes: {count: 2}'), processes: run([...all, 'node-2', 'boundary']), needsRouter: true },
     [

@@ -50,8 +50,8 @@ const when = (condition: boolean, step: Step): Step[] => (condition ? [step] : [
  * Starts the stopped components. Replicas without data wait until the others are ready. Removed ones stay down.
  */
 function processSteps(layout: Layout, observed: Observed): Step[] {
-  const hasStoppedRouter = observed.needsRouter && stateIn(observed, routerName) === 'stopped';
-  const components = [...componentsOf(layout), ...(hasStoppedRouter ? [routerName] : [])]
+  const isRouterDown = observed.needsRouter && stateIn(observed, routerName) !== 'running';
+  const components = [...componentsOf(layout), ...(isRouterDown ? [routerName] : [])]
     .filter((component) => observed.members[component] === undefined)
     .map((component) => ({ component, was: stateIn(observed, component) }));
   const starts = components.filter(({ was }) => was === 'stopped').map(({ component }) => component);
