@@ -57,7 +57,7 @@ void t.test('waitFor and waitUntil time out if the condition function never sett
 
 void t.test('a wait refuses a timeout that is not a number', async (t) => {
   const kit = new TestKit(() => Promise.resolve({ object: deployment }));
-  for (const timeoutMs of ['30s', '5000', Number.NaN] as number[]) {
+  for (const timeoutMs of ['30s', '5 min', Number.NaN] as number[]) {
     await t.rejects(kit.waitFor('deployment/web', 'Progressing', { timeoutMs }), /timeoutMs must be a number/);
     await t.rejects(
       kit.waitUntil(() => true, { timeoutMs }),

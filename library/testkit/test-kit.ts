@@ -24,9 +24,9 @@ const pollMs = 50;
 /** How long a user's function may run past the deadline, so that the last check can still give its result. */
 const overrunMsMax = 2000;
 
-/** Throws unless the timeout is a number. With a string such as '30s', or with NaN, a wait would never end. */
+/** Accepts a number, or a numeric string from a JavaScript caller. With '30s' or NaN, a wait would never end. */
 function deadlineAfter(timeoutMs: unknown): number {
-  if (typeof timeoutMs === 'number' && !Number.isNaN(timeoutMs)) return systemClock.monotonicMs() + timeoutMs;
+  if (!Number.isNaN(Number(timeoutMs))) return systemClock.monotonicMs() + Number(timeoutMs);
   throw new TypeError(`timeoutMs must be a number of milliseconds, such as 60_000, not ${inspect(timeoutMs)}`);
 }
 
