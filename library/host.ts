@@ -126,7 +126,11 @@ class HostedCluster implements HostCalls {
   }
 
   advanceClock(duration: unknown): Promise<void> {
-    if (this.#processes !== undefined) throw new UserError('only a cluster in a single process has a clock to advance');
+    if (this.#processes !== undefined)
+      throw new UserError(
+        'only a cluster in a single process has a clock to advance: it needs one replica, simulated nodes, ' +
+          'and neither `dataDir` nor `separateProcesses`',
+      );
     const ms = typeof duration === 'string' ? ownDurationMs(duration) : undefined;
     const given = JSON.stringify(duration);
     if (ms === undefined) throw new UserError(`${given} is not a duration such as 90s, 1h30m or 720h`);

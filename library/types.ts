@@ -15,7 +15,7 @@ export interface ClusterOptions {
   readonly controllers?: boolean;
   /**
    * `true` runs each replica and node in its own process, as `kuorum up` does. A single replica with simulated nodes
-   * defaults to `false`, which starts faster. Any other cluster always uses separate processes.
+   * defaults to `false`, which starts faster. Any other cluster, and any with `dataDir`, uses separate processes.
    */
   readonly separateProcesses?: boolean;
   /**

@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
+import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
 import { FileSink } from './file-sink.ts';
 
@@ -16,7 +17,9 @@ void t.test(
     const limitFiles = (bytes: number | string) =>
       execFileSync('prlimit', [`--pid=${process.pid}`, `--fsize=${bytes}:`]);
     const path = join(t.testdir(), 'audit.log');
-    const sink = new FileSink({ ...unlimited, path });
+    const logged: string[] = [];
+    const log = { ...silentLog, error: ({ err }: { err: { code: string } }) => logged.push(err.code) };
+    const sink = new FileSink({ ...unlimited, path, log });
     const random = seededRandom(1);
     const events = Array.from({ length: 40 }, (_, number) => JSON.stringify({ number }));
     const written = events.filter((event) => {
@@ -26,6 +29,14 @@ void t.test(
     limitFiles('unlimited');
     await sink.close();
     t.ok(written.length > 0 && written.length < events.length);
+    const firstFailures = events.filter(
+      (event, i) => !written.includes(event) && (i === 0 || written.includes(events[i - 1]!)),
+    );
+    t.strictSame(
+      logged,
+      firstFailures.map(() => 'EFBIG'),
+      'each run of failed writes is logged once, with its cause',
+    );
     t.strictSame(
       readFileSync(path, 'utf8')
         .split('\n')

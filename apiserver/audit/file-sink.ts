@@ -14,6 +14,7 @@ import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { systemClock, type Clock } from '../../base/clock.ts';
+import type { Log } from '../../base/log.ts';
 import type { AuditSink } from './audit-record.ts';
 
 export interface FileSinkOptions {
@@ -26,6 +27,7 @@ export interface FileSinkOptions {
   /** how long to keep rotated files; 0 for no limit */
   readonly ageMsMax: number;
   readonly compress: boolean;
+  readonly log?: Log;
   readonly clock?: Clock;
 }
 
@@ -40,6 +42,8 @@ export class FileSink implements AuditSink {
   #bytes = 0;
   /** true if a failed write has left an incomplete line at the end of the file */
   #isInsideLine = false;
+  /** true if the last write failed; only the first of consecutive failures is logged */
+  #isFailing = false;
   #compressing: Promise<void> = Promise.resolve();
 
   /** Throws if the file cannot be opened. */
@@ -59,7 +63,7 @@ export class FileSink implements AuditSink {
   /** Writes synchronously, so the event is in the file when this returns true. */
   write(event: string): boolean {
     const line = Buffer.from(`${this.#isInsideLine ? '\n' : ''}${event}\n`);
-    const { bytesMax, path } = this.#options;
+    const { bytesMax, path, log } = this.#options;
     try {
       if (bytesMax > 0 && path !== '-' && this.#bytes > 0 && this.#bytes + line.length > bytesMax) this.#rotate();
       // a write to a full disk or pipe may be partial
@@ -69,8 +73,11 @@ export class FileSink implements AuditSink {
         this.#bytes += written;
         this.#isInsideLine = line[at - 1] !== newline;
       }
+      this.#isFailing = false;
       return true;
-    } catch {
+    } catch (error) {
+      if (!this.#isFailing) log?.error({ path, err: error }, 'cannot write the audit log');
+      this.#isFailing = true;
       return false; // if this was a RequestReceived event, `auditStage` fails the request
     }
   }

@@ -52,6 +52,7 @@ function fileSink(values: FlagValues, path: string, log: Log): AuditSink {
       backupsMax: values.number('audit-log-maxbackup'),
       ageMsMax: values.number('audit-log-maxage') * dayMs,
       compress: values.boolean('audit-log-compress'),
+      log,
     });
   } catch (error) {
     throw new UserError(`--audit-log-path: ${messageOf(error)}`);

@@ -29,7 +29,7 @@ export function registerDashboardCommand(program: Command): void {
     .option('--context <name>', 'a context of the kubeconfig (default: the current one)')
     .option('--port <port>', 'port on 127.0.0.1 (default: any free port)', wholeNumber('--port'))
     .option('--read-only', 'show everything, but change nothing')
-    .option('--teach', 'add buttons that kill and pause replicas, for teaching')
+    .option('--teach', 'add buttons that kill, pause and cut off replicas, for teaching')
     .option('--no-open', 'print the link without opening a browser')
     .action(async (flags: DashboardFlags) => (await import('./dashboard.ts')).dashboard(flags));
   examples(command, 'kuorum dashboard\nkuorum dashboard --read-only --port 8080\nkuorum dashboard --context staging');

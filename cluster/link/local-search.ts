@@ -15,7 +15,7 @@ const echoesMax = 8;
 /** Queries and echoes differ, so that two machines never answer each other's echoes in a loop. */
 const queryOf = (key: string): string => `kuorum? ${key}`;
 const echoOf = (key: string): string => `kuorum! ${key}`;
-/** Searches use UDP port `linkPort` + 1, because VXLAN already uses UDP port `linkPort`. */
+/** Searches use UDP port `linkPort` + 1, because by default VXLAN uses UDP port `linkPort`. */
 const searchPortOf = (linkPort: number): number => (linkPort % 65_535) + 1;
 
 /**
