@@ -15,7 +15,8 @@ export interface ClusterOptions {
   readonly controllers?: boolean;
   /**
    * `true` runs each replica and node in its own process, as `kuorum up` does. A single replica with simulated nodes
-   * defaults to `false`, which starts faster. Any other cluster, and any with `dataDir`, uses separate processes.
+   * defaults to `false`, which starts faster. Any other cluster, or one with `dataDir` or over 50 nodes, always uses
+   * separate processes.
    */
   readonly separateProcesses?: boolean;
   /**
