@@ -8,8 +8,8 @@ import { logFileOf } from '../../processes/processes.ts';
 import { auditLogOf } from './log-names.ts';
 
 /**
- * Records all write requests, and the `get` and `list` requests for Secrets. Leaves out Leases, Events, node and pod
- * status, and the authentication and authorization APIs.
+ * Records all write requests, and all reads of Secrets. Leaves out Leases, Events, node and pod status, and
+ * the authentication and authorization APIs.
  */
 const defaultPolicy = {
   apiVersion: 'audit.k8s.io/v1',
@@ -26,7 +26,7 @@ const defaultPolicy = {
         { group: 'authorization.k8s.io' },
       ],
     },
-    { level: 'Metadata', verbs: ['get', 'list'], resources: [{ group: '', resources: ['secrets'] }] },
+    { level: 'Metadata', verbs: ['get', 'list', 'watch'], resources: [{ group: '', resources: ['secrets'] }] },
     { level: 'None', verbs: ['get', 'list', 'watch'] },
     { level: 'Metadata' },
   ],

@@ -3,6 +3,7 @@ import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { exportSettingsOf } from './export-settings.ts';
 import { silentLog } from '../../../base/log.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
+import { requestInfo } from '../../../apiserver/testing/fake-context.ts';
 import { auditToFile } from './audit-log.ts';
 
 const settingsOf = (yaml: string, environment: Record<string, string>) =>
@@ -61,4 +62,14 @@ void t.test('an unknown field in otlp.auditPolicy is logged', async (t) => {
   const log = { ...silentLog, warn: (fields: object) => void warnings.push(fields) };
   await auditToFile(layoutOf({ ...config, dataDir }), 'replica-1', log).sink.close();
   t.strictSame(warnings, [{ flag: 'otlp.auditPolicy', field: 'rules[0].verb' }]);
+});
+
+void t.test('the default audit policy records each way of reading a Secret, and no other reads', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir({ logs: {} }) });
+  const { policy, sink } = auditToFile(layout, 'replica-1', silentLog);
+  for (const verb of ['get', 'list', 'watch']) {
+    const levels = ['secrets', 'pods'].map((resource) => policy(undefined, requestInfo({ verb, resource })).level);
+    t.strictSame(levels, ['Metadata', 'None'], verb);
+  }
+  await sink.close();
 });
