@@ -34,7 +34,7 @@ export class ClusterHost {
     this.#process = spawn(process.execPath, [...flags, file, 'host-cluster'], {
       detached: true, // Ctrl-C reaches only the parent; the cluster stops when the parent exits
       stdio: ['ignore', log, log, 'ipc'],
-      env: { ...process.env, ...componentEnvironment, ...notInherited },
+      env: { ...componentEnvironment, ...process.env, ...notInherited },
     });
     this.#process.on('message', (message: Answer | Warning) =>
       'warning' in message ? warn(message.warning) : this.#settle(message),

@@ -20,7 +20,7 @@ export interface ServiceOptions {
  * The environment variables to copy into the unit. They tell Kuorum where programs, clusters and images are. Other
  * variables are not copied, because they may hold secrets and unit files are world-readable.
  */
-const keptVariables = ['PATH', 'KUORUM_IMAGES', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_DATA_HOME'];
+const keptVariables = ['PATH', 'KUORUM_IMAGES', 'XDG_STATE_HOME', 'XDG_DATA_HOME'];
 
 function unitFolder(isSystem: boolean): string {
   const configHome = process.env['XDG_CONFIG_HOME'] ?? '';
