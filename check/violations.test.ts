@@ -36,7 +36,7 @@ const member = (name: string, revision: number, hash: string): MemberState => ({
 const operationCases: Readonly<Record<string, Case>> = {
   'stale read': {
     checker: 'Linearizable',
-    says: /stale read: answered from revision 2 though revision 3/,
+    says: /stale read: answered from revision 2 though a client had seen revision 3/,
     corrupt: (story) => (answer(story, 3).revision = 2),
   },
   'read from the future': {

@@ -12,7 +12,7 @@ const refused: readonly (readonly [flags: ChaosFlags, command: string[], told: R
   [{ duration: '30' }, [], /--duration must be a duration .*, not "30"/],
   [{ period: '1h' }, [], /--period must be a duration from 1ms to 1m,/],
   [{ seed: 'x' }, [], /--seed must be a whole number/],
-  [{ runtime: 'oci' }, [], /--runtime has no effect without a command/],
+  [{ runtime: 'oci' }, [], /--runtime has no effect in a run that has no command/],
   [{ scenario: 'disk' }, ['true'], /slow-disk needs a scenario file if you pass a command/],
   [{ scenario: 'clock' }, ['true'], /clock-jump needs a scenario file if you pass a command/],
   [{ clients: '2' }, ['true'], /--clients has no effect with a command/],

@@ -74,7 +74,7 @@ void t.test('balancerAddress gives each Service its own address, and shares addr
     service(`s${i}`, [{ port: i === 7 ? 81 : 80 }], `127.25.43.${51 + i}`),
   );
   t.equal(addressOf(service('new', [{ port: 80 }]), all), '127.25.43.58');
-  t.throws(() => addressOf(service('new', [{ port: 80 }, { port: 81 }]), all), /all addresses/);
+  t.throws(() => addressOf(service('new', [{ port: 80 }, { port: 81 }]), all), /no load balancer address is free/);
   t.end();
 });
 
