@@ -135,7 +135,6 @@ const batching = (backend: 'log' | 'webhook', mode: readonly string[]): TableFla
     ),
     toggle(`${prefix}-truncate-enabled`, 'remove the request and response bodies from events that are too large'),
     count(`${prefix}-truncate-max-event-size`, 102_400, 'maximum size of one event in bytes', 1),
-    count(`${prefix}-truncate-max-batch-size`, 10_485_760, 'maximum size of a batch in bytes', 1),
   ];
 };
 

@@ -59,6 +59,11 @@ const accepted: readonly ForeignFlag[] = [
     'coordinated-leadership-lease-duration coordinated-leadership-renew-deadline coordinated-leadership-retry-period',
     'controllers elect their leader with their own Lease',
   ),
+  ...named(
+    'number',
+    'audit-log-truncate-max-batch-size audit-webhook-truncate-max-batch-size',
+    'a batch is limited only by its number of events',
+  ),
   ...named('number', 'kubelet-read-only-port', 'the server reads the kubelet port from the Node status'),
 ];
 
