@@ -22,6 +22,7 @@ export {
   componentsOf,
   everyPlace,
   layoutOf,
+  routerName,
 } from './state/layout/layout.ts';
 export {
   defaultRevisionBump,

@@ -72,9 +72,10 @@ async function find(client: KubeClient, layout: Layout, text: string, namespace:
 /** Prints a Service's addresses on this machine, one on each line, so that `curl "$(kuorum url hello)"` works. */
 export async function url(dataDir: string, service: string, namespace: string): Promise<void> {
   const layout = loadState(dataDir);
-  if (stateOf(layout, 'front').state !== 'running') {
+  const { state } = stateOf(layout, 'front');
+  if (state !== 'running') {
     throw new UserError(
-      balancerOutage(layout) ?? 'the cluster is not running, so no Service answers; start it with `kuorum up`',
+      balancerOutage(layout, state) ?? 'the cluster is not running, so no Service answers; start it with `kuorum up`',
     );
   }
   const client = createKubeClient({

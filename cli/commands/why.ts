@@ -6,11 +6,12 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { ApiError } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { awaitedMachines, awaitedText, missingMajority, stateOf } from '../../cluster/cluster.ts';
+import { awaitedMachines, awaitedText, missingMajority, ownComponents, stateOf } from '../../cluster/cluster.ts';
+import { routerName } from '../../cluster/files.ts';
 import { abbreviatedList } from '../../diagnosis/model/causes/cluster-view.ts';
 import { kindId } from '../../diagnosis/model/kinds.ts';
 import type { ObjectLink } from '../../diagnosis/model/object.ts';
-import { replicaProblems } from '../../diagnosis/model/replica-problems.ts';
+import { replicaProblems, routerProblems } from '../../diagnosis/model/replica-problems.ts';
 import { diagnose } from '../../diagnosis/diagnosis.ts';
 import type { Diagnosis, Scope } from '../../diagnosis/diagnosis.ts';
 import { findingText } from '../../diagnosis/finding-text.ts';
@@ -88,19 +89,21 @@ function summary(
   return `${problems.length > 0 ? counted(problems.length, 'problem') : healthyText} with ${target}.${others}`;
 }
 
-/** Returns the problems of the control plane's replicas if `kuorum up` runs this cluster locally; otherwise none. */
+/** Returns the problems of the replicas and the router if `kuorum up` runs this cluster locally; otherwise none. */
 async function ownProblems(flags: WhyFlags, server: string | undefined): Promise<Scope['more']> {
   const own = folderCluster(flags);
   if (own === undefined || own.balancerUrl !== server) return [];
   const awaited = awaitedMachines(own);
   if (awaited.length > 0) throw new UserError(`${awaitedText(awaited)}. See \`kuorum status\``);
-  const outage = balancerOutage(own);
+  const balancer = stateOf(own, 'front').state;
+  const outage = balancerOutage(own, balancer);
   if (outage !== undefined) throw new UserError(failureText(outage));
   const problems = replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
   // without a majority, the remaining API servers let the list of each kind wait until it times out
-  if (stateOf(own, 'front').state === 'running' && missingMajority(own) !== undefined)
+  if (balancer === 'running' && missingMajority(own) !== undefined)
     throw new UserError(failureText('too few replicas are running', problems));
-  return problems;
+  const needsRouter = balancer === 'running' && ownComponents(own).includes(routerName);
+  return needsRouter ? [...problems, ...routerProblems(stateOf(own, routerName).state)] : problems;
 }
 
 /** Returns the error's message, with the replicas' problems as hints unless authentication or authorization failed. */

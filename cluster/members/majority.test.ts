@@ -21,5 +21,8 @@ void t.test('missingMajority advises to resume paused replicas and to start stop
     writeFileSync(join(layout.runDir, `${name}.json`), JSON.stringify({ pid, started: processStartOf(pid) }));
   }
   await eventually('replica-2 is paused', () => stateOf(layout, 'replica-2').state === 'paused');
-  t.match(missingMajority(layout), /needs a majority\. Run `kuorum resume replica-2`\. Start replica-3$/);
+  t.match(
+    missingMajority(layout),
+    /needs a majority\. replica-2 is paused; .*`kuorum resume replica-2`\. Start replica-3$/,
+  );
 });

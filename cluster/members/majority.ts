@@ -2,6 +2,7 @@ import { counted } from '../../base/text/counted.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import { linkName } from '../state/config/machine-table.ts';
+import { pausedText } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { machineWith, mayAnswer } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
@@ -20,10 +21,7 @@ export function missingMajority(layout: Layout): string | undefined {
   const places = idle
     .filter((name) => !paused.includes(name))
     .map((name) => [name, machineWith(layout, name)?.name].filter(Boolean).join(' on '));
-  const advice = [
-    ...(paused.length > 0 ? [`Run ${paused.map((name) => `\`kuorum resume ${name}\``).join(', ')}`] : []),
-    ...(places.length > 0 ? [`Start ${places.join(', ')}`] : []),
-  ];
+  const advice = [...paused.map(pausedText), ...(places.length > 0 ? [`Start ${places.join(', ')}`] : [])];
   return `only ${members.length - idle.length} of ${members.length} replicas are running, and the store needs a majority. ${advice.join('. ')}`;
 }
 

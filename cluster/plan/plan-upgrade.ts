@@ -1,6 +1,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { linkName } from '../state/config/machine-table.ts';
 import { routerName } from '../state/layout/layout.ts';
+import { pausedText } from '../state/layout/component-names.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { outageAdvice, restartObstacle } from '../members/majority.ts';
 import { staysLearner, votersElsewhere } from '../members/replica-roles.ts';
@@ -31,9 +32,7 @@ export function planUpgrade(layout: Layout, observed: Observed, wish: UpgradePla
   const { leader, reached = [], voting = [], allowsOutage } = wish;
   const { processes, members, outdated, dueCertificates } = observed;
   const paused = Object.keys(processes).filter((name) => processes[name] === 'paused');
-  if (paused.length > 0) {
-    throw new UserError(`${paused.join(', ')} is paused. First run \`kuorum resume ${paused[0]}\``);
-  }
+  if (paused.length > 0) throw new UserError(`Nothing was changed: ${paused.map(pausedText).join('. ')}`);
   const replicas = layout.replicas.map(({ name }) => name);
   const leaving = replicas.find((name) => members[name] === 'leaves');
   if (leaving !== undefined) throw new UserError(`the removal of ${leaving} was interrupted. First run \`kuorum up\``);

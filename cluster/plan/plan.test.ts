@@ -279,6 +279,14 @@ void t.test('planUpgrade restarts the outdated followers, then the leader, then 
   t.end();
 });
 
+void t.test('planUpgrade names a paused component as the commands do', async (t) => {
+  const observed: Observed = { ...stopped, processes: { ...run(all), front: 'paused' } };
+  t.throws(
+    () => planUpgrade(layoutOf(config), observed, { leader: 'replica-1', allowsOutage: false }),
+    /: balancer is paused; .*`kuorum resume balancer`$/,
+  );
+});
+
 void t.test('planUpgrade refuses a restart that would cost the majority', (t) => {
   const two = except('replica-3');
   t.throws(() => upgradeOf(two, two), /restart of replica-2 would cost the majority, because replica-3 is not healthy/);

@@ -32,6 +32,6 @@ for (const [name, isNew, failing, goesOn] of cases) {
 void t.test('StartOutcome: a start that fails on a paused component says how to resume it', async (t) => {
   const outcome = new StartOutcome({ members, quorum: 2, isNew: false, progress: () => {} });
   await outcome.addPaused('replica-1');
-  await t.rejects(outcome.addPaused('replica-2'), /^replica-2 is paused\n.*`kuorum resume replica-2`$/);
-  await t.rejects(outcome.addPaused('front'), /^balancer is paused\n.*`kuorum resume balancer`$/);
+  await t.rejects(outcome.addPaused('replica-2'), /^replica-2 is paused; .*`kuorum resume replica-2`$/);
+  await t.rejects(outcome.addPaused('front'), /^balancer is paused; .*`kuorum resume balancer`$/);
 });

@@ -1,5 +1,5 @@
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { plainName } from '../state/layout/component-names.ts';
+import { pausedText, plainName } from '../state/layout/component-names.ts';
 
 /** Called when a component is ready, with its name, a status such as "ready", and its startup time. */
 export type Progress = (component: string, what: string, ms: number) => void;
@@ -41,8 +41,7 @@ export class StartOutcome {
 
   /** Counts a paused component as failed. Throws if the cluster cannot work without it. */
   async addPaused(component: string): Promise<void> {
-    const name = plainName(component);
-    const fault = `${name} is paused\n    let it continue with \`kuorum resume ${name}\``;
+    const fault = pausedText(component);
     this.faults.set(component, fault);
     if (!this.#worksWithout()) throw new UserError(fault);
   }

@@ -42,22 +42,25 @@ function outlook(replicas: readonly ReplicaView[]): string {
   return left === 0 ? 'If one more replica fails, the cluster cannot write.' : 'The cluster keeps running without it.';
 }
 
+function problemOf(kind: string, name: string, cause: Cause): Problem {
+  const subject = { kind, namespace: '', name, uid: name };
+  return { id: `${name} ${cause.id}`, subject, cause, broken: [subject], count: 1, pods: 0, since: '' };
+}
+
 /** Returns a problem for each replica that does not work. */
 export const replicaProblems = (replicas: readonly ReplicaView[]): Problem[] =>
   replicas.flatMap((replica) => {
     const cause = causeOf(replica);
     if (cause === undefined) return [];
-    const subject = { kind: replicaKind, namespace: '', name: replica.name, uid: replica.name };
     const why = `${cause.why} ${outlook(replicas)}`.trim();
-    return [
-      {
-        id: `${replica.name} ${cause.id}`,
-        subject,
-        cause: { ...cause, why },
-        broken: [subject],
-        count: 1,
-        pods: 0,
-        since: '',
-      },
-    ];
+    return [problemOf(replicaKind, replica.name, { ...cause, why })];
   });
+
+/** Returns a problem if the router is stopped or paused. The API does not show that: nodes and pods stay ready. */
+export function routerProblems(state: 'running' | 'paused' | 'stopped'): Problem[] {
+  if (state === 'running') return [];
+  const what = state === 'paused' ? 'is paused' : 'does not run';
+  const why = 'Pods cannot reach the API, DNS or outside networks.';
+  const advice = `Run \`kuorum ${state === 'paused' ? 'resume' : 'start'} router\`.`;
+  return [problemOf('components', 'router', { id: state, level: 'bad', what, why, advice })];
+}

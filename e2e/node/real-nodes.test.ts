@@ -135,6 +135,7 @@ async function lifeAndDeath(t: Test, user: User | undefined): Promise<void> {
     return now?.state === 'running' && now.pid !== before;
   });
   await kuorum('kill', 'router', ...at);
+  await t.rejects(kuorum('why', ...at), /router does not run[^]*`kuorum start router`/);
   t.match(await boundary(), { state: /^stopped$/, stopReason: /kuorum kill/ }, 'a killed router stays stopped');
   await kuorum('start', 'boundary', ...at);
   t.hasStrict(await boundary(), { state: 'running' });

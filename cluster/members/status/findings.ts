@@ -2,7 +2,7 @@ import { checkDataVersion } from '../../../store/etcd/state-machine/data-version
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
 import { linkName } from '../../state/config/machine-table.ts';
-import { plainName } from '../../state/layout/component-names.ts';
+import { plainName, resumeCommand } from '../../state/layout/component-names.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { portAdvice, takenPorts } from '../../processes/ports.ts';
 import { awaitedMachines, awaitedText } from '../../processes/other-machines.ts';
@@ -99,7 +99,7 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const running = states.filter(({ state }) => state === 'running').length;
   for (const { component, state } of states) {
     const name = plainName(component);
-    if (state === 'paused') findings.push(warning('processes', `${name} is paused`, `kuorum resume ${name}`));
+    if (state === 'paused') findings.push(warning('processes', `${name} is paused`, resumeCommand(component)));
     const reason = stopReasonOf(layout, component);
     const start = (component in damages && repairOf(layout, component)) || `kuorum start ${name}`;
     if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));

@@ -11,3 +11,9 @@ const plainNames = new Map([
 export const plainName = (component: string): string => plainNames.get(component) ?? component;
 
 export const releasedName = (word: string): string => [...plainNames].find(([, plain]) => plain === word)?.[0] ?? word;
+
+export const resumeCommand = (component: string): string => `kuorum resume ${plainName(component)}`;
+
+/** Says that a component is paused, and how to resume it. */
+export const pausedText = (component: string): string =>
+  `${plainName(component)} is paused; let it continue with \`${resumeCommand(component)}\``;
