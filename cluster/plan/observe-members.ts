@@ -67,6 +67,7 @@ export async function observeMembers(given: Layout, readTable?: () => Promise<Ma
     roles: { ...Object.fromEntries(leaving.map(({ name }) => [name, 'leaves'] as const)), ...replicaRoles(layout) },
     damaged: damagedReplicas(layout),
     healing: layout.replicas.map(({ name }) => name).filter((name) => isRejoining(layout, name)),
+    paused: layout.replicas.map(({ name }) => name).filter((name) => stateOf(layout, name).state === 'paused'),
     table,
     answering,
   };

@@ -5,6 +5,7 @@
 import { UserError } from '../../base/user-error.ts';
 import { isVoting, ownMachine } from '../state/config/machine-table.ts';
 import type { Machine, Machines } from '../state/config/machine-table.ts';
+import { pausedText } from '../state/layout/component-names.ts';
 import { answerOf } from '../link/asked.ts';
 import type { RemoteResult } from '../link/asked.ts';
 import { healingObstacle } from '../members/healing-obstacle.ts';
@@ -41,6 +42,8 @@ export interface ObservedMembers {
   readonly damaged: Readonly<Record<string, string>>;
   /** this machine's replicas whose healing is unfinished */
   readonly healing: readonly string[];
+  /** this machine's replicas that are paused */
+  readonly paused: readonly string[];
   /** the table of machines, at least as recent as `members`; undefined if the cluster runs on a single machine */
   readonly table: Machines | undefined;
   /** the keys of the machines that are reachable */
@@ -60,9 +63,12 @@ function isDown({ views }: ObservedMembers, name: string): boolean {
   return view.errors.some((error) => error.includes('no leader'));
 }
 
-function startAdvice({ table }: ObservedMembers, names: readonly string[]): string {
+function startAdvice({ table, paused }: ObservedMembers, down: readonly string[]): string {
+  const resume = down.filter((name) => paused.includes(name)).map(pausedText);
+  const names = down.filter((name) => !paused.includes(name));
   const machines = table?.machines.filter((machine) => replicasOf(machine).some((name) => names.includes(name)));
-  return `First start ${names.join(', ')} with \`kuorum up\`${machines ? ` on ${machines.map(({ name }) => name).join(', ')}` : ''}`;
+  const start = `First start ${names.join(', ')} with \`kuorum up\`${machines ? ` on ${machines.map(({ name }) => name).join(', ')}` : ''}`;
+  return [...resume, ...(names.length > 0 ? [start] : [])].join('. ');
 }
 
 /**

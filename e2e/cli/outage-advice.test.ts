@@ -9,7 +9,7 @@ t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const skip = process.platform === 'win32' && 'needs SIGSTOP';
 
-void t.test('why and url say what to do while components are down', { skip }, async (t) => {
+void t.test('why, url and member remove say what to do while components are down', { skip }, async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'outage-'));
   const run = (...words: string[]) => kuorum([...words, '--data-dir', dataDir]);
   t.teardown(async () => {
@@ -29,8 +29,13 @@ void t.test('why and url say what to do while components are down', { skip }, as
     t.hasStrict(await run(repair, 'balancer'), { code: 0 });
   }
 
-  await run('kill', 'replica-1');
   await run('pause', 'replica-2');
+  t.match(await run('member', 'remove', 'replica-3'), {
+    code: 1,
+    stderr: /majority\. replica-2 is paused; .*`kuorum resume replica-2`\n$/,
+  });
+
+  await run('kill', 'replica-1');
   t.match(await run('why'), {
     code: 2,
     stderr: /too few replicas are running\n.*`kuorum start replica-1`.*\n.*`kuorum resume replica-2`/,

@@ -47,6 +47,7 @@ export function observeMembers(world: World, host: Host, { log, leader, reached 
     members: log.members,
     views: Object.fromEntries(log.members.map(({ id, name }) => [name, viewOf(id, name)])),
     roles: Object.fromEntries([...leaving, ...host.replicas].flatMap(({ name, role }) => (role ? [[name, role]] : []))),
+    paused: [],
     damaged: Object.fromEntries(damagedOn(host).map(({ name, damage }) => [name, damage ?? ''])),
     healing: host.replicas.filter(({ isHealing }) => isHealing).map(({ name }) => name),
     table: host.table,
