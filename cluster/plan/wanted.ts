@@ -69,7 +69,7 @@ function fileOf(options: UpOptions, place: FoundFolder, last: string | undefined
 /** Returns a note for each file of the current folder that the user may have meant to name cluster.yaml. */
 const misnamedFileNotes = (): string[] =>
   ['cluster.yml', 'Cluster.yaml', 'cluster.YAML', 'cluster.yaml.txt']
-    .filter((name) => fileIn('.') === undefined && existsSync(name))
+    .filter((name) => existsSync(name))
     .map((name) => `${name} is not read. If it is for Kuorum, rename it to cluster.yaml, or add -f ${name}`);
 
 /**
@@ -89,7 +89,8 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   const missing = missingDnsService(config);
   const warnings = missing === undefined ? [] : [`Warning: ${missing.what}. ${missing.next}`];
   // a file that -f names, now or at the last start, is what the user means
-  if (options.file === undefined && file === place.file) warnings.push(...misnamedFileNotes());
+  if (options.file === undefined && file === place.file && fileIn('.') === undefined)
+    warnings.push(...misnamedFileNotes());
   if (file === undefined) return { config, origin: { given: last.given ?? {} }, notes: warnings };
   const kept = keptFromFlags(config, now.given, options);
   const notes = [
