@@ -1,7 +1,7 @@
 import { isObject } from '../base/json-object.ts';
 import type { APIResourceList } from '../api/types/meta-v1.ts';
 import { sleep, systemClock } from '../base/clock.ts';
-import { UserError, messageOf } from '../base/user-error.ts';
+import { UserError } from '../base/user-error.ts';
 import { ifFound, isNotFound } from '../client/api-errors.ts';
 import { groupPath } from '../client/resources.ts';
 import { ApiError } from '../client/types.ts';
@@ -115,7 +115,8 @@ export async function applyObjects(
         warn(`${title}: ${statusAdvice}`);
     }
   } catch (error) {
-    throw new UserError(`${title}: ${messageOf(error)}`, 1, { cause: error });
+    if (!(error instanceof ApiError)) throw error;
+    throw new UserError(`${title}: ${error.message}`, 1, { cause: error });
   } finally {
     await client.close();
   }

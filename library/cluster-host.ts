@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
+import { UserError } from '../base/user-error.ts';
 import { componentEnvironment, exitMessage, ownProgram } from '../cluster/process.ts';
 import type { Answer, HostCalls, Request, Warning } from './messages.ts';
 import { warn } from './testkit/check-options.ts';
@@ -41,7 +42,7 @@ export class ClusterHost {
     );
     this.#ended = new Promise((resolve) => {
       const end = (why: () => string): void => {
-        for (const { reject } of this.#waiting.values()) reject(new Error(`the cluster has ended: ${why()}`));
+        for (const { reject } of this.#waiting.values()) reject(new UserError(`the cluster has ended: ${why()}`));
         this.#waiting.clear();
         resolve();
       };
@@ -55,7 +56,7 @@ export class ClusterHost {
   call<K extends keyof HostCalls>(call: K, ...args: Parameters<HostCalls[K]>): ReturnType<HostCalls[K]> {
     const id = ++this.#lastId;
     const answered = new Promise((resolve, reject) => {
-      if (!this.#process.connected) return reject(new Error('the cluster has ended'));
+      if (!this.#process.connected) return reject(new UserError('the cluster has ended'));
       this.#waiting.set(id, { resolve, reject });
       // ref both process and channel: if the process dies, its channel closes before the exit event arrives
       this.#process.ref();
@@ -71,7 +72,7 @@ export class ClusterHost {
     await this.#ended;
   }
 
-  #settle({ id, value, error, refusal }: Answer): void {
+  #settle({ id, value, error, isUserError, refusal }: Answer): void {
     const waiting = this.#waiting.get(id);
     this.#waiting.delete(id);
     if (this.#waiting.size === 0) {
@@ -79,6 +80,6 @@ export class ClusterHost {
       this.#process.channel?.unref();
     }
     if (error === undefined) waiting?.resolve(value);
-    else waiting?.reject(Object.assign(new Error(error), refusal));
+    else waiting?.reject(Object.assign(isUserError ? new UserError(error) : new Error(error), refusal));
   }
 }

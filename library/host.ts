@@ -17,7 +17,12 @@ import {
   saveSnapshotFile,
 } from '../cluster/host.ts';
 import type { StoredState } from '../cluster/host.ts';
-import { componentOptionsVariable, exitOnUncaughtError, readableErrorText } from '../cluster/process.ts';
+import {
+  componentOptionsVariable,
+  exitOnUncaughtError,
+  machineErrorText,
+  readableErrorText,
+} from '../cluster/process.ts';
 import type { ComponentOptions, FlagReader } from '../cluster/process.ts';
 import { applyObjects } from './apply-objects.ts';
 import type { Answer, HostCalls, HostOptions, Place, Request, Warning } from './messages.ts';
@@ -262,6 +267,7 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
     return {
       id,
       error: error instanceof ApiError ? error.message : readableErrorText(error),
+      isUserError: error instanceof UserError || error instanceof ApiError || machineErrorText(error) !== undefined,
       refusal: api && { code: api.code, reason: api.reason },
     };
   }

@@ -46,6 +46,8 @@ export interface Answer {
   readonly value?: unknown;
   /** the error message, if the call failed */
   readonly error?: string;
+  /** true for an expected failure, such as a user's mistake. Otherwise `error` includes the stack trace */
+  readonly isUserError?: boolean;
   /** the code and reason of an API error. They are sent separately, because an Error loses its own fields in IPC */
   readonly refusal?: { readonly code: number; readonly reason: string };
 }

@@ -1,6 +1,7 @@
 import { closeSync, cpSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { UserError } from '../base/user-error.ts';
 import { ClusterHost } from './cluster-host.ts';
 import type { Place } from './messages.ts';
 import { checkOptions } from './testkit/check-options.ts';
@@ -62,8 +63,11 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
     this.#end = end;
   }
 
-  apply(...manifests: readonly Manifest[]): Promise<void> {
-    return this.#host.call('apply', manifests.map(absolute));
+  async apply(...manifests: readonly Manifest[]): Promise<void> {
+    // null is allowed, because YAML parsers return it for an empty document
+    if (manifests.some((manifest) => manifest === undefined))
+      throw new TypeError('apply() needs objects or paths, but an argument is undefined');
+    await this.#host.call('apply', manifests.map(absolute));
   }
 
   get clock(): ClusterClock {
@@ -129,7 +133,7 @@ function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unk
   const kept = isTemporary ? mkdtempSync(join(tmpdir(), 'kuorum-logs-')) : logDir;
   if (isTemporary) cpSync(logDir, kept, { recursive: true });
   const message = error.message.replaceAll(logDir, () => kept).replace(advice, (_, name) => join(kept, `${name}.log`));
-  return new Error(message);
+  return error instanceof UserError ? new UserError(message) : new Error(message);
 }
 
 /**

@@ -1,7 +1,7 @@
 import { lstatSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { messageOf } from '../../base/user-error.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
@@ -67,9 +67,7 @@ export async function run(command: readonly string[], options: RunOptions): Prom
   process.removeAllListeners('warning').on('warning', ({ message }) => process.stderr.write(`Warning: ${message}\n`));
   const cluster = await startCluster(choices);
   try {
-    await cluster.apply(...apply).catch((error: unknown) => {
-      throw new UserError(messageOf(error), 1, { cause: error });
-    });
+    await cluster.apply(...apply);
     const { code, isInterrupted } = await runCommand(name, args, cluster.kubeconfig);
     if (code === 0 || isInterrupted) return code;
     await showProblems(cluster.kubeconfig);

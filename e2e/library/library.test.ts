@@ -83,7 +83,8 @@ void t.test('startCluster starts a cluster with manifests from a folder, and lea
   await t.rejects(cluster.get('deployment/late'), absent);
   await t.rejects(cluster.patch('deployment/late', {}), absent);
   await t.rejects(cluster.setStatus('deployment/late', {}), absent);
-  await t.rejects(cluster.apply(join(folder, 'none')), { message: /none: no such file or folder/ });
+  await t.rejects(cluster.apply(join(folder, 'none')), { name: 'UserError', message: /none: no such file or folder/ });
+  await t.rejects(cluster.apply(undefined as never), { name: 'TypeError', message: /an argument is undefined$/ });
   await cluster.stop();
   t.notOk(existsSync(cluster.dataDir));
   await t.rejects(cluster.apply(web), { message: 'the cluster has ended' });
