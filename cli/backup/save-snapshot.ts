@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { newPartOf } from '../../base/files/part-file.ts';
-import { UserError } from '../../base/user-error.ts';
+import { isRefused } from '../../base/net/is-refused.ts';
+import { UserError, messageOf } from '../../base/user-error.ts';
 import { callError, StoreConnection } from './store-connection.ts';
 import type { StoreAddress } from './store-connection.ts';
 
@@ -115,20 +116,20 @@ async function saveFrom(endpoint: string, options: SaveOptions, part: string): P
  */
 export async function saveSnapshot(options: SaveOptions): Promise<Saved> {
   const { address, file, part = newPartOf(file) } = options;
-  const failures: string[] = [];
+  const failures: unknown[] = [];
   try {
     for (const endpoint of address.endpoints) {
       try {
         return await saveFrom(endpoint, options, part);
       } catch (error) {
         if (error instanceof WriteError || options.signal.aborted) throw error;
-        failures.push((error as Error).message);
+        failures.push(error);
       }
     }
-    if (address.isLocal === true && failures.every((failure) => failure.includes('ECONNREFUSED'))) {
+    if (address.isLocal === true && failures.every(isRefused)) {
       throw new UserError('no replica is running; start them with `kuorum up`');
     }
-    throw new UserError(failures.join('\n  '));
+    throw new UserError(failures.map(messageOf).join('\n  '));
   } finally {
     await rm(part, { force: true }).catch(() => {});
   }

@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { isRefused } from '../../base/net/is-refused.ts';
 import { UserError } from '../../base/user-error.ts';
 import { KubeconfigError } from '../../client/kubeconfig.ts';
-import { ApiError } from '../../client/types.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import type { UsersCluster } from '../../client/users-kubeconfig.ts';
 import { chosenKubeconfigs } from '../dashboard/chosen-kubeconfig.ts';
@@ -40,6 +40,4 @@ export function clusterOf(access: KubeAccess): UsersCluster {
 
 /** Returns advice to append to the error message if the connection was refused; '' for other errors. */
 export const refusedAdvice = (error: unknown): string =>
-  error instanceof ApiError && error.code === 0 && error.message.includes('ECONNREFUSED')
-    ? '\nNo API server listens there. If the cluster is stopped, start it with `kuorum up`'
-    : '';
+  isRefused(error) ? '\nNo API server listens there. If the cluster is stopped, start it with `kuorum up`' : '';

@@ -31,8 +31,8 @@ export type GrpcCode = (typeof grpcCode)[keyof typeof grpcCode];
 export class GrpcError extends Error {
   override name = 'GrpcError';
   readonly code: GrpcCode;
-  constructor(code: GrpcCode, message: string) {
-    super(message);
+  constructor(code: GrpcCode, message: string, options?: ErrorOptions) {
+    super(message, options);
     this.code = code;
   }
 }

@@ -25,8 +25,8 @@ const messageBytesMaxDefault = 0x7fffffff;
 export class CallError extends GrpcError {
   /** true if the server never saw the call, so that the caller may retry it on any server */
   readonly unsent: boolean;
-  constructor(code: GrpcCode, message: string, unsent = false) {
-    super(code, message);
+  constructor(code: GrpcCode, message: string, unsent = false, options?: ErrorOptions) {
+    super(code, message, options);
     this.unsent = unsent;
   }
 }
@@ -58,6 +58,8 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
    */
   #early: Map<ClientCall, Buffer> | undefined = new Map();
   #isClosing = false;
+  /** the socket's error, which becomes the cause of the calls' errors */
+  #failure: ErrorOptions | undefined;
 
   constructor(socket: Socket, options: ClientConnectionOptions) {
     this.#socket = socket;
@@ -80,7 +82,10 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
       this.#connection.receive(chunk);
     });
     socket.on('drain', () => this.#connection.drained());
-    socket.on('error', (error) => this.#connection.lost(messageOf(error)));
+    socket.on('error', (error) => {
+      this.#failure = { cause: error };
+      this.#connection.lost(messageOf(error));
+    });
     socket.on('close', () => {
       this.#connection.lost();
       options.onClosed?.();
@@ -265,7 +270,7 @@ export class ClientConnection implements StreamTable<ClientCall, CallEnd> {
   #endAll(calls: Iterable<ClientCall>, why: string, unsent: boolean): void {
     for (const call of calls) {
       this.#forget(call);
-      call.listener.ended(new CallError(grpcCode.unavailable, why, unsent));
+      call.listener.ended(new CallError(grpcCode.unavailable, why, unsent, this.#failure));
     }
   }
 }
