@@ -81,19 +81,17 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
   const client = createKubeClient({ ...config, userAgent: 'kuorum-top' });
   try {
     const range = flags.day ? 'day' : 'hour';
-    const history = await usageHistory(client, { range, namespace: of === 'nodes' ? '' : namespace }).catch(
-      (error: unknown) => {
-        // the history needs permission to list nodes. Without that, fall back to the current usage
-        if (isForbidden(error))
-          return { periodSeconds: usageRanges[range].periodMs / 1000, series: [], silent: undefined };
-        throw error;
-      },
-    );
+    const query = { range, namespace: of === 'nodes' ? '' : namespace } as const;
+    const answer = await usageHistory(client, query).catch((error: unknown) => {
+      // the history needs permission to list nodes. Without that, fall back to the current usage
+      if (!isForbidden(error)) throw error;
+    });
+    const history = answer ?? { periodSeconds: usageRanges[range].periodMs / 1000, series: [] };
     const unlessMeasured = (error: unknown): CurrentUsage[] => {
       if (usageRows(history, [], of).length === 0) throw error;
       return [];
     };
-    const isComplete = history.silent?.length === 0;
+    const isComplete = answer !== undefined && answer.silent.length === 0;
     const present = isComplete ? [] : await currentUsage(client, of, namespace).catch(unlessMeasured);
     const rows = usageRows(history, present, of);
     if (flags.output === 'json') print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
