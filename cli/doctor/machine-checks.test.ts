@@ -25,7 +25,7 @@ void t.test('checkNativeModules explains how to build a module that does not loa
 });
 
 void t.test('the checks report machine limits that are too low', async (t) => {
-  t.match(checkOpenFiles(256), { state: /^fault$/, mend: /^ulimit -n/ });
+  t.match(checkOpenFiles(256), { state: /^fault$/, mend: /^ulimit -n 65536$/ });
   t.hasStrict(checkOpenFiles(4096), { state: 'warning' });
   t.hasStrict(checkOpenFiles(Infinity), { state: 'ok' });
   t.match(checkMemory(6, 100 * 1024 * 1024), {

@@ -37,13 +37,13 @@ export async function checkNativeModules(load = loaders): Promise<Finding> {
 }
 
 const filesMin = 1024;
-const filesRecommended = 8192;
+const filesEnough = 8192;
 
 export function checkOpenFiles(files = openFilesLimit()): Finding {
   if (files === Infinity) return ok('open files', 'this system reports no limit');
-  if (files >= filesRecommended) return ok('open files', `a process may open ${files} files`);
+  if (files >= filesEnough) return ok('open files', `a process may open ${files} files`);
   const text = `a process may open only ${files} files, and each connection counts as a file`;
-  return (files < filesMin ? fault : warning)('open files', text, `ulimit -n ${filesRecommended}`);
+  return (files < filesMin ? fault : warning)('open files', text, 'ulimit -n 65536');
 }
 
 const processBytes = 150 * 1024 * 1024;
