@@ -32,6 +32,6 @@ void t.test('environmentProxy chooses the variable by the scheme, the upper-case
   t.equal(environmentProxy(secure, { HTTPS_PROXY: proxy, no_proxy: 'api.test' }), undefined);
   t.equal(environmentProxy(new URL('http://api.test'), { http_proxy: proxy }), proxy);
   t.throws(() => environmentProxy(secure, { https_proxy: 'ftp://me:secret@p' }), {
-    message: /^https_proxy must be [^@]*$/,
+    message: /^https_proxy must be [^@]* or socks5h:\/\/$/,
   });
 });

@@ -46,5 +46,7 @@ export function environmentProxy(target: URL, environment: NodeJS.ProcessEnv = p
   const url = proxyUrlOf(text);
   if (/^(https?|socks5):/i.test(url) && URL.canParse(url)) return url;
   // do not print the value, which may contain a password
-  throw new Error(`${variable} must be HOST:PORT, or a URL that begins with http://, https:// or socks5://`);
+  throw new Error(
+    `${variable} must be HOST:PORT, or a URL that begins with http://, https://, socks5:// or socks5h://`,
+  );
 }

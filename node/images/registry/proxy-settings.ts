@@ -24,6 +24,6 @@ export function proxyFor(target: URL, environment: NodeJS.ProcessEnv = process.e
   // the error omits the variable's value, which may contain a password
   throw new ImageError(
     'invalid',
-    `${name} must be HOST:PORT, or a URL that begins with http://, https:// or socks5://`,
+    `${name} must be HOST:PORT, or a URL that begins with http://, https://, socks5:// or socks5h://`,
   );
 }
