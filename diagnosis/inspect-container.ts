@@ -1,3 +1,4 @@
+import pLimit from 'p-limit';
 import type { ConfigMap, Pod } from '../api/types/core-v1.ts';
 import { timeoutSignal } from '../base/time/timeout.ts';
 import { configMaps, resourcePath, secrets } from '../client/resources.ts';
@@ -9,7 +10,8 @@ import { containersIn, requiredBy } from './model/causes/spec-references.ts';
 import { findMistake } from './model/mistakes/find-mistake.ts';
 import type { Mistake, Source } from './model/mistakes/suspect.ts';
 
-const sourcesMax = 20;
+const configMapsMax = 20;
+const readsAtOnceMax = 20;
 const timeoutMs = 5000;
 /** Secret values shorter than this are not redacted, because they would match parts of too many ordinary words. */
 const hiddenLengthMin = 4;
@@ -65,11 +67,14 @@ export async function inspectContainer(
   const namespace = namespaceOf(pod);
   const mounted = pod.spec?.volumes?.filter(({ name }) => container.volumeMounts?.some((each) => each.name === name));
   const references = requiredBy({ containers: [container], volumes: mounted }, namespace, true);
-  const distinct = new Map(references.map((each) => [`${each.kind}/${each.name}`, each]));
-  const reads = [...distinct.values()]
-    .slice(0, sourcesMax)
+  const distinct = [...new Map(references.map((each) => [`${each.kind}/${each.name}`, each])).values()];
+  const skipped = distinct.filter(({ kind }) => kind === 'ConfigMap').slice(configMapsMax);
+  const limit = pLimit(readsAtOnceMax);
+  // read every Secret, because the log may show the value of any of them
+  const reads = distinct
+    .filter((each) => !skipped.includes(each))
     .flatMap(({ kind, name }) =>
-      kind === 'Secret' || kind === 'ConfigMap' ? [readSource(client, namespace, kind, name)] : [],
+      kind === 'Secret' || kind === 'ConfigMap' ? [limit(readSource, client, namespace, kind, name)] : [],
     );
   const sources = (await Promise.all(reads)).flat();
   const lines = withoutSecrets(logged, sources);
