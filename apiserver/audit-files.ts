@@ -8,6 +8,7 @@ import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
 import { readAuditPolicy } from './audit/audit-policy.ts';
 import type { AuditSink } from './audit/audit-record.ts';
 import { BatchingSink, type BatchSettings } from './audit/batching-sink.ts';
+import type { FileSink } from './audit/file-sink.ts';
 
 /** Reads an audit policy. `setting` is the flag or configuration key that named the file; error messages quote it. */
 export function readPolicyFile(setting: string, path: string, log: Log): ReturnType<typeof readAuditPolicy> {
@@ -21,14 +22,12 @@ export function readPolicyFile(setting: string, path: string, log: Log): ReturnT
 }
 
 /** Returns a sink that writes to `file` in batches. Closing the sink writes the last batch and then closes `file`. */
-export function inBatches(file: AuditSink, settings: BatchSettings, log: Log): AuditSink {
+export function inBatches(file: FileSink, settings: BatchSettings, log: Log): AuditSink {
   const batches = new BatchingSink({
     ...settings,
     log,
     retryMs: 1000,
-    send: async (events) => {
-      if (!file.write(events.join('\n'))) throw new Error('cannot write the audit log');
-    },
+    send: async (events) => file.append(events.join('\n')),
   });
   return { write: (event) => batches.write(event), close: () => batches.close().then(() => file.close()) };
 }

@@ -1,9 +1,10 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
+import { inBatches } from '../audit-files.ts';
 import { FileSink } from './file-sink.ts';
 
 const unlimited = { bytesMax: 0, backupsMax: 0, ageMsMax: 0, compress: false };
@@ -58,4 +59,19 @@ void t.test('FileSink counts the .log and .log.gz of an unfinished compression a
     readdirSync(folder).filter((name) => names.includes(name)),
     names.slice(1),
   );
+});
+
+void t.test('in batch mode, a failed write is logged once, with its cause and the number of lost events', async (t) => {
+  const folder = t.testdir();
+  const logged: unknown[] = [];
+  const error = ({ events, err }: { events?: number; err: { code?: string } }) => logged.push([events, err.code]);
+  const log = { ...silentLog, error };
+  const file = new FileSink({ ...unlimited, path: join(folder, 'audit.log'), bytesMax: 5, log });
+  file.write('first');
+  rmSync(folder, { recursive: true }); // the next write cannot rotate the file
+  const sink = inBatches(file, { bufferMax: 10, batchMax: 10, waitMs: 1000, perSecond: 0, burst: 0 }, log);
+  sink.write('a');
+  sink.write('b');
+  await sink.close();
+  t.strictSame(logged, [[2, 'ENOENT']]);
 });

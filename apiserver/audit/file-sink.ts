@@ -60,19 +60,25 @@ export class FileSink implements AuditSink {
     return fd;
   }
 
-  /** Writes synchronously, so the event is in the file when this returns true. */
-  write(event: string): boolean {
+  /** Writes synchronously, so the event is in the file when this returns. Throws if the write fails. */
+  append(event: string): void {
     const line = Buffer.from(`${this.#isInsideLine ? '\n' : ''}${event}\n`);
-    const { bytesMax, path, log } = this.#options;
+    const { bytesMax, path } = this.#options;
+    if (bytesMax > 0 && path !== '-' && this.#bytes > 0 && this.#bytes + line.length > bytesMax) this.#rotate();
+    // a write to a full disk or pipe may be partial
+    for (let at = 0; at < line.length;) {
+      const written = writeSync(this.#fd, line, at);
+      at += written;
+      this.#bytes += written;
+      this.#isInsideLine = line[at - 1] !== newline;
+    }
+  }
+
+  /** Like `append`, but logs a failure and returns false. */
+  write(event: string): boolean {
+    const { path, log } = this.#options;
     try {
-      if (bytesMax > 0 && path !== '-' && this.#bytes > 0 && this.#bytes + line.length > bytesMax) this.#rotate();
-      // a write to a full disk or pipe may be partial
-      for (let at = 0; at < line.length;) {
-        const written = writeSync(this.#fd, line, at);
-        at += written;
-        this.#bytes += written;
-        this.#isInsideLine = line[at - 1] !== newline;
-      }
+      this.append(event);
       this.#isFailing = false;
       return true;
     } catch (error) {

@@ -45,7 +45,6 @@ export function auditToFile(layout: Layout, replica: string, log: Log): NonNulla
     backupsMax: 0,
     ageMsMax: 0,
     compress: false,
-    log,
   });
   return { policy, sink: inBatches(file, batches, log) };
 }
