@@ -13,7 +13,7 @@ import { newRecord } from '../kubelet/plan/pod-record.ts';
 import { reportedIps } from '../kubelet/status/pod-ips.ts';
 import { podStatus } from '../kubelet/status/pod-status.ts';
 import { statusPatch } from '../kubelet/status/status-patch.ts';
-import { simulationOf } from '../../api/pods/simulation.ts';
+import { simulateAnnotation, simulationOf } from '../../api/pods/simulation.ts';
 import { StoredTimes } from '../../base/time/stored-times.ts';
 import { podStateAt, processOf } from './pod-at.ts';
 import type { PodState } from './pod-at.ts';
@@ -45,17 +45,39 @@ function isSettled(pod: Pod): boolean {
   return isReady(pod) && deadline === undefined && (pod.spec?.containers ?? []).every((c) => !processOf(pod, c).exit);
 }
 
+const hasRun = ({ status }: Pod): boolean =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some((each) => each.containerID);
+
 /**
- * Keeps only the identity, node, phase and addresses of a settled pod, so that ten thousand pods need little memory.
- * Other pods lose only managedFields, the largest unused field.
+ * Returns the annotations that simulate the pod. They are fixed once a container has run, as in a kubelet's sandbox,
+ * because the pod's whole history is computed from them.
  */
-function slimmed(pod: Pod): Pod {
-  if (!isSettled(pod)) return { ...pod, metadata: { ...pod.metadata, managedFields: undefined } };
-  const { apiVersion, kind, metadata: { name, namespace, uid, resourceVersion } = {}, spec, status } = pod;
-  return {
+function simulationAnnotations({ metadata }: Pod, before: Pod | undefined): Record<string, string> | undefined {
+  if (before && before.metadata?.uid === metadata?.uid && (isSlim(before) || hasRun(before)))
+    return before.metadata?.annotations;
+  const own = Object.entries(metadata?.annotations ?? {}).filter(([key]) => key.startsWith(simulateAnnotation));
+  return own.length === 0 ? undefined : Object.fromEntries(own);
+}
+
+/**
+ * Keeps only the identity, node, phase, addresses and simulation of a settled pod, so that ten thousand pods need little memory.
+ * Other pods lose only managedFields and the other annotations. `before` is the cached pod of the same name.
+ */
+function slimmed(whole: Pod, before: Pod | undefined): Pod {
+  const annotations = simulationAnnotations(whole, before);
+  const pod = { ...whole, metadata: { ...whole.metadata, annotations, managedFields: undefined } };
+  if (!isSettled(pod)) return pod;
+  const {
     apiVersion,
     kind,
     metadata: { name, namespace, uid, resourceVersion },
+    spec,
+    status,
+  } = pod;
+  return {
+    apiVersion,
+    kind,
+    metadata: { name, namespace, uid, resourceVersion, annotations },
     spec: { nodeName: spec?.nodeName, containers: [] },
     status: { phase: status?.phase, podIP: status?.podIP, podIPs: status?.podIPs },
   };
@@ -76,7 +98,9 @@ export class FleetPods {
   constructor(options: FleetPodsOptions) {
     this.#options = options;
     this.#times = new StoredTimes(options.clock);
-    this.#informer = options.factory.informer(pods, { fieldSelector: 'spec.nodeName!=', transform: slimmed });
+    const transform = (pod: Pod): Pod =>
+      slimmed(pod, this.kept(pod.metadata?.namespace ?? '', pod.metadata?.name ?? ''));
+    this.#informer = options.factory.informer(pods, { fieldSelector: 'spec.nodeName!=', transform });
     this.#informer.addIndex(byNode, ({ spec }) => [spec?.nodeName ?? '']);
     this.#informer.addHandlers({
       added: (pod) => this.#onPod(pod),

@@ -130,3 +130,24 @@ void t.test('the readiness of a pod follows its readiness gate in both direction
     await t.resolves(eventually(`Ready is ${status}`, () => isReady(get('a')!) === (status === 'True')));
   }
 });
+
+void t.test(
+  'a pod that has run ignores a new simulation annotation, and one that has not run follows it',
+  async (t) => {
+    const { client, create, get } = await start(t, 1);
+    const simulate = (text: string) => ({ 'kuorum.dev/simulate': text });
+    const annotate = (name: string, text: string) =>
+      client.resource(pods).patch(name, 'merge', { metadata: { annotations: simulate(text) } }, 'x');
+    const statusOf = (name: string) => get(name)?.status?.containerStatuses?.[0];
+    create('steady', 'node-0');
+    create('crashing', 'node-0', {}, simulate('exit=1'));
+    create('unpulled', 'node-0', {}, simulate('pull=fail'));
+    await eventually('all have a status', () => ['steady', 'crashing', 'unpulled'].every(statusOf));
+    await annotate('steady', 'exit=1');
+    await annotate('crashing', '');
+    await annotate('unpulled', '');
+    await eventually('the pod without a run starts', () => statusOf('unpulled')?.state?.running !== undefined);
+    t.equal(statusOf('steady')?.restartCount, 0);
+    t.equal(statusOf('crashing')?.lastState?.terminated?.exitCode, 1);
+  },
+);

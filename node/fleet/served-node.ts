@@ -57,13 +57,13 @@ class Answer {
     return items;
   }
 
-  /** Returns the pod with its current deletion timestamp and grace period. */
+  /** Returns the pod with its current deletion timestamp and grace period, and the annotations that simulate it. */
   #latest(pod: Pod): Pod | undefined {
     const { namespace = '', name = '', uid } = pod.metadata ?? {};
     const kept = this.#options.keptPod(namespace, name);
     if (kept?.metadata?.uid !== uid) return undefined;
-    const { deletionTimestamp, deletionGracePeriodSeconds } = kept?.metadata ?? {};
-    return { ...pod, metadata: { ...pod.metadata, deletionTimestamp, deletionGracePeriodSeconds } };
+    const { annotations, deletionTimestamp, deletionGracePeriodSeconds } = kept?.metadata ?? {};
+    return { ...pod, metadata: { ...pod.metadata, annotations, deletionTimestamp, deletionGracePeriodSeconds } };
   }
 
   *#containers(): Generator<FoundContainer & { readonly sandbox: PodSandboxStatus | undefined }> {
