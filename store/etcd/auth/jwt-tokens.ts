@@ -67,14 +67,15 @@ function parsed(name: string, method: string, make: () => KeyObject): KeyObject 
 
 const missingKey = (): Error => new Error('--auth-token: auth: missing key data');
 
-/** Reads the options after `jwt,`: sign-method, pub-key, priv-key, ttl. */
+export const jwtOptionNames: readonly string[] = ['sign-method', 'ttl', 'priv-key', 'pub-key'];
+
+/** Reads the options after `jwt,`. */
 export async function readJwtOptions(given: ReadonlyMap<string, string>, clock: Clock): Promise<JwtOptions> {
-  const method = given.get('sign-method') ?? '';
+  const [method = '', ttl = '', privateFile, publicFile] = jwtOptionNames.map((name) => given.get(name));
   if (!signMethods.test(method)) throw new Error('--auth-token: auth: invalid auth signature method');
-  const ttl = given.get('ttl') ?? '';
   const base = { method, clock, ttlMs: ttl === '' ? ttlMsDefault : durationMs(ttl) };
-  const privatePem = await fileOf('priv-key', given.get('priv-key'));
-  const publicPem = await fileOf('pub-key', given.get('pub-key'));
+  const privatePem = await fileOf('priv-key', privateFile);
+  const publicPem = await fileOf('pub-key', publicFile);
   if (method.startsWith('HS')) {
     if (privatePem === undefined || privatePem.length === 0) throw missingKey();
     const secret = new Uint8Array(privatePem);

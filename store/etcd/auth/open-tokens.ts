@@ -1,5 +1,5 @@
 import { AuthError } from '../../auth/types.ts';
-import { JwtTokens, readJwtOptions } from './jwt-tokens.ts';
+import { JwtTokens, jwtOptionNames, readJwtOptions } from './jwt-tokens.ts';
 import { SimpleTokens } from './simple-tokens.ts';
 import type { SimpleTokensOptions } from './simple-tokens.ts';
 import type { TokenProvider } from './token-provider.ts';
@@ -28,8 +28,6 @@ function parse(text: string): { kind: string; options: Map<string, string> } {
   }
   return { kind, options };
 }
-
-const jwtOptionNames = ['sign-method', 'pub-key', 'priv-key', 'ttl'];
 
 /** Returns the names of the options of --auth-token that have no effect. As in etcd, they cause no error. */
 export function unknownTokenOptions(text: string): string[] {
