@@ -9,7 +9,7 @@ import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
 import { refuseRemoved } from '../state/config/machine-table.ts';
 import { nodeProcessesMax } from '../state/config/network-ranges.ts';
-import { fieldsWithoutEffect, readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
+import { readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { checkPortsFree, listenError } from '../processes/ports.ts';
 import { readSchedulerFile } from '../state/layout/scheduler-configuration.ts';
@@ -21,9 +21,8 @@ import { checkLoopback } from './start/loopback.ts';
 import { checkStore } from './check-store.ts';
 
 function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
-  const document = readKubeletConfiguration(config);
-  if (document === undefined) return;
-  const ignored = fieldsWithoutEffect(document);
+  const ignored = readKubeletConfiguration(config)?.ignored;
+  if (ignored === undefined) return;
   if (config.nodes.count > nodeProcessesMax) {
     say(
       `nodes.kubeletConfig and flags.kubelet have no effect with more than ${nodeProcessesMax} nodes, ` +

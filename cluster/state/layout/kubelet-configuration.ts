@@ -29,6 +29,11 @@ const clusterOwnedFields = [
 const clusterDnsFields = ['clusterDomain', 'clusterDNS'];
 
 type Document = Readonly<Record<string, unknown>>;
+interface CheckedConfiguration {
+  readonly document: Document;
+  /** the fields that a kubelet accepts, but does not use */
+  readonly ignored: readonly string[];
+}
 const head = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration' };
 
 /** Puts `source` before the message of an error. */
@@ -40,48 +45,44 @@ function withErrorPrefix<T>(source: string, read: () => T): T {
   }
 }
 
-function settingsIn(text: string, fieldsOfCluster: readonly string[]): KubeletSettings {
-  const { settings, given } = readConfiguration(text);
+function settingsIn(text: string, fieldsOfCluster: readonly string[]) {
+  const { settings, given, ignored } = readConfiguration(text);
   const refused = fieldsOfCluster.filter((name) => given.has(name));
   if (refused.length > 0) throw new Error(`the cluster itself sets ${refused.join(', ')}; remove that from the file`);
   const chosen = Object.entries(settings).filter(([name]) => given.has(name));
   const all = { ...localSettings, ...(Object.fromEntries(chosen) as Partial<KubeletSettings>) };
   thresholdsOf(all);
-  return all;
+  return { settings: all, ignored };
 }
 
 /** Returns the checked KubeletConfiguration, with `staticPodPath` resolved relative to `folder`. */
-function checked(text: string, folder: string, runtime: string): Document {
-  const settings = settingsIn(
+function checked(text: string, folder: string, runtime: string): CheckedConfiguration {
+  const { settings, ignored } = settingsIn(
     text,
     runtime.startsWith('unix:') ? clusterOwnedFields : [...clusterOwnedFields, ...clusterDnsFields],
   );
   const document = readYamlFile(text) as Document;
-  if (settings.staticPodPath === '') return document;
+  if (settings.staticPodPath === '') return { document, ignored };
   const staticPodPath = resolve(folder, settings.staticPodPath);
   // the folder must already exist, because a node mounts it when the node starts
   if (!existsSync(staticPodPath)) throw new Error(`staticPodPath names ${staticPodPath}, which does not exist`);
-  return { ...document, staticPodPath };
+  return { document: { ...document, staticPodPath }, ignored };
 }
 
 /**
  * Returns the KubeletConfiguration of `nodes.kubeletConfig` with `flags.kubelet` applied on top.
  * Undefined if the cluster has neither.
  */
-export function readKubeletConfiguration({ nodes, flags }: ClusterConfig): Document | undefined {
+export function readKubeletConfiguration({ nodes, flags }: ClusterConfig): CheckedConfiguration | undefined {
   const { kubeletConfig: path, runtime } = nodes;
-  const read = (): Document => checked(yamlText(readFileSync(path)), dirname(path), runtime);
+  const read = (): CheckedConfiguration => checked(yamlText(readFileSync(path)), dirname(path), runtime);
   const file = path === '' ? undefined : withErrorPrefix(`nodes.kubeletConfig: ${path}`, read);
   if (Object.keys(flags.kubelet).length === 0) return file;
   // JSON is YAML, too
   return withErrorPrefix('flags.kubelet', () =>
-    checked(JSON.stringify({ ...head, ...file, ...fieldsOfFlags(flags.kubelet) }), '.', runtime),
+    checked(JSON.stringify({ ...head, ...file?.document, ...fieldsOfFlags(flags.kubelet) }), '.', runtime),
   );
 }
-
-/** Returns the fields that a kubelet accepts, but does not use. */
-export const fieldsWithoutEffect = (document: Document): readonly string[] =>
-  readConfiguration(JSON.stringify(document)).ignored;
 
 const copyIn = ({ dir }: NodePlace): string => join(dir, 'kubelet-config.yaml');
 
@@ -90,7 +91,7 @@ const copyIn = ({ dir }: NodePlace): string => join(dir, 'kubelet-config.yaml');
  * The copy also preserves the settings that the node started with.
  */
 export function keepKubeletConfiguration({ config }: Layout, node: NodePlace): void {
-  const document = readKubeletConfiguration(config);
+  const document = readKubeletConfiguration(config)?.document;
   if (document === undefined) rmSync(copyIn(node), { force: true });
   else writeWholeSync(copyIn(node), JSON.stringify(document));
 }
@@ -98,7 +99,7 @@ export function keepKubeletConfiguration({ config }: Layout, node: NodePlace): v
 /** Returns the settings that the node started with. */
 export const kubeletConfigurationOf = (node: NodePlace): KubeletSettings =>
   existsSync(copyIn(node))
-    ? withErrorPrefix(copyIn(node), () => settingsIn(readFileSync(copyIn(node), 'utf8'), clusterOwnedFields))
+    ? withErrorPrefix(copyIn(node), () => settingsIn(readFileSync(copyIn(node), 'utf8'), clusterOwnedFields).settings)
     : localSettings;
 
 /** Returns the maximum time that the node takes to shut down its pods. */
