@@ -13,8 +13,6 @@ import { TarParser } from './tar-parser.ts';
 export interface ArchiveFiles {
   /** the archive's name in messages */
   readonly fileName: string;
-  /** the archive's file name without extension. It becomes the repository name of images that have only a tag */
-  readonly baseName: string;
   has(path: string): Promise<boolean>;
   open(path: string): Promise<Readable>;
   /** returns undefined if the file is absent */
@@ -41,11 +39,9 @@ const streamOf = ({ file, start, size }: Extent): Readable =>
 
 abstract class Files implements ArchiveFiles {
   readonly fileName: string;
-  readonly baseName: string;
 
   constructor(path: string) {
     this.fileName = basename(path);
-    this.baseName = this.fileName.replace(/(\.(tar|tgz|gz|zst|oci))+$/, '');
   }
 
   protected abstract locate(path: string): Promise<Extent | undefined>;

@@ -109,9 +109,10 @@ async function imagesOfLayout(files: ArchiveFiles, index: Buffer, platform: Plat
   const tags = new Map<string, readonly string[]>();
   for (const image of (await dockerImages(files)) ?? []) tags.set(image.Config.split('/').pop() ?? '', tagsOf(image));
   const images: ImageContent[] = [];
-  for (const [key, descriptors] of byName(parsed.manifests, files.baseName)) {
+  const baseName = files.fileName.replace(/(\.(tar|tgz|gz|zst|oci))+$/, '');
+  for (const [key, descriptors] of byName(parsed.manifests, baseName)) {
     const name = key.includes('/') ? key : undefined;
-    const label = name ?? files.baseName;
+    const label = name ?? baseName;
     let image: ImageContent | undefined;
     for (const descriptor of choosePlatform(descriptors, platform, label)) {
       const found = await findImage(files, descriptor, platform, label);
