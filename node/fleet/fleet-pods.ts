@@ -60,8 +60,8 @@ function simulationAnnotations({ metadata }: Pod, before: Pod | undefined): Reco
 }
 
 /**
- * Keeps only the identity, node, phase, addresses and simulation of a settled pod, so that ten thousand pods need little memory.
- * Other pods lose only managedFields and the other annotations. `before` is the cached pod of the same name.
+ * Keeps only the identity, node, phase, addresses and simulation of a settled pod, so that ten thousand pods need
+ * little memory. Other pods lose only managedFields and unused annotations. `before` is the cached pod of this name.
  */
 function slimmed(whole: Pod, before: Pod | undefined): Pod {
   const annotations = simulationAnnotations(whole, before);
