@@ -12,6 +12,7 @@ import {
   healingsOf,
   isInFleet,
   isRejoining,
+  keptExportVariables,
   requireLocalComponent,
   mergeKubeconfig,
   missingMajority,
@@ -23,6 +24,7 @@ import {
 import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
 import { plainName, releasedName } from '../../cluster/state/layout/component-names.ts';
 import { statusText } from '../status/status-text.ts';
+import { keptVariablesLines } from './greeting.ts';
 
 /** Resolves a component's name: `leader` means the current leader's replica, and `2` means replica-2. */
 async function componentNamed(cluster: Cluster, target: string): Promise<string> {
@@ -80,6 +82,7 @@ export async function stop(dataDir: string, target: string): Promise<void> {
 export async function start(dataDir: string, target: string): Promise<void> {
   const cluster = Cluster.open(dataDir);
   const component = await componentNamed(cluster, target);
+  for (const line of keptVariablesLines(keptExportVariables(cluster.layout))) print(line);
   const before = healingsOf(cluster.layout)[component]?.at;
   try {
     if (!isRejoining(cluster.layout, component)) return await startWithoutHealing(dataDir, component);

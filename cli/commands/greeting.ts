@@ -4,7 +4,8 @@ import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import {
   exportSettingsOf,
-  ignoredSettingsOf,
+  exportVariablesIn,
+  keptExportVariables,
   nodeNotes,
   runtimeNoteOf,
   serviceUrlOf,
@@ -21,29 +22,35 @@ export function commandName(program = process.argv[1] ?? ''): string {
   return isCheckout || process.env['npm_command'] === 'exec' ? 'npx kuorum' : 'kuorum';
 }
 
-/**
- * Returns lines that say where logs are exported to, because an environment variable can enable the export unnoticed.
- * The balancer exports the logs, and keeps the settings and the environment that it was started with.
- */
+/** Returns a warning if the OTEL_ variables of `environment` have no effect, because the cluster keeps others. */
+export function keptVariablesLines(kept: NodeJS.ProcessEnv | undefined, environment = process.env): string[] {
+  const own = exportVariablesIn(environment);
+  if (kept === undefined || Object.keys(own).length === 0 || isDeepStrictEqual(own, kept)) return [];
+  return ['The cluster keeps its original OTEL_ variables. To change them, run `kuorum down` and `kuorum up`'];
+}
+
+/** Returns lines that say where a new balancer sends logs, because a variable can enable the export unnoticed. */
+function destinationLines(otlp: ClusterConfig['otlp'], environment: NodeJS.ProcessEnv): string[] {
+  try {
+    const settings = exportSettingsOf(otlp, environment);
+    if (settings !== undefined) return [`Logs go to ${settings.url}`, ...settings.notes.map(pc.yellow)];
+    if (isDeepStrictEqual(otlp, parseClusterConfig('', 'defaults').otlp)) return [];
+    return [pc.yellow('Logs are not sent: the other otlp settings need --otlp-endpoint or otlp.endpoint')];
+  } catch (error) {
+    return [pc.yellow(`Logs are not sent: ${messageOf(error)}`)];
+  }
+}
+
+/** Returns the lines of `up` about the export of logs. `kept` has the OTEL_ variables of a running cluster. */
 export function logsLines(
   otlp: ClusterConfig['otlp'],
   environment: NodeJS.ProcessEnv,
   isBalancerNew: boolean,
+  kept?: NodeJS.ProcessEnv,
 ): string[] {
-  try {
-    const settings = exportSettingsOf(otlp, environment);
-    if (settings === undefined) {
-      const isChosen = !isDeepStrictEqual(otlp, parseClusterConfig('', 'defaults').otlp);
-      if (!isChosen || !isBalancerNew) return [];
-      return [pc.yellow('Logs are not sent: the other otlp settings need --otlp-endpoint or otlp.endpoint')];
-    }
-    if (isBalancerNew) return [`Logs go to ${settings.url}`, ...ignoredSettingsOf(environment).map(pc.yellow)];
-    // if otlp.endpoint has changed, the plan of `up` already tells the user
-    if (otlp.endpoint !== '') return [];
-    return ['The cluster keeps its original OTEL_ variables. To change them, run `kuorum down` and `kuorum up`'];
-  } catch (error) {
-    return isBalancerNew ? [pc.yellow(`Logs are not sent: ${messageOf(error)}`)] : [];
-  }
+  // a balancer of an older version has not saved its variables
+  if (!isBalancerNew) return keptVariablesLines(kept ?? {}, environment);
+  return [...destinationLines(otlp, kept ?? environment), ...keptVariablesLines(kept, environment)];
 }
 
 /** Returns the message of `up` when the cluster is ready: the kubeconfig's path, and commands to try. */
@@ -60,7 +67,7 @@ export function greeting(layout: Layout, ms: number, isBalancerNew: boolean): st
     '',
     `${pc.green('Ready')} in ${(ms / 1000).toFixed(1)} s. kubeconfig: ${pc.bold(layout.kubeconfig)}`,
     ...(services === undefined ? [] : [`Services open at ${services}`]),
-    ...logsLines(layout.config.otlp, process.env, isBalancerNew),
+    ...logsLines(layout.config.otlp, process.env, isBalancerNew, keptExportVariables(layout)),
     '',
     command(`export KUBECONFIG=${shellQuote(layout.kubeconfig)}`, ''),
     command('kubectl get nodes', 'the nodes'),

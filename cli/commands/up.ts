@@ -14,6 +14,7 @@ import {
   folderToStart,
   hasCrashed,
   isStoppedByCommand,
+  keptExportVariables,
   notifyReady,
   onWantedPorts,
   restartsComponents,
@@ -32,7 +33,7 @@ import { reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import { statusLine } from '../status/status-line.ts';
-import { greeting } from './greeting.ts';
+import { greeting, logsLines } from './greeting.ts';
 import { printHeading, printProgress, printSteps } from './plan-text.ts';
 import { ProgressLine } from '../progress-line.ts';
 
@@ -141,7 +142,11 @@ async function dryRun(options: UpOptions, place: FoundFolder): Promise<void> {
     return printDryRun([`copy the cluster of the original project ${from}, then plan the other steps`]);
   }
   refuse(clusterFolderFault(place.folder));
-  printSteps(await planFor(options, place, dataDirFor(place)));
+  const plan = await planFor(options, place, dataDirFor(place));
+  const { config } = plan.wanted;
+  const kept = keptExportVariables(layoutOf(config));
+  for (const line of logsLines(config.otlp, process.env, plan.stopped.includes('front'), kept)) print(line);
+  printSteps(plan);
 }
 
 export async function up(options: UpOptions): Promise<void> {

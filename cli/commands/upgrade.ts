@@ -1,9 +1,10 @@
 import { print } from '../../base/print.ts';
 import { version } from '../../base/version.ts';
-import { Cluster, runningComponents } from '../../cluster/cluster.ts';
+import { Cluster, keptExportVariables, runningComponents } from '../../cluster/cluster.ts';
 import { loadState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
+import { keptVariablesLines } from './greeting.ts';
 import { printProgress, printSteps } from './plan-text.ts';
 
 export interface UpgradeOptions {
@@ -17,6 +18,7 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
     const { name } = layout.config;
     if (runningComponents(layout).length === 0)
       return print(`${name} is stopped; \`kuorum up\` starts it with kuorum ${version}`);
+    for (const line of keptVariablesLines(keptExportVariables(layout))) print(line);
     const cluster = new Cluster(layout);
     const isCurrent = (): void => print(`${name} already runs this installation of kuorum ${version}`);
     if (dryRun) {

@@ -5,6 +5,8 @@ import { closeSync, existsSync, openSync, readdirSync, readFileSync, renameSync,
 import { dirname, join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { UserError } from '../../base/user-error.ts';
+import { saveExportVariables, savedExportVariables, withSavedExportVariables } from './export-variables.ts';
+import type { ExportVariables } from './export-variables.ts';
 import { exitMessage } from './exit-message.ts';
 import { plainName } from '../state/layout/component-names.ts';
 import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
@@ -122,6 +124,15 @@ function heapFlagsOf(component: string): readonly string[] {
   return component === 'front' ? [smallNursery] : [...steadyHeap, smallNursery];
 }
 
+/** The balancer sends the logs, and the replicas write the audit log for it. */
+const exportsLogs = (component: string): boolean => component === 'front' || component.startsWith('replica-');
+const keepsVariables = (layout: Layout): boolean =>
+  everyComponent(layout).some((name) => exportsLogs(name) && stateOf(layout, name).pid !== undefined);
+
+/** Returns the OTEL_ variables of a running cluster. Undefined if a start would use those of this process. */
+export const keptExportVariables = (layout: Layout): ExportVariables | undefined =>
+  keepsVariables(layout) ? savedExportVariables(layout) : undefined;
+
 export function programOf(layout: Layout, component: string): ComponentProgram {
   const other = layout.programs?.[component];
   const { file, flags } = other === undefined ? ownProgram() : { file: other, flags: [] };
@@ -136,7 +147,7 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
     ],
     environment: {
       ...componentEnvironment,
-      ...process.env,
+      ...(exportsLogs(component) ? withSavedExportVariables(layout) : process.env),
       ...(other === undefined && (component === routerName || component.startsWith('node-')) && postponedCaCerts()),
       NOTIFY_SOCKET: undefined, // only `kuorum up` itself notifies systemd
       // lets components restart crashed ones and repair damaged replicas. Off if `layout.environment` is set: it is not
@@ -158,6 +169,7 @@ export function openLogToStart(layout: Layout, component: string): { readonly lo
 
 /** Starts a component in the background. It outlives this process. */
 export function startProcess(layout: Layout, component: string): void {
+  if (exportsLogs(component) && !keepsVariables(layout)) saveExportVariables(layout);
   const { log, logBytes } = openLogToStart(layout, component);
   const { words, environment } = programOf(layout, component);
   const [program = '', ...args] = words;

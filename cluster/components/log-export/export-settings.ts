@@ -18,6 +18,8 @@ export interface ExportSettings {
   /** attributes that all exported records share */
   readonly attributes: Attributes;
   readonly tls: { readonly ca?: string; readonly cert?: string; readonly key?: string };
+  /** warnings about invalid settings that are ignored. None quotes a header, as headers are secret */
+  readonly notes: readonly string[];
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -25,12 +27,14 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const timeoutMsDefault = 10_000;
 const encodings = lookupTable<Encoding>({ 'http/protobuf': 'protobuf', 'http/json': 'json' });
 
-/** Reads `key=value,key=value` with percent-encoded values. */
-function pairsIn(text: string): Record<string, string> {
-  const pairs = text.split(',').flatMap((pair) => {
+/** Reads `key=value,key=value` with percent-encoded values. Adds a note if it leaves out an entry of `source`. */
+function pairsIn(source: string, text: string | undefined, notes: string[]): Record<string, string> {
+  const entries = (text ?? '').split(',').filter((entry) => entry.trim() !== '');
+  const pairs = entries.flatMap((pair) => {
     const at = pair.indexOf('=');
     return at < 1 ? [] : [[pair.slice(0, at).trim(), decoded(pair.slice(at + 1).trim())] as const];
   });
+  if (pairs.length < entries.length) notes.push(`${source} has an entry that is not name=value, and is left out`);
   return Object.fromEntries(pairs);
 }
 
@@ -82,31 +86,24 @@ export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Envir
   const timeoutMs = Number(setting('TIMEOUT') ?? timeoutMsDefault);
   if (!(timeoutMs > 0))
     throw new Error(`OTEL_EXPORTER_OTLP_TIMEOUT is ${setting('TIMEOUT')}, but must be in milliseconds`);
+  const notes: string[] = [];
+  const compression = setting('COMPRESSION') ?? 'gzip';
+  if (compression !== 'gzip' && compression !== 'none')
+    notes.push(`OTEL_EXPORTER_OTLP_COMPRESSION must be gzip or none, not ${compression}; logs are sent with gzip`);
   return {
     url,
     kinds: otlp.logs as readonly LogKind[],
-    headers: { ...pairsIn(setting('HEADERS') ?? ''), ...pairsIn(otlp.headers.join(',')) },
+    headers: {
+      ...pairsIn('OTEL_EXPORTER_OTLP_HEADERS', setting('HEADERS'), notes),
+      ...pairsIn('otlp.headers', otlp.headers.join(','), notes),
+    },
     encoding,
-    isGzipped: setting('COMPRESSION') !== 'none',
+    isGzipped: compression !== 'none',
     timeoutMs,
-    attributes: pairsIn(environment['OTEL_RESOURCE_ATTRIBUTES'] ?? ''),
+    attributes: pairsIn('OTEL_RESOURCE_ATTRIBUTES', environment['OTEL_RESOURCE_ATTRIBUTES'], notes),
     tls: tlsOf(setting),
+    notes,
   };
-}
-
-/** Warns of invalid settings that `exportSettingsOf` ignores. No warning quotes a header, as headers are secret. */
-export function ignoredSettingsOf(environment: Environment): string[] {
-  const setting = settingIn(environment);
-  const compression = setting('COMPRESSION') ?? 'gzip';
-  const lists = {
-    OTEL_EXPORTER_OTLP_HEADERS: setting('HEADERS'),
-    OTEL_RESOURCE_ATTRIBUTES: environment['OTEL_RESOURCE_ATTRIBUTES'],
-  };
-  const notes = Object.entries(lists)
-    .filter(([, text = '']) => text.split(',').some((pair) => pair.trim() !== '' && pair.indexOf('=') < 1))
-    .map(([name]) => `${name} has an entry that is not name=value, and is left out`);
-  if (compression === 'gzip' || compression === 'none') return notes;
-  return [...notes, `OTEL_EXPORTER_OTLP_COMPRESSION must be gzip or none, not ${compression}; logs are sent with gzip`];
 }
 
 function tlsOf(setting: (name: string) => string | undefined): ExportSettings['tls'] {
