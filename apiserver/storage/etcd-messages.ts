@@ -1,4 +1,5 @@
 import { grpcCode } from '../../wire/grpc/server.ts';
+import type { KeyValue as WireKeyValue } from '../../wire/proto/etcd-types.ts';
 import { etcdWire } from './etcd-channel.ts';
 import { EtcdError, type EtcdErrorKind, type KeyValue } from './etcd-client.ts';
 import { isCallFailure } from './etcd-transport.ts';
@@ -10,14 +11,6 @@ export const utf8 = {
   decode: (bytes: Uint8Array): string => decoder.decode(bytes),
 };
 
-export interface WireKeyValue {
-  key: Uint8Array;
-  createRevision: number;
-  modRevision: number;
-  version: number;
-  value: Uint8Array;
-  lease: bigint;
-}
 export interface WireRangeResponse {
   header: { revision: number } | undefined;
   kvs: WireKeyValue[];

@@ -1,3 +1,4 @@
+import type { KeyValue as WireKeyValue } from '../../wire/proto/etcd-types.ts';
 import { systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { etcdWire, type EtcdChannel } from './etcd-channel.ts';
@@ -5,7 +6,7 @@ import { EtcdError, prefixEnd, type StoreEvent, type StoreWatch, type WatchObser
 import type { EtcdEndpoints } from './etcd-endpoints.ts';
 import type { EtcdStream } from './etcd-transport.ts';
 import { progressIsOrderedIn } from './etcd-version.ts';
-import { keyValueOf, utf8, type WireKeyValue } from './etcd-messages.ts';
+import { keyValueOf, utf8 } from './etcd-messages.ts';
 
 interface WatchResponse {
   header: { revision: number } | undefined;
