@@ -13,3 +13,15 @@ export function memoized<Key, Value>(sizeMax: number, compute: (key: Key) => Val
     return value;
   };
 }
+
+/** Returns `compute` with a cache that keeps each result for as long as its key, an immutable object, exists. */
+export function memoizedByObject<Key extends object, Value extends object>(
+  compute: (key: Key) => Value,
+): (key: Key) => Value {
+  const known = new WeakMap<Key, Value>();
+  return (key) => {
+    let value = known.get(key);
+    if (value === undefined) known.set(key, (value = compute(key)));
+    return value;
+  };
+}

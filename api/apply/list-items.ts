@@ -1,4 +1,5 @@
 /** Identifies the items of associative lists. */
+import { memoizedByObject } from '../../base/memoized.ts';
 import { isObject } from '../../base/json-object.ts';
 import { goQuote } from '../meta/go-text.ts';
 import { compareText, keyElement, valueElement, type PathElement } from './path-element.ts';
@@ -14,16 +15,7 @@ export function itemElement(list: ListSchema, item: unknown): PathElement {
   return list.keys.length > 0 ? keyedElement(list, item) : setElement(item);
 }
 
-const sortedKeys = new WeakMap<readonly string[], readonly string[]>();
-
-function sorted(keys: readonly string[]): readonly string[] {
-  let known = sortedKeys.get(keys);
-  if (known === undefined) {
-    known = [...keys].sort(compareText);
-    sortedKeys.set(keys, known);
-  }
-  return known;
-}
+const sorted = memoizedByObject((keys: readonly string[]): readonly string[] => [...keys].sort(compareText));
 
 function keyedElement(list: ListSchema, item: unknown): PathElement {
   if (item === null || item === undefined) {

@@ -1,3 +1,4 @@
+import { memoizedByObject } from '../../base/memoized.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import type { Columns } from '../../api/columns/columns.ts';
 import { scaleColumns } from '../../api/columns/scale-columns.ts';
@@ -28,8 +29,6 @@ interface TableFormat {
   readonly columns: TableColumnDefinition[];
 }
 
-const formats = new WeakMap<ResourceInfo, TableFormat>();
-
 function makeFormat(resource: ResourceInfo): TableFormat {
   if (resource.custom !== undefined) {
     return { rows: customRows(resource), columns: definitionsOf(resource.columns) };
@@ -54,14 +53,7 @@ const definitionsOf = (
     priority,
   }));
 
-function formatOf(resource: ResourceInfo): TableFormat {
-  let format = formats.get(resource);
-  if (format === undefined) {
-    format = makeFormat(resource);
-    formats.set(resource, format);
-  }
-  return format;
-}
+const formatOf = memoizedByObject(makeFormat);
 
 /** Returns the `object` field of a table row. Clients use it to sort and filter rows, or to act on the object. */
 function rowObject(object: KubeObject, resource: ResourceInfo, include: TableOptions['includeObject']): object | null {

@@ -1,3 +1,4 @@
+import { memoizedByObject } from '../../../base/memoized.ts';
 import { listType } from '../../../api/cel/types.ts';
 import { jsonPatchOf, jsonPatchType, objectJson, objectType } from '../../../api/cel/patch-types.ts';
 import { EvaluationError } from '../../../api/cel/errors.ts';
@@ -23,18 +24,14 @@ export interface MutatingProgram {
   readonly mutations: readonly CompiledMutation[];
 }
 
-const programs = new WeakMap<object, MutatingProgram>();
-
 /** Compiles a policy. The result is cached per policy object, so an updated policy is compiled again. */
-export const compileMutatingPolicy = (policy: MutatingAdmissionPolicy): MutatingProgram => {
-  const known = programs.get(policy);
-  if (known !== undefined) return known;
+export const compileMutatingPolicy = memoizedByObject((policy: MutatingAdmissionPolicy): MutatingProgram => {
   const { spec = {} } = policy;
   const params = spec.paramKind !== undefined;
   const { expressions, types } = compileVariables(spec.variables, params);
   const env = environmentOf({ params, authorizer: true, variables: types });
   const patches = environmentOf({ params, authorizer: true, patches: true, variables: types });
-  const program: MutatingProgram = {
+  return {
     variables: expressions,
     conditions: compileConditions(spec.matchConditions, env),
     mutations: (spec.mutations ?? []).map(({ patchType, jsonPatch, applyConfiguration }) =>
@@ -49,9 +46,7 @@ export const compileMutatingPolicy = (policy: MutatingAdmissionPolicy): Mutating
           },
     ),
   };
-  programs.set(policy, program);
-  return program;
-};
+});
 
 export const conditionsOf = (
   program: MutatingProgram,

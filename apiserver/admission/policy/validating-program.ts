@@ -1,3 +1,4 @@
+import { memoizedByObject } from '../../../base/memoized.ts';
 import { boolType, dynType, nullType, stringType } from '../../../api/cel/types.ts';
 import { runtimeType, type CelValue } from '../../../api/cel/values.ts';
 import type { ValidatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
@@ -32,18 +33,14 @@ export interface Verdict {
 const messageBytesMax = 5 * 1024;
 const annotationBytesMax = 10 * 1024;
 
-const programs = new WeakMap<object, ValidatingProgram>();
-
 /** Compiles a policy. The cache is keyed by object identity, so an updated policy is compiled again. */
-export const compileValidatingPolicy = (policy: ValidatingAdmissionPolicy): ValidatingProgram => {
-  const known = programs.get(policy);
-  if (known !== undefined) return known;
+export const compileValidatingPolicy = memoizedByObject((policy: ValidatingAdmissionPolicy): ValidatingProgram => {
   const { spec = {} } = policy;
   const params = spec.paramKind !== undefined;
   const { expressions, types } = compileVariables(spec.variables, params);
   const env = environmentOf({ params, authorizer: true, variables: types });
   const unauthorized = environmentOf({ params, authorizer: false, variables: types });
-  const program: ValidatingProgram = {
+  return {
     ignoresErrors: spec.failurePolicy === 'Ignore',
     variables: expressions,
     conditions: compileConditions(spec.matchConditions, env),
@@ -60,9 +57,7 @@ export const compileValidatingPolicy = (policy: ValidatingAdmissionPolicy): Vali
       expression: compileExpression(valueExpression, env, [stringType, nullType, dynType]),
     })),
   };
-  programs.set(policy, program);
-  return program;
-};
+});
 
 type Lookup = (name: string) => CelValue | undefined;
 

@@ -1,3 +1,4 @@
+import { memoizedByObject } from '../../../base/memoized.ts';
 import type {
   MutatingWebhook,
   MutatingWebhookConfiguration,
@@ -53,13 +54,9 @@ export const webhooksOf = async <W extends Webhook>(
 };
 
 const conditionEnvironment = environmentOf({ params: false, authorizer: true });
-const compiled = new WeakMap<Webhook, CompiledConditions>();
-
-const conditionsOf = (webhook: Webhook): CompiledConditions => {
-  const known = compiled.get(webhook) ?? compileConditions(webhook.matchConditions, conditionEnvironment);
-  compiled.set(webhook, known);
-  return known;
-};
+const conditionsOf = memoizedByObject((webhook: Webhook): CompiledConditions =>
+  compileConditions(webhook.matchConditions, conditionEnvironment),
+);
 
 const conditionsMatch = async (
   webhook: Webhook,
