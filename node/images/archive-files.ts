@@ -164,6 +164,7 @@ async function unpacked(path: string, source: Readable, workFolder: string): Pro
     return files;
   } catch (error) {
     await files.close();
-    throw asDecompressionError(error);
+    const cause = asDecompressionError(error);
+    throw cause instanceof ImageError ? new ImageError(cause.code, `${files.fileName}: ${cause.message}`) : cause;
   }
 }

@@ -259,7 +259,7 @@ void t.test('load explains why a file is not an image archive', async (t) => {
   await writeFile(join(root, 'wrong.tar'), tarOf({ path: 'manifest.json', content: '[{"Config":5}]' }));
   const cases = {
     absent: { code: 'not-found', message: /no such file/ },
-    text: { code: 'invalid', message: /not a tar archive/ },
+    text: { code: 'invalid', message: /^text: not a tar archive/ },
     empty: { code: 'invalid', message: /not an image archive/ },
     folder: { code: 'invalid', message: /not an image archive/ },
     'files.tar': { code: 'invalid', message: /^files\.tar is not an image archive/ },
