@@ -2,7 +2,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
-import { TestClock } from '../../store/etcd/testing/test-clock.ts';
+import { TestClock } from '../../base/testing/test-clock.ts';
 import { EtcdError, type EtcdClient } from '../storage/etcd-client.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { startCompactor } from './compactor.ts';

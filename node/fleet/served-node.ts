@@ -57,7 +57,7 @@ class Answer {
     return items;
   }
 
-  /** Returns the pod with its current deletion timestamp and grace period, and the annotations that simulate it. */
+  /** Returns the pod with the latest annotations, deletion timestamp and grace period. Undefined if it is gone. */
   #latest(pod: Pod): Pod | undefined {
     const { namespace = '', name = '', uid } = pod.metadata ?? {};
     const kept = this.#options.keptPod(namespace, name);

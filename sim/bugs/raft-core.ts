@@ -4,7 +4,7 @@ import type { Bug } from './bug.ts';
 export const coreBugs: readonly Bug[] = [
   {
     name: 'impatient-candidate',
-    what: 'members start a new election before a slow vote is on disk, and each quick retry resets the retry limit',
+    what: 'members start a new election before their vote is on disk, so a slow disk prevents every election',
     edits: [
       { file: 'raft/core/election.ts', find: 'if (isPreVote && raft.isSavingVote) return;', replace: '' },
       { file: 'raft/core/election.ts', find: ' && !raft.tracker.hasVoted(raft.id)) return;', replace: ') return;' },

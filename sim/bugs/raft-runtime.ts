@@ -323,6 +323,6 @@ export const runtimeBugs: readonly Bug[] = [
       },
     ],
     notFound:
-      'a leader keeps the entries that follow a snapshot it sent, so only another leader with a compacted log sends a second one; applier.test.ts finds it',
+      'too rare for the simulation: a second snapshot must come from a new leader whose log is also compacted. applier.test.ts covers this bug',
   },
 ];

@@ -50,8 +50,8 @@ async function measureReplicas(plane: ControlPlane): Promise<void> {
   const added = await Promise.all([plane.addServer(), plane.addServer()]);
   await sleep(settleMs);
   results.add('replicas', plane.store.peer, {
-    'ms until two more are ready': Math.max(...added.map(({ readyMs }) => readyMs)),
-    'resident MB of three with their store': plane.residentMB(),
+    'ms until two more API servers are ready': Math.max(...added.map(({ readyMs }) => readyMs)),
+    'resident MB of three API servers and the store': plane.residentMB(),
   });
   await plane.removeServers(1);
 }

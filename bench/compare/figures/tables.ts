@@ -66,8 +66,13 @@ export const tables: Readonly<Record<string, Table>> = {
       rate('api', 'changes for all of 1,000 watchers, 1 in flight'),
       ['CPU time per create, µs', 'api', creates, 'CPU µs'],
       ['CPU time per change for one of 1,000 watchers, µs', 'api', oneWatcher, 'CPU µs'],
-      ['start of two more servers at once, ms', 'api', 'replicas', 'ms until two more are ready'],
-      ['memory of three servers and their store, MB', 'api', 'replicas', 'resident MB of three with their store'],
+      ['start of two more servers at once, ms', 'api', 'replicas', 'ms until two more API servers are ready'],
+      [
+        'memory of three servers and their store, MB',
+        'api',
+        'replicas',
+        'resident MB of three API servers and the store',
+      ],
     ],
   },
   'control plane': {

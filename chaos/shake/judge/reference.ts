@@ -168,8 +168,8 @@ export interface StepRange {
 }
 
 /**
- * True if the object may be absent: clean runs create it in a missed step, and create its successor in the last step.
- * For example, an operator that misses version 1 correctly creates only `migrate-2`, and not `migrate-1`.
+ * True if the object may be absent, because a fault made the operator skip the step that creates it, and the next step
+ * creates a replacement. For example, an operator that misses version 1 correctly creates only `migrate-2`.
  */
 function isSuperseded({ states }: Reference, { from, to }: StepRange, id: string): boolean {
   const [before, missed, last] = [from - 1, to - 1, to].map((step) => states[step]?.[0]);
@@ -202,7 +202,7 @@ export function differencesOf(
     const own = wanted
       ? fieldDifferences(reference, id, got, wanted)
       : [countDifference(id, got, groups[0]?.length ?? 0, made.has(id))];
-    // objects written by the operator rank highest, because they explain the differences in derived objects
+    // objects written by the operator sort first, because they explain the differences in derived objects
     return own.map((one) => ({ ...one, rank: one.rank + (written.has(id.split(' ')[0]!) ? 0 : 2.5) }));
   });
   return [...actDifferences(reference, acts, steps, samples[0] ?? state), ...found]

@@ -46,7 +46,7 @@ const put = group('put', [
 
 const ignoring = group('put, ignoreValue and ignoreLease', [
   [
-    'the value',
+    'ignoreValue',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '', { ignoreValue: true });
@@ -54,27 +54,27 @@ const ignoring = group('put, ignoreValue and ignoreLease', [
     },
   ],
   [
-    'the value, with prevKv',
+    'ignoreValue, with prevKv',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '', { ignoreValue: true, prevKv: true });
     },
   ],
   [
-    'the value, but a value is given',
+    'ignoreValue, but a value is given',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '2', { ignoreValue: true });
     },
   ],
   [
-    'the value of a key that is not there',
+    'ignoreValue for a missing key',
     async (s) => {
       await s.put('a', '', { ignoreValue: true });
     },
   ],
   [
-    'the value of a key that was deleted',
+    'ignoreValue for a deleted key',
     async (s) => {
       await s.put('a', '1');
       await s.del('a');
@@ -82,7 +82,7 @@ const ignoring = group('put, ignoreValue and ignoreLease', [
     },
   ],
   [
-    'the lease',
+    'ignoreLease',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -92,7 +92,7 @@ const ignoring = group('put, ignoreValue and ignoreLease', [
     },
   ],
   [
-    'the lease, but a lease is given',
+    'ignoreLease, but a lease is given',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1');
@@ -100,13 +100,13 @@ const ignoring = group('put, ignoreValue and ignoreLease', [
     },
   ],
   [
-    'the lease of a key that is not there',
+    'ignoreLease for a missing key',
     async (s) => {
       await s.put('a', '2', { ignoreLease: true });
     },
   ],
   [
-    'value and lease',
+    'both options',
     async (s) => {
       await s.grant({ ID: 7n, TTL: 1000 });
       await s.put('a', '1', { lease: 7n });
@@ -115,14 +115,14 @@ const ignoring = group('put, ignoreValue and ignoreLease', [
     },
   ],
   [
-    'value and lease, but both are given',
+    'both options, but a value and a lease are given',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', 'x', { ignoreLease: true, ignoreValue: true, lease: 7n });
     },
   ],
   [
-    'the value, with an unknown lease',
+    'ignoreValue, with an unknown lease',
     async (s) => {
       await s.put('a', '1');
       await s.put('a', '', { ignoreValue: true, lease: 99n });

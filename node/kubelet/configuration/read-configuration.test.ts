@@ -79,7 +79,7 @@ void t.test('an unsupported field may be set to its default, and tuning fields a
   t.end();
 });
 
-void t.test('no unsupported boolean field is silently ignored, even if it is set to false', (t) => {
+void t.test('an unsupported switch accepts only one value, and failSwapOn is reported as ignored', (t) => {
   for (const [name, accepted] of unsupported) {
     if (typeof accepted !== 'boolean') continue;
     t.doesNotThrow(() => readConfiguration(`${head}${name}: ${accepted}`), name);

@@ -1,38 +1,12 @@
 import t from 'tap';
-import type { Clock } from '../../../base/clock.ts';
-import { systemClock } from '../../../base/clock.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import type { CriClient } from '../../cri/client.ts';
 import { ContainerStopper } from './container-stopper.ts';
 import { container, pod } from '../testing/pods.ts';
 
-/** A clock that advances only when the test advances it. */
-class ManualClock implements Clock {
-  #ms = 0;
-  readonly #timers = new Set<{ atMs: number; action: () => void }>();
-  nowMs = (): number => this.#ms;
-  monotonicMs = (): number => this.#ms;
-  every = (periodMs: number, action: () => void): (() => void) => systemClock.every(periodMs, action);
-  soon = (action: () => void): void => systemClock.soon(action);
-  after = (delayMs: number, action: () => void): (() => void) => {
-    const timer = { atMs: this.#ms + delayMs, action };
-    this.#timers.add(timer);
-    return () => this.#timers.delete(timer);
-  };
-  get waiting(): number {
-    return this.#timers.size;
-  }
-  pass(ms: number): void {
-    this.#ms += ms;
-    for (const timer of [...this.#timers].filter(({ atMs }) => atMs <= this.#ms)) {
-      this.#timers.delete(timer);
-      timer.action();
-    }
-  }
-}
-
 function runtime() {
-  const clock = new ManualClock();
+  const clock = new TestClock();
   const calls: string[] = [];
   const ends = new Map<string, () => void>();
   /** A fake CRI call. It stays pending until the test calls `end` with its name. */
@@ -62,17 +36,17 @@ void t.test('containers get SIGTERM in order, within the shared grace period', a
   await eventually('the sidecar’s hook runs while the container stops', () => calls.length === 2);
   t.strictSame(calls, ['c 10 s', 'hook side']);
   end('hook side');
-  clock.pass(4000);
+  clock.advance(4000);
   end('c');
   await eventually('the sidecar is next', () => calls.length === 3);
   t.equal(calls[2], 'side 6 s');
-  clock.pass(5500);
+  clock.advance(5500);
   end('side');
   await eventually('the other sidecar is stopped last', () => calls.length === 4);
   t.equal(calls[3], 'first 2 s', 'no container gets less than two seconds');
   end('first');
   await Promise.all(all);
-  t.equal(clock.waiting, 0);
+  t.equal(clock.pendingTimers, 0);
 });
 
 void t.test('SIGTERM is delayed until Services stop routing to a deleted pod; a restart is not delayed', async (t) => {
@@ -94,16 +68,16 @@ void t.test('SIGTERM is delayed until Services stop routing to a deleted pod; a 
   end('deleted');
   end('restarted');
   await Promise.all(all);
-  t.equal(clock.waiting, 0);
+  t.equal(clock.pendingTimers, 0);
 });
 
 void t.test('a container or a hook that uses up the grace period does not delay others', async (t) => {
   const { clock, calls, stop, end } = runtime();
   const all = [stop('c'), stop('side', { after: ['c'] })];
   await eventually('both begin to stop', () => calls.length === 2);
-  clock.pass(10_000);
+  clock.advance(10_000);
   await eventually('the sidecar is stopped', () => {
-    clock.pass(0);
+    clock.advance(0);
     return calls.length === 3;
   });
   t.equal(calls[2], 'side 2 s');
@@ -119,7 +93,7 @@ void t.test('shortening the grace period takes effect without running preStop ag
   await eventually('the hook is called', () => calls.length === 1);
   isCurrent = false;
   const now = stop('side', {}, 3000);
-  clock.pass(3000);
+  clock.advance(3000);
   await eventually('the sidecar is stopped', () => calls.length === 2);
   t.strictSame(calls, ['hook side', 'side 2 s']);
   end('side');
@@ -143,5 +117,5 @@ void t.test('a stopping kubelet does not wait for hooks', async (t) => {
   await eventually('the hook is called', () => calls.length === 1);
   closing.abort();
   await Promise.all(all);
-  t.strictSame([calls, clock.waiting], [['hook side'], 0]);
+  t.strictSame([calls, clock.pendingTimers], [['hook side'], 0]);
 });

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import type { CallContext, UnaryMethod } from '../../../wire/grpc/server.ts';
-import { TestClock } from '../testing/test-clock.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 import { MemberCounts } from './member-counts.ts';
 
 void t.test('MemberCounts warns only about slow requests', async (t) => {

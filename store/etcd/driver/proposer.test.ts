@@ -3,7 +3,7 @@ import type { GrpcError } from '../../../wire/grpc/server.ts';
 import { type NodeStatus, type RaftNode, RaftUnavailableError } from '../../../raft/runtime/types.ts';
 import { entryCodec } from '../state-machine/command.ts';
 import { pendingCommandsMax, Proposer } from './proposer.ts';
-import { TestClock } from '../testing/test-clock.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 
 function make() {
   const clock = new TestClock();

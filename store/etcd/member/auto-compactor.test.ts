@@ -3,7 +3,7 @@ import { silentLog } from '../../../base/log.ts';
 import { MvccError } from '../../mvcc/types.ts';
 import { AutoCompactor } from './auto-compactor.ts';
 import type { AutoCompaction } from '../options/member-options.ts';
-import { TestClock } from '../testing/test-clock.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 
 const minuteMs = 60_000;
 

@@ -2,7 +2,7 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { isWasteful, startDiskReclaimer } from './disk-keeper.ts';
 import type { MemberContext } from '../driver/member-context.ts';
-import { TestClock } from '../testing/test-clock.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 
 const mib = 1024 * 1024;
 

@@ -12,7 +12,7 @@ import { identityKey, jsonValue, namedKey } from '../state-machine/records.ts';
 import { restoredIdentity } from '../backup/restore.ts';
 import type { MemberContext } from '../driver/member-context.ts';
 import type { MemberRecord } from '../options/member-record.ts';
-import { TestClock } from '../testing/test-clock.ts';
+import { TestClock } from '../../../base/testing/test-clock.ts';
 
 const places = [0, 1, 2];
 const peerUrls = places.map((i) => `http://127.0.0.1:${1000 + i}`);

@@ -1,5 +1,5 @@
 /** A clock for tests. Its time moves only when the test calls `advance`. */
-import type { Clock } from '../../../base/clock.ts';
+import type { Clock } from '../clock.ts';
 
 interface Timer {
   atMs: number;
@@ -25,6 +25,10 @@ export class TestClock implements Clock {
   }
   soon(action: () => void): void {
     setImmediate(action);
+  }
+
+  get pendingTimers(): number {
+    return this.#timers.length;
   }
 
   /** Advances the time and runs due timers in order. */
