@@ -121,7 +121,14 @@ void t.test('deletion', async (t) => {
 
   await t.test('a bound pod stays after DELETE, until it is deleted with a grace period of 0', async (t) => {
     const binding = { metadata: { name: 'p' }, target: { kind: 'Node', name: 'n' } };
+    const nominate = async () => {
+      const { json } = await admin.request('GET', `${pods}/p`);
+      return admin.request('PUT', `${pods}/p/status`, { body: { ...json, status: { nominatedNodeName: 'n' } } });
+    };
+    t.equal((await nominate()).status, 200);
     t.equal((await admin.request('POST', `${pods}/p/binding`, { body: binding })).status, 201);
+    t.notMatch((await admin.request('GET', `${pods}/p`)).text, /"nominatedNodeName"/, 'binding ends the nomination');
+    t.match((await nominate()).text, /may not be set on pods that are already bound to a node/);
     const again = await admin.request('POST', `${pods}/p/binding`, { body: binding });
     t.equal(again.status, 409);
     t.match(again.text, /pod p is already assigned to node \\"n\\"/);

@@ -7,7 +7,7 @@ import type { ObjectWrite } from './object-write.ts';
 
 const bindingResource = { group: '', resource: 'pods/binding' };
 
-/** Returns a copy of the pod with `nodeName` and the condition PodScheduled set. */
+/** Returns a copy of the pod with `nodeName` and the condition PodScheduled set, and without its nominated node. */
 function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
   const name = pod.metadata?.name ?? '';
   const { uid, resourceVersion, annotations, labels } = binding.metadata ?? {};
@@ -22,7 +22,8 @@ function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
   if (pod.spec?.nodeName) throw refuse(`pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
   if (pod.spec?.schedulingGates?.length) throw refuse(`pod ${name} has non-empty .spec.schedulingGates`);
   const scheduled: PodCondition = { type: 'PodScheduled', status: 'True', lastTransitionTime: rfc3339(nowMs) };
-  const others = (pod.status?.conditions ?? []).filter((condition) => condition.type !== 'PodScheduled');
+  const { nominatedNodeName: _, ...status } = pod.status ?? {};
+  const others = (status.conditions ?? []).filter((condition) => condition.type !== 'PodScheduled');
   const metadata = { ...pod.metadata };
   if (annotations) metadata.annotations = { ...metadata.annotations, ...annotations };
   if (labels) metadata.labels = { ...metadata.labels, ...labels };
@@ -30,7 +31,7 @@ function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
     ...pod,
     metadata,
     spec: { ...pod.spec, nodeName: binding.target.name } as Pod['spec'],
-    status: { ...pod.status, conditions: [...others, scheduled] },
+    status: { ...status, conditions: [...others, scheduled] },
   };
 }
 

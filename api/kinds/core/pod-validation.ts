@@ -272,7 +272,11 @@ export function validatePodStatusUpdate(pod: Pod, oldPod: Pod): FieldError[] {
     ),
   ];
   if (status.nominatedNodeName && status.nominatedNodeName !== old.nominatedNodeName) {
-    errors.push(...dnsSubdomain('status.nominatedNodeName', status.nominatedNodeName));
+    const at = 'status.nominatedNodeName';
+    errors.push(
+      ...dnsSubdomain(at, status.nominatedNodeName),
+      ...forbiddenIf(Boolean(oldPod.spec?.nodeName), at, 'may not be set on pods that are already bound to a node'),
+    );
   }
   if (old.qosClass !== undefined) errors.push(...validateImmutable(status.qosClass, old.qosClass, 'status.qosClass'));
   const spec = oldPod.spec ?? empty;
