@@ -13,6 +13,9 @@ interface Judge {
   readonly state: unknown;
 }
 
+/** True if evictions can change the plugin's result; false for plugins that check only the node. */
+export const looksAtPods = ({ wakenBy }: FilterPlugin): boolean => wakenBy.includes('pod-removed');
+
 /**
  * Runs the filter plugins to check if one pod fits on a node. `add` and `remove` simulate changes to a node's pods.
  */
@@ -86,6 +89,15 @@ export class PodFilter {
       if (reasons !== undefined) return { plugin, reasons: typeof reasons === 'string' ? [reasons] : reasons };
     }
     return undefined;
+  }
+
+  /** True if the node's first refusal is one that no eviction changes: Kubernetes' UnschedulableAndUnresolvable. */
+  isUnresolvable(node: NodeInfo): boolean {
+    if (this.general) return true;
+    const found = this.changed(node);
+    const first = this.#prepared.find(({ plugin, state }) => plugin.filter(state, found) !== undefined);
+    if (first === undefined) return false;
+    return !looksAtPods(first.plugin) || first.plugin.isUnresolvable?.(first.state, found) === true;
   }
 
   #generalRefusal(): Refusal | undefined {

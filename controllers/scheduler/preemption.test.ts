@@ -60,6 +60,7 @@ interface Case {
   /** the chosen node and its victims, as in `a: p1 p4`; or the message that says why preemption fails */
   readonly expected: string | RegExp;
 }
+const notHelpful = '0/1 nodes are available: 1 Preemption is not helpful for scheduling.';
 const cases: Readonly<Record<string, Case>> = {
   'evicts as few pods as needed, lowest priority first': {
     placed: { a: [pod('p1', { priority: 1 }), pod('p2', { priority: 2 }), pod('p3', { priority: 3 }), pod('p4')] },
@@ -80,7 +81,24 @@ const cases: Readonly<Record<string, Case>> = {
   'no pod is evicted from an unschedulable node': {
     placed: { a: [pod('small', { cpu: '4' })] },
     specs: { a: { unschedulable: true } },
-    expected: '0/1 nodes are available: 1 Preemption is not helpful for scheduling.',
+    expected: notHelpful,
+  },
+  'no eviction helps a pod that is larger than the node': {
+    placed: { a: [pod('small')] },
+    wanted: important({ cpu: '5' }),
+    expected: notHelpful,
+  },
+  'no eviction helps a pod whose required affinity does not hold': {
+    placed: { a: [pod('small')] },
+    wanted: important({ spec: { affinity: { podAffinity: away.affinity?.podAntiAffinity } } }),
+    expected: notHelpful,
+  },
+  'no eviction helps on a node without the label of a spread constraint': {
+    placed: { a: [pod('small')] },
+    wanted: important({
+      spec: { topologySpreadConstraints: [{ maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule' }] },
+    }),
+    expected: notHelpful,
   },
   'prefers the node where no disruption budget is violated': {
     placed: { a: [pod('kept', { cpu: '4' })], b: [pod('free', { cpu: '4', priority: 50 })] },
@@ -161,6 +179,13 @@ void t.test('ineligible finds pods that cannot preempt others', (t) => {
     ['the terminating pod was not preempted', important(), leaving('EvictionByEvictionAPI'), 'a', undefined],
     ['a pod whose victims are gone', important(), pod('other'), 'a', undefined],
     ['the terminating pod is on another node', important(), preempted, 'b', undefined],
+    [
+      'the nominated node no longer suits',
+      important({ spec: { nodeSelector: { a: 'b' } } }),
+      preempted,
+      'a',
+      undefined,
+    ],
   ];
   for (const [name, wanted, placed, nominated, why] of rows) {
     const answer = ineligible(podInfoOf(wanted), cacheOf({ a: [placed], b: [] }), nominated);

@@ -4,7 +4,7 @@ import { unavailableMessage } from './choose-node.ts';
 import type { ClusterView, FilterPlugin, NodeInfo, PodInfo } from './framework.ts';
 import { priorityOf } from './cache/node-pods.ts';
 import type { Nomination } from './nominations.ts';
-import { PodFilter } from './pod-filter.ts';
+import { PodFilter, looksAtPods } from './pod-filter.ts';
 import { defaultPreemption } from './profile.ts';
 import type { PreemptionBounds } from './profile.ts';
 import { budgetViolations, byImportance, protectedFirst, startedSeconds, victimsAmong } from './victims.ts';
@@ -27,10 +27,6 @@ export interface Candidate extends Preemption {
 
 export const preemptionReason = 'PreemptionByScheduler';
 
-/** True if evictions can change the plugin's result; false for plugins that check only the node. */
-const looksAtPods = ({ wakenBy }: FilterPlugin): boolean => wakenBy.includes('pod-removed');
-const looksAtNodeOnly = (plugin: FilterPlugin): boolean => !looksAtPods(plugin);
-
 /** Simulates evicting all lower-priority pods, then adds back as many as fit, starting with budget-protected ones. */
 function victimsOn(
   node: NodeInfo,
@@ -39,7 +35,7 @@ function victimsOn(
   view: ClusterView,
   budgets: readonly PodDisruptionBudget[],
 ): Candidate | string | readonly string[] {
-  if (filter.refusal(node, looksAtNodeOnly)) return 'Preemption is not helpful for scheduling';
+  if (filter.isUnresolvable(node)) return 'Preemption is not helpful for scheduling';
   const none = 'No preemption victims found for incoming pod';
   if (!node.hasPodsBelow(priorityOf(pod))) return none;
   const lower = victimsAmong(node.pods.values(), view).filter(({ priority }) => priority < priorityOf(pod));
@@ -51,7 +47,7 @@ function victimsOn(
     }
   };
   for (const victim of lower) change(victim, 'remove');
-  const refusal = filter.refusal(node, looksAtPods);
+  const refusal = filter.refusal(node);
   if (refusal !== undefined) {
     for (const victim of lower) change(victim, 'add');
     return refusal.reasons;
@@ -95,11 +91,18 @@ export const isBeingPreempted = ({ metadata, status }: Pod): boolean =>
   status?.conditions?.some(({ type, reason }) => type === 'DisruptionTarget' && reason === preemptionReason) === true;
 
 /** Returns the reason why the pod may not preempt others now; undefined if it may. */
-export function ineligible({ pod }: PodInfo, view: ClusterView, nominated: string | undefined): string | undefined {
+export function ineligible(
+  info: PodInfo,
+  view: ClusterView,
+  nominated: string | undefined,
+  filters?: readonly FilterPlugin[],
+): string | undefined {
+  const { pod } = info;
   if (pod.spec?.preemptionPolicy === 'Never') return 'not eligible due to preemptionPolicy=Never.';
   const node = nominated === undefined ? undefined : view.nodeNamed(nominated);
   const isLeaving = (other: PodInfo): boolean => priorityOf(other.pod) < priorityOf(pod) && isBeingPreempted(other.pod);
   if (!node || ![...node.pods.values()].some(isLeaving)) return undefined;
+  if (new PodFilter(info, view, [], filters).isUnresolvable(node)) return undefined;
   return 'not eligible due to a terminating pod on the nominated node.';
 }
 

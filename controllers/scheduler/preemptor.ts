@@ -80,7 +80,7 @@ export class Preemptor {
 
   #candidates(pod: PodInfo, view: ClusterView, { filters, preemption }: Profile, startAt: number): Candidates | string {
     const { nominations, budgets } = this.#options;
-    const refusal = ineligible(pod, view, nominations.nodeOf(pod.pod));
+    const refusal = ineligible(pod, view, nominations.nodeOf(pod.pod), filters);
     if (refusal !== undefined) return refusal;
     const expected = nominations.before(pod.pod);
     return preemptionCandidates(pod, view, budgets.list(), { startAt, expected, filters, bounds: preemption });

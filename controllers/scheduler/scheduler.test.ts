@@ -51,7 +51,7 @@ void t.test('a pod that fits on no node reports why, and is bound when there is 
       status: 'False',
       reason: 'Unschedulable',
       message:
-        '0/1 nodes are available: 1 Insufficient cpu. preemption: 0/1 nodes are available: 1 No preemption victims found for incoming pod.',
+        '0/1 nodes are available: 1 Insufficient cpu. preemption: 0/1 nodes are available: 1 Preemption is not helpful for scheduling.',
     },
   ]);
   await eventually('an event', () =>

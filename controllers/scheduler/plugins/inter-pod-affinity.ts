@@ -72,6 +72,7 @@ export const interPodAffinityFilter: FilterPlugin<FilterState> = {
     if (isForbidden(state, node)) return "node(s) didn't satisfy existing pods anti-affinity rules";
     return undefined;
   },
+  isUnresolvable: (state, node) => !affinityHolds(state, node),
   update({ pod, wanted, avoided, forbidden, namespaceLabels }, node, other, sign) {
     const matchesPod = (query: PodQuery, by: PodInfo): boolean => queryMatches(query, by.traits, namespaceLabels);
     if (wanted && matchesPod(wanted.query, other)) for (const tally of wanted.tallies) tally.add(node, sign);

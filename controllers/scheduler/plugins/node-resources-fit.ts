@@ -38,6 +38,8 @@ export const resourcesFitFilter = (ignored: (resource: string) => boolean = () =
         isOfDevices: name.includes('/') && devices.providerOf(name) !== undefined,
       })),
   filter: lacking,
+  isUnresolvable: (needs, { allocatable }) =>
+    needs.some(({ name, amount, isOfDevices }) => amount > (allocatable[name] || (isOfDevices ? Infinity : 0))),
 });
 
 export const resourcesFitScore = (

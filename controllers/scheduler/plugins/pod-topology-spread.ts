@@ -133,6 +133,7 @@ export const podTopologySpreadFilter = (
     constraintsFor(pod, 'DoNotSchedule', defaults, view).some(({ query }) =>
       queryMatches(query, other.traits, (namespace) => view.namespaceLabels(namespace)),
     ),
+  isUnresolvable: ({ spreads }, { labels }) => spreads.some(({ constraint }) => labels[constraint.key] === undefined),
   filter({ spreads }, node) {
     for (const { constraint, domains, self } of spreads) {
       const domain = node.labels[constraint.key];
