@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ControllerRevision, StatefulSet } from '../../../api/types/apps-v1.ts';
-import { controllerRevisions, persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
+import { controllerRevisions, events, persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster, template } from '../testing/cluster.ts';
@@ -67,4 +67,21 @@ void t.test('a new claim gets its owner reference even if the claim informer lag
   const owners = () => list(persistentVolumeClaims)[0]?.metadata?.ownerReferences;
   await eventually('the claim has an owner', () => owners() !== undefined);
   test.hasStrict(owners(), [{ kind: 'StatefulSet', name: 'web' }]);
+});
+
+void t.test('an event names the terminating claim that a new pod waits for', async (test) => {
+  const controllers = ['statefulset-controller'];
+  const { create, list } = await startCluster(test, { controllers, leaderElect: false });
+  const metadata = { name: 'data-web-0', finalizers: ['example.com/x'], deletionTimestamp: '2026-01-01T00:00:00Z' };
+  create(persistentVolumeClaims, { metadata });
+  const spec = {
+    replicas: 1,
+    selector: { matchLabels: { app: 'web' } },
+    template: template('web:1'),
+    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+  };
+  create(statefulSets, { metadata: { name: 'web' }, spec });
+  const failure = () => list(events).find(({ reason }) => reason === 'FailedCreate');
+  await eventually('the event is there', () => failure() !== undefined);
+  test.equal(failure()?.message, 'Create Pod web-0 in StatefulSet web failed error: pvc data-web-0 is being deleted');
 });

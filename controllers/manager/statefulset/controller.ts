@@ -110,8 +110,13 @@ class Members {
       const revision = revisions.find((other) => nameOf(other) === step.revision);
       const template = revision ? templateOf(revision) : (set.spec?.template ?? {});
       const pod = memberPod(set, step.ordinal, step.revision, template);
-      if (await this.#makeClaims(set, step.ordinal, nameOf(pod))) wanted.push(pod);
-      else waitMs = claimWaitMs;
+      const stale = await this.#makeClaims(set, step.ordinal, nameOf(pod));
+      if (stale) waitMs = claimWaitMs;
+      else wanted.push(pod);
+      if (stale?.metadata?.deletionTimestamp) {
+        const message = `Create Pod ${nameOf(pod)} in StatefulSet ${nameOf(set)} failed error: pvc ${nameOf(stale)} is being deleted`;
+        this.#recorder.event(statefulSets, set, 'Warning', 'FailedCreate', message);
+      }
     }
     const deleted = doomed.length > 0 ? await this.owned.delete(set, doomed) : undefined;
     // One sync either deletes or creates pods, because the expectations track only one of the two at a time.
@@ -121,11 +126,11 @@ class Members {
     return waitMs;
   }
 
-  /** Creates the pod's claims. Returns false if one of them is being deleted or still belongs to an earlier pod. */
-  async #makeClaims(set: StatefulSet, ordinal: number, podName: string): Promise<boolean> {
+  /** Creates the pod's claims. Stops at one that is being deleted or belongs to an earlier pod, and returns it. */
+  async #makeClaims(set: StatefulSet, ordinal: number, podName: string): Promise<PersistentVolumeClaim | undefined> {
     for (const claim of memberClaims(set, ordinal)) {
       const existing = this.#claims.get(nameOf(claim), set.metadata?.namespace);
-      if (existing && isStaleClaim(existing, podName)) return false;
+      if (existing && isStaleClaim(existing, podName)) return existing;
       if (existing) continue;
       const where = `Pod ${podName} in StatefulSet ${nameOf(set)}`;
       try {
@@ -139,7 +144,7 @@ class Members {
         throw error;
       }
     }
-    return true;
+    return undefined;
   }
 
   /**
