@@ -17,7 +17,7 @@ export { PeerNetwork } from './processes/faults/peer-network.ts';
 export { deleteLeftoverFolders } from './state/folders/left-files.ts';
 export { mergeKubeconfig, removeMerged } from './state/kubeconfig/merged-contexts.ts';
 export { notifyReady, takeNotifySocket } from './processes/lifecycle/notify-systemd.ts';
-export { exportSettingsOf } from './components/log-export/export-settings.ts';
+export { exportSettingsOf, shownUrl } from './components/log-export/export-settings.ts';
 export { exportVariablesIn } from './processes/export-variables.ts';
 export { keptExportVariables } from './processes/processes.ts';
 export { callMember, refuseWorker } from './members/call-member.ts';

@@ -16,6 +16,20 @@ const cases: Record<string, [yaml: string, environment: NodeJS.ProcessEnv, isBal
     true,
     /logs\nOTEL_EXPORTER_OTLP_HEADERS has an entry that is not name=value, and is left out$/,
   ],
+  'a header with a colon and a padded value': [
+    '',
+    { ...endpoint, OTEL_EXPORTER_OTLP_HEADERS: 'Authorization: Basic YQ==' },
+    true,
+    /logs\nOTEL_EXPORTER_OTLP_HEADERS has an entry that is not name=value, and is left out$/,
+  ],
+  'a header with a newline': ['otlp: {endpoint: "http://a", headers: [a=b%0A]}', {}, true, /otlp.headers has an entry/],
+  'a password': [
+    'otlp: {endpoint: "http://me:p@ss@a:1"}',
+    {},
+    true,
+    /^Logs go to http:\/\/me:\(hidden\)@a:1\/v1\/logs$/,
+  ],
+  'a password in an invalid URL': ['', { OTEL_EXPORTER_OTLP_ENDPOINT: 'me:secret@a' }, true, / me:\(hidden\)@a\//],
   'an unknown compression': ['', { ...endpoint, OTEL_EXPORTER_OTLP_COMPRESSION: 'zstd' }, true, /not zstd/],
 };
 

@@ -9,6 +9,7 @@ import {
   nodeNotes,
   runtimeNoteOf,
   serviceUrlOf,
+  shownUrl,
   awaitedMachines,
   awaitedText,
 } from '../../cluster/cluster.ts';
@@ -33,7 +34,7 @@ export function keptVariablesLines(kept: NodeJS.ProcessEnv | undefined, environm
 function destinationLines(otlp: ClusterConfig['otlp'], environment: NodeJS.ProcessEnv): string[] {
   try {
     const settings = exportSettingsOf(otlp, environment);
-    if (settings !== undefined) return [`Logs go to ${settings.url}`, ...settings.notes.map(pc.yellow)];
+    if (settings !== undefined) return [`Logs go to ${shownUrl(settings.url)}`, ...settings.notes.map(pc.yellow)];
     if (isDeepStrictEqual(otlp, parseClusterConfig('', 'defaults').otlp)) return [];
     return [pc.yellow('Logs are not sent: the other otlp settings need --otlp-endpoint or otlp.endpoint')];
   } catch (error) {

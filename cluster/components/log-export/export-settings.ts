@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs';
+import { validateHeaderName, validateHeaderValue } from 'node:http';
 import { lookupTable } from '../../../base/lookup-table.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ClusterConfig } from '../../state/config/config-schema.ts';
@@ -22,18 +23,37 @@ export interface ExportSettings {
   readonly notes: readonly string[];
 }
 
+type Pair = readonly [name: string, value: string];
 type Environment = Readonly<Record<string, string | undefined>>;
 
 const timeoutMsDefault = 10_000;
 const encodings = lookupTable<Encoding>({ 'http/protobuf': 'protobuf', 'http/json': 'json' });
 
+/** A request with an invalid header is never sent, and its error quotes the header. */
+function isHeader([name, value]: Pair): boolean {
+  try {
+    validateHeaderName(name);
+    validateHeaderValue(name, value);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** Reads `key=value,key=value` with percent-encoded values. Adds a note if it leaves out an entry of `source`. */
-function pairsIn(source: string, text: string | undefined, notes: string[]): Record<string, string> {
+function pairsIn(
+  source: string,
+  text: string | undefined,
+  notes: string[],
+  isValid: (pair: Pair) => boolean = () => true,
+): Record<string, string> {
   const entries = (text ?? '').split(',').filter((entry) => entry.trim() !== '');
-  const pairs = entries.flatMap((pair) => {
-    const at = pair.indexOf('=');
-    return at < 1 ? [] : [[pair.slice(0, at).trim(), decoded(pair.slice(at + 1).trim())] as const];
-  });
+  const pairs = entries
+    .flatMap((pair) => {
+      const at = pair.indexOf('=');
+      return at < 1 ? [] : [[pair.slice(0, at).trim(), decoded(pair.slice(at + 1).trim())] as const];
+    })
+    .filter(isValid);
   if (pairs.length < entries.length) notes.push(`${source} has an entry that is not name=value, and is left out`);
   return Object.fromEntries(pairs);
 }
@@ -68,6 +88,9 @@ function urlOf({ endpoint }: ClusterConfig['otlp'], environment: Environment): s
   return own || (ofAll && `${ofAll.replace(/\/+$/, '')}/v1/logs`) || undefined;
 }
 
+/** Hides the URL's password, for messages and logs. */
+export const shownUrl = (url: string): string => url.replace(/^((?:\w+:\/\/)?[^/:]*:)[^/]*@/, '$1(hidden)@');
+
 /**
  * Returns where the cluster sends its logs. cluster.yaml and flags override the environment.
  * Undefined if no collector is configured. Throws an Error that names an invalid variable.
@@ -76,7 +99,8 @@ export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Envir
   if (otlp.endpoint === '' && isDisabled(environment)) return undefined;
   const url = urlOf(otlp, environment);
   if (url === undefined) return undefined;
-  if (!/^https?:\/\//.test(url) || !URL.canParse(url)) throw new Error(`the OTLP endpoint ${url} is not a URL`);
+  if (!/^https?:\/\//.test(url) || !URL.canParse(url))
+    throw new Error(`the OTLP endpoint ${shownUrl(url)} is not a URL`);
   const setting = settingIn(environment);
   const protocol = setting('PROTOCOL') ?? 'http/protobuf';
   const encoding = encodings[protocol];
@@ -94,8 +118,8 @@ export function exportSettingsOf(otlp: ClusterConfig['otlp'], environment: Envir
     url,
     kinds: otlp.logs as readonly LogKind[],
     headers: {
-      ...pairsIn('OTEL_EXPORTER_OTLP_HEADERS', setting('HEADERS'), notes),
-      ...pairsIn('otlp.headers', otlp.headers.join(','), notes),
+      ...pairsIn('OTEL_EXPORTER_OTLP_HEADERS', setting('HEADERS'), notes, isHeader),
+      ...pairsIn('otlp.headers', otlp.headers.join(','), notes, isHeader),
     },
     encoding,
     isGzipped: compression !== 'none',

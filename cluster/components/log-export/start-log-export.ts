@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import type { Part } from '../../processes/lifecycle/process-life.ts';
 import { ownProgram } from '../../state/layout/own-program.ts';
-import { exportSettingsOf } from './export-settings.ts';
+import { exportSettingsOf, shownUrl } from './export-settings.ts';
 
 const restartMs = 10_000;
 const stopMs = 3000;
@@ -19,7 +19,7 @@ export function startLogExport(layout: Layout, log: Log): Part[] {
   try {
     const settings = exportSettingsOf(layout.config.otlp, process.env);
     if (settings === undefined) return [];
-    log.info({ url: settings.url, logs: settings.kinds }, 'sending logs by OTLP');
+    log.info({ url: shownUrl(settings.url), logs: settings.kinds }, 'sending logs by OTLP');
   } catch (error) {
     log.error({ error: messageOf(error) }, 'the logs of the cluster are not sent');
     return [];
