@@ -22,7 +22,7 @@ import {
   replicasToHeal,
 } from '../../cluster/cluster.ts';
 import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
-import { plainName, releasedName } from '../../cluster/state/layout/component-names.ts';
+import { pausedText, plainName, releasedName } from '../../cluster/state/layout/component-names.ts';
 import { statusText } from '../status/status-text.ts';
 import { keptVariablesLines } from './greeting.ts';
 
@@ -61,11 +61,15 @@ export async function pause(dataDir: string, target: string): Promise<void> {
 
 export async function resume(dataDir: string, target: string): Promise<void> {
   const cluster = Cluster.open(dataDir);
-  const component = await componentNamed(cluster, target);
+  const paused = ownComponents(cluster.layout).filter((name) => cluster.stateOf(name).state === 'paused');
+  const [replica, ...others] = cluster.layout.replicas.filter(({ name }) => paused.includes(name));
+  // `resume leader` undoes `pause leader`, although another replica leads by now
+  const meant = target === 'leader' && others.length === 0 ? replica?.name : undefined;
+  const component = meant ?? (await componentNamed(cluster, target));
   const pid = await cluster.resume(component);
-  print(
-    pid === undefined ? `${component} works again` : `${plainName(component)} resumed${processText(pid, 'SIGCONT')}`,
-  );
+  if (pid === undefined) print(`${component} works again`);
+  else if (paused.includes(component)) print(`${plainName(component)} resumed${processText(pid, 'SIGCONT')}`);
+  else print([`${plainName(component)} was not paused`, ...paused.map(pausedText)].join('\n'));
 }
 
 export async function stop(dataDir: string, target: string): Promise<void> {

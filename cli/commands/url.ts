@@ -6,6 +6,7 @@ import { endpointSlices, ingresses, services } from '../../client/resources.ts';
 import { keyOf } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { missingMajority } from '../../cluster/cluster.ts';
 import { stateOf } from '../../cluster/processes/processes.ts';
 import { namesPortOf, serviceUrls, unavailableReasonOf } from '../../cluster/services.ts';
 import { loadState } from '../../cluster/files.ts';
@@ -78,6 +79,8 @@ export async function url(dataDir: string, service: string, namespace: string): 
       balancerOutage(layout, state) ?? 'the cluster is not running, so no Service answers; start it with `kuorum up`',
     );
   }
+  const missing = missingMajority(layout);
+  if (missing !== undefined) throw new UserError(missing);
   const client = createKubeClient({
     ...loadKubeconfig(layout.kubeconfig),
     userAgent: 'kuorum-url',

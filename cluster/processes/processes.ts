@@ -8,7 +8,7 @@ import { UserError } from '../../base/user-error.ts';
 import { saveExportVariables, savedExportVariables, withSavedExportVariables } from './export-variables.ts';
 import type { ExportVariables } from './export-variables.ts';
 import { exitMessage } from './exit-message.ts';
-import { plainName } from '../state/layout/component-names.ts';
+import { pausedText, plainName } from '../state/layout/component-names.ts';
 import { routerName, componentsOf, fleetName } from '../state/layout/layout.ts';
 import type { KeyValues } from '../state/config/config-keys.ts';
 import type { Layout } from '../state/layout/layout.ts';
@@ -161,8 +161,8 @@ export function programOf(layout: Layout, component: string): ComponentProgram {
 /** Opens the log of a component that is about to start. Throws if the component is already running. */
 export function openLogToStart(layout: Layout, component: string): { readonly log: number; readonly logBytes: number } {
   const before = stateOf(layout, component);
-  if (before.pid !== undefined)
-    throw new UserError(`${plainName(component)} is already ${before.state} (pid ${before.pid})`);
+  if (before.state === 'paused') throw new UserError(pausedText(component));
+  if (before.pid !== undefined) throw new UserError(`${plainName(component)} is already running (pid ${before.pid})`);
   const log = openLog(layout, component);
   return { log, logBytes: logBytesOf(layout, component) };
 }
