@@ -1,6 +1,6 @@
 import { print } from '../../base/print.ts';
 import { version } from '../../base/version.ts';
-import { Cluster, keptExportVariables, runningComponents } from '../../cluster/cluster.ts';
+import { Cluster, keptExportVariables, replicaRoles, runningComponents } from '../../cluster/cluster.ts';
 import { loadState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
@@ -30,7 +30,10 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
     else isCurrent();
     // report stopped replicas, because an interrupted upgrade leaves one stopped
     const running = runningComponents(layout);
-    const stopped = layout.replicas.map((replica) => replica.name).filter((each) => !running.includes(each));
+    const roles = replicaRoles(layout);
+    const stopped = layout.replicas
+      .map((replica) => replica.name)
+      .filter((each) => !running.includes(each) && roles[each] !== 'removed');
     if (stopped.length > 0) print(`Not running: ${stopped.join(', ')}. See \`kuorum status\`, or run \`kuorum up\``);
   };
   await (dryRun ? change(loadState(dataDir)) : changeCluster(dataDir, change));

@@ -1,5 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
-import { Cluster } from '../../cluster/cluster.ts';
+import { Cluster, removedReason } from '../../cluster/cluster.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { replicaActions } from '../../diagnosis/model/replicas.ts';
 import type { Election, ReplicaAction, ReplicasView, ReplicaView } from '../../diagnosis/model/replicas.ts';
@@ -44,8 +44,10 @@ export function replicasOf(
   isCutOff: (replica: string) => boolean,
 ): ReplicasView {
   const newest = Math.max(0, ...status.replicas.map(({ revision }) => revision ?? 0));
+  // a removed replica has not failed, and does not count for the majority
+  const members = status.replicas.filter(({ stopReason }) => stopReason !== removedReason);
   return {
-    replicas: status.replicas.map((replica) => {
+    replicas: members.map((replica) => {
       const other = status.machines?.find(
         ({ state, replicas }) => state !== 'this machine' && replicas.includes(replica.name),
       );

@@ -12,6 +12,9 @@ import type { Layout } from '../state/layout/layout.ts';
 export type ReplicaRole = 'removed' | 'joins' | 'leaves';
 export type ReplicaRoles = Readonly<Record<string, ReplicaRole>>;
 
+/** The `stopReason` in the status of a replica whose role is `removed`. */
+export const removedReason = 'removed with `kuorum member remove`';
+
 const fileOf = (layout: Layout): string => join(layout.dataDir, 'membership.json');
 
 export const replicaRoles = (layout: Layout): ReplicaRoles => readStateFile<ReplicaRoles>(fileOf(layout)) ?? {};

@@ -3,13 +3,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { eventually } from '../../testing/eventually.ts';
 import { kuorum } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
 
 const skip = process.platform === 'win32' && 'needs SIGSTOP';
 
-void t.test('why, url and member remove say what to do while components are down', { skip }, async (t) => {
+void t.test('commands say what to do while components are down', { skip }, async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'outage-'));
   const run = (...words: string[]) => kuorum([...words, '--data-dir', dataDir]);
   t.teardown(async () => {
@@ -29,6 +30,20 @@ void t.test('why, url and member remove say what to do while components are down
     t.hasStrict(await run(repair, 'balancer'), { code: 0 });
   }
 
+  const [paused = ''] = (await run('pause', 'leader')).stdout.split(' ');
+  t.match(await run('start', paused), { code: 1, stderr: /is paused; .*`kuorum resume replica-\d`/ });
+  t.match(await run('resume', 'balancer'), { code: 0, stdout: /^balancer was not paused\nreplica-\d is paused/ });
+  t.match(await run('resume', 'leader'), { code: 0, stdout: new RegExp(`^${paused} resumed`) });
+
+  await eventually('the removal', async () => (await run('member', 'remove', 'replica-3')).code === 0);
+  for (const command of ['status', 'doctor']) {
+    const { stdout } = await run(command);
+    t.match(stdout, /kuorum member add replica-3/, command);
+    t.notMatch(stdout, /kuorum start/, command);
+  }
+  for (const command of ['why', 'upgrade']) t.notMatch((await run(command)).stdout, /replica-3/, command);
+  t.hasStrict(await run('member', 'add', 'replica-3'), { code: 0 });
+
   await run('pause', 'replica-2');
   t.match(await run('member', 'remove', 'replica-3'), {
     code: 1,
@@ -40,6 +55,7 @@ void t.test('why, url and member remove say what to do while components are down
     code: 2,
     stderr: /too few replicas are running\n.*`kuorum start replica-1`.*\n.*`kuorum resume replica-2`/,
   });
+  t.match(await run('url', 'web'), { code: 1, stderr: /only 1 of 3 replicas are running.*`kuorum resume replica-2`/ });
 
   await run('down');
   t.match(await run('url', 'web'), { code: 1, stderr: /the cluster is not running.*`kuorum up`/ });

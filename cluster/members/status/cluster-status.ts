@@ -23,7 +23,7 @@ import { systemClock } from '../../../base/clock.ts';
 import { damageToHeal, healingsOf, isRejoining } from '../damage.ts';
 import type { Healing } from '../damage.ts';
 import { damagesOf, repairOf } from '../lost-replicas.ts';
-import { replicaRoles } from '../replica-roles.ts';
+import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
 import { hasRouter } from '../../processes/own-components.ts';
 import { stateOf, stopReasonOf } from '../../processes/processes.ts';
@@ -198,6 +198,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
   const role = replicaRoles(layout)[replica.name];
   return {
     ...process,
+    ...(role === 'removed' && process.state === 'stopped' && { stopReason: removedReason }),
     health: healthOf(process.state, member !== undefined || !isOwn, problems),
     problems,
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),

@@ -12,6 +12,7 @@ import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
 import { checkNetworks, missingDnsService } from '../../state/config/check-networks.ts';
 import { damagesOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
+import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
 import { missingNetworkFeature } from '../../processes/runtime/network-note.ts';
 import { probeOci } from '../../processes/runtime/probe-oci.ts';
@@ -96,12 +97,15 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const states = components.map((component) => stateOf(layout, component));
   const findings: Finding[] = [];
   const damages = damagesOf(layout);
+  const roles = replicaRoles(layout);
   const running = states.filter(({ state }) => state === 'running').length;
   for (const { component, state } of states) {
     const name = plainName(component);
     if (state === 'paused') findings.push(warning('processes', `${name} is paused`, resumeCommand(component)));
-    const reason = stopReasonOf(layout, component);
-    const start = (component in damages && repairOf(layout, component)) || `kuorum start ${name}`;
+    const isRemoved = state === 'stopped' && roles[component] === 'removed';
+    const reason = isRemoved ? removedReason : stopReasonOf(layout, component);
+    const start =
+      (component in damages && repairOf(layout, component)) || `kuorum ${isRemoved ? 'member add' : 'start'} ${name}`;
     if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));
     else if (reason !== undefined && running > 0 && ownComponents(layout).includes(component)) {
       findings.push(warning('processes', `${name} is not running: ${reason}`, start));
