@@ -73,6 +73,20 @@ void t.test('the helpers read, change and wait for objects', async (t) => {
     await t.rejects(cluster.record('/none/failed.tgz'), { message: /\/none/ });
     t.match(error, /\nevents:\n(.*\n)* {2}\d+[sm] ago {2}Warning {2}FailedScheduling {2}Pod stuck-\w+-\w+: /);
   });
+
+  await t.test('the timeout error of waitFor hides the values of Secrets', async (t) => {
+    const metadata = { name: 'login' };
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { password: btoa('opensesame') } };
+    const command = ['sh', '-c', 'echo using opensesame; sleep infinity'];
+    const containers = [{ name: 'main', image: 'busybox', command, envFrom: [{ secretRef: metadata }] }];
+    const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers } };
+    await cluster.apply(secret, pod);
+    await cluster.waitFor(pod, 'Ready', longWait);
+    const errorOf = (target: object) => cluster.waitFor(target, 'Never', { timeoutMs: 0 }).then(String, String);
+    const log = await cluster.waitUntil(async () => /\nlog of login\/main:\n(.*)/.exec(await errorOf(pod))?.[1]);
+    t.equal(log, '  using (hidden)');
+    t.match(await errorOf(secret), /\n {4}password: \(hidden, 10 bytes/);
+  });
 });
 
 void t.test('the library reports wrong options and invalid objects', async (t) => {

@@ -3,8 +3,11 @@ import type { KubeClient } from '../../client/types.ts';
 import { containersIn } from '../../diagnosis/model/causes/spec-references.ts';
 import { kindId } from '../../diagnosis/model/kinds.ts';
 import type { ClusterRecord, Recorded } from '../../diagnosis/record/cluster-record.ts';
+import { hideSecrets } from '../../diagnosis/record/hide-secrets.ts';
+import { RecordView } from '../../diagnosis/record/record-view.ts';
 import { lastLines } from '../../diagnosis/diagnosis.ts';
 import { eventLines, section } from '../../diagnosis/finding-text.ts';
+import { inspectContainer } from '../../diagnosis/inspect-container.ts';
 import { problemsText } from '../../diagnosis/problems-text.ts';
 import { readCluster } from '../../diagnosis/read-cluster.ts';
 import type { FoundTarget } from './find-target.ts';
@@ -20,7 +23,7 @@ const eventsOf = (record: ClusterRecord, objects: readonly Recorded[]) =>
 
 /**
  * Describes an object: the problems that `kuorum why` finds, its YAML, the events of the object and its dependents, and
- * the logs of its pods.
+ * the logs of its pods. It hides the values of Secrets, as `kuorum why` does.
  */
 export async function explainObject(
   client: KubeClient,
@@ -28,7 +31,8 @@ export async function explainObject(
   nowMs: number,
 ): Promise<string> {
   const reading = await readCluster(client, namespace);
-  const { record } = reading;
+  const { record, knows } = reading;
+  const view = new RecordView(record, knows, nowMs);
   const top = record.named({ kind: kindId(ref.resource, ref.group), namespace, name });
   const family = [...record.objects.values()].filter((each) => top && [each, ...record.ownersOf(each)].includes(top));
   // if the object has no problem of its own, report those of the whole cluster: a crashed operator, for example, may
@@ -42,17 +46,20 @@ export async function explainObject(
   const logs = family
     .filter(({ link }) => link.kind === 'pods')
     .slice(0, podsMax)
-    .flatMap((pod) =>
-      containersIn((record.versionAt(pod) as Pod).spec).map(async ([{ name: container }]) => {
-        const title = `${pod.link.name}/${container}`;
-        return problems.includes(title)
-          ? []
-          : section(`log of ${title}`, await lastLines(client, pod.link, { container, previous: false }));
-      }),
-    );
+    .flatMap((recorded) => {
+      const pod = record.versionAt(recorded) as Pod;
+      return containersIn(pod.spec).map(async ([{ name: container }]) => {
+        const title = `${recorded.link.name}/${container}`;
+        if (problems.includes(title)) return [];
+        const log = { container, previous: false };
+        const logged = await lastLines(client, recorded.link, log);
+        const { lines } = await inspectContainer(client, view, pod, { log }, logged);
+        return section(`log of ${title}`, lines);
+      });
+    });
   return [
     ...section(own ? 'problems' : 'other problems in the cluster', problems ? problems.split('\n') : []),
-    ...section('object', object === undefined ? [] : objectLines(object)),
+    ...section('object', object === undefined ? [] : objectLines(hideSecrets(object))),
     ...section('events', eventLines(eventsOf(record, family), nowMs)),
     ...(await Promise.all(logs)).flat(),
   ].join('\n');
