@@ -17,7 +17,7 @@ import type { Diagnosis, Scope } from '../../diagnosis/diagnosis.ts';
 import { findingText } from '../../diagnosis/finding-text.ts';
 import { readCluster } from '../../diagnosis/read-cluster.ts';
 import type { Reading } from '../../diagnosis/read-cluster.ts';
-import { ResourceNames } from '../../library/testkit/find-target.ts';
+import { findTarget } from '../../library/testkit/find-target.ts';
 import { folderCluster } from '../choice/folder-cluster.ts';
 import { clusterOf } from '../choice/kube-access.ts';
 import type { KubeAccess } from '../choice/kube-access.ts';
@@ -54,7 +54,7 @@ async function targetOf(
   namespace: string,
   isNamed: boolean,
 ): Promise<ObjectLink> {
-  const { ref, name, namespace: place } = await new ResourceNames(client).target(text, namespace);
+  const { ref, name, namespace: place } = await findTarget(client, text, namespace);
   const kind = kindId(ref.resource, ref.group);
   const links = [...record.ofKind(kind)].map(({ link }) => link);
   const same = links.filter((link) => link.name === name);

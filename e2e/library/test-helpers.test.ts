@@ -141,6 +141,26 @@ void t.test('the library reports wrong options and invalid objects', async (t) =
     t.equal((await cluster.get(web)).spec.replicas, 2);
     await t.rejects(cluster.setStatus('deployment/none', {}), { code: 404, reason: 'NotFound' });
   });
+
+  await t.test('a name such as book/one follows a CRD that returns with another version and scope', async (t) => {
+    const empty = await cluster.snapshot();
+    for (const [version, scope] of Object.entries({ v1: 'Namespaced', v2: 'Cluster' })) {
+      const schema = { openAPIV3Schema: { type: 'object' } };
+      const versions = [{ name: version, served: true, storage: true, schema }];
+      const apiVersion = `example.com/${version}`;
+      await cluster.apply(
+        {
+          apiVersion: 'apiextensions.k8s.io/v1',
+          kind: 'CustomResourceDefinition',
+          metadata: { name: 'books.example.com' },
+          spec: { group: 'example.com', scope, names: { kind: 'Book', plural: 'books' }, versions },
+        },
+        { apiVersion, kind: 'Book', metadata: { name: 'one' } },
+      );
+      t.hasStrict(await cluster.waitFor('book/one', {}), { apiVersion });
+      await cluster.restore(empty);
+    }
+  });
 });
 
 void t.test('at the first snapshot, each namespace has its default ServiceAccount and root CA ConfigMap', async (t) => {

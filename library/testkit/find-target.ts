@@ -24,47 +24,42 @@ function matchesName({ resource, kind, group, aliases }: DiscoveredResource, tex
   return [resource, kind.toLowerCase(), ...aliases].some((name) => called === name || called === `${name}.${group}`);
 }
 
-/** Finds resources by plural, kind or short name, as kubectl does. An unknown name triggers API discovery again. */
-export class ResourceNames {
-  readonly #client: KubeClient;
-  #known: readonly DiscoveredResource[] = [];
+/**
+ * Finds a resource by plural, kind or short name, as kubectl does. It caches nothing, because a test may replace a
+ * CustomResourceDefinition with one of another version or scope.
+ */
+export async function resourceNamed(client: KubeClient, text: string): Promise<ResourceRef> {
+  const { resources } = await discoverResources(client);
+  const found = resources.find((resource) => matchesName(resource, text));
+  if (found !== undefined) return found;
+  const near = closest(text, [...new Set(resources.flatMap(({ resource, aliases }) => [resource, ...aliases]))]);
+  throw new UnknownResourceError(
+    `the API has no resource ${text}${near === undefined ? '' : `. Did you mean ${near}?`}`,
+  );
+}
 
-  constructor(client: KubeClient) {
-    this.#client = client;
-  }
-
-  async find(text: string): Promise<ResourceRef> {
-    const known = this.#known.find((resource) => matchesName(resource, text));
-    if (known !== undefined) return known;
-    const { resources } = await discoverResources(this.#client);
-    this.#known = resources;
-    const found = resources.find((resource) => matchesName(resource, text));
-    if (found !== undefined) return found;
-    const near = closest(text, [...new Set(resources.flatMap(({ resource, aliases }) => [resource, ...aliases]))]);
-    throw new UnknownResourceError(
-      `the API has no resource ${text}${near === undefined ? '' : `. Did you mean ${near}?`}`,
-    );
-  }
-
-  async target(target: Target, namespace: string | undefined): Promise<FoundTarget> {
-    if (typeof target === 'string') {
-      const [kind = '', name = '', ...more] = target.split('/');
-      if (kind === '' || name === '' || more.length > 0) {
-        throw new UserError(`"${target}" names no object. Write it as "deployment/web"`);
-      }
-      const ref = await this.find(kind);
-      return { ref, name, namespace: ref.namespaced ? (namespace ?? 'default') : '' };
+export async function findTarget(
+  client: KubeClient,
+  target: Target,
+  namespace: string | undefined,
+): Promise<FoundTarget> {
+  if (typeof target === 'string') {
+    const [kind = '', name = '', ...more] = target.split('/');
+    if (kind === '' || name === '' || more.length > 0) {
+      throw new UserError(`"${target}" names no object. Write it as "deployment/web"`);
     }
-    const { apiVersion = '', kind = '', metadata } = target as KubeObject;
-    if (apiVersion === '' || kind === '' || !metadata?.name) {
-      throw new UserError('the object needs apiVersion, kind and metadata.name');
-    }
-    const ref = await findResource(this.#client, apiVersion, kind);
-    if (ref === undefined) throw new UnknownResourceError(`the API has no ${kind} in ${apiVersion}`);
-    return {
-      ref,
-      name: metadata.name,
-      namespace: ref.namespaced ? (namespace ?? metadata.namespace ?? 'default') : '',
-    };
+    const ref = await resourceNamed(client, kind);
+    return { ref, name, namespace: ref.namespaced ? (namespace ?? 'default') : '' };
   }
+  const { apiVersion = '', kind = '', metadata } = target as KubeObject;
+  if (apiVersion === '' || kind === '' || !metadata?.name) {
+    throw new UserError('the object needs apiVersion, kind and metadata.name');
+  }
+  const ref = await findResource(client, apiVersion, kind);
+  if (ref === undefined) throw new UnknownResourceError(`the API has no ${kind} in ${apiVersion}`);
+  return {
+    ref,
+    name: metadata.name,
+    namespace: ref.namespaced ? (namespace ?? metadata.namespace ?? 'default') : '',
+  };
 }

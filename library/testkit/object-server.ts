@@ -6,7 +6,7 @@ import { ApiError } from '../../client/types.ts';
 import type { KubeClient, KubeObject, ResourceRef } from '../../client/types.ts';
 import { lacksStatus, statusAdvice } from '../apply-objects.ts';
 import { explainObject, explainWarnings } from './explain.ts';
-import { ResourceNames, UnknownResourceError } from './find-target.ts';
+import { UnknownResourceError, findTarget, resourceNamed } from './find-target.ts';
 import type { FoundTarget } from './find-target.ts';
 import type { ObjectCalls, ObjectRequest, ObservedState } from './messages.ts';
 import { saveRecording } from './save-recording.ts';
@@ -30,12 +30,9 @@ const sightingOf = (object: KubeObject): ObservedState => ({
 const describe = ({ ref, name, namespace }: FoundTarget): string =>
   `${ref.kind} ${namespace === '' ? '' : `${namespace}/`}${name}`;
 
-/**
- * Reads and writes API objects on behalf of a test in another process. Its only state is a resource name cache.
- */
+/** Reads and writes API objects on behalf of a test in another process. */
 export class ObjectServer implements ObjectCalls {
   readonly #client: KubeClient;
-  readonly #names: ResourceNames;
   readonly #dataDir: string;
   readonly #warn: (text: string) => void;
 
@@ -43,7 +40,6 @@ export class ObjectServer implements ObjectCalls {
     this.#warn = warn;
     this.#client = client;
     this.#dataDir = dataDir;
-    this.#names = new ResourceNames(client);
   }
 
   answer({ call, args }: ObjectRequest): Promise<unknown> {
@@ -52,12 +48,12 @@ export class ObjectServer implements ObjectCalls {
   }
 
   async get(target: Target, namespace?: string): Promise<KubeObject> {
-    const { ref, name, namespace: targetNamespace } = await this.#names.target(target, namespace);
+    const { ref, name, namespace: targetNamespace } = await findTarget(this.#client, target, namespace);
     return typed(await this.#client.resource(ref).get(name, targetNamespace), ref);
   }
 
   async list(resource: string, options: ListOptions): Promise<KubeObject[]> {
-    const ref = await this.#names.find(resource);
+    const ref = await resourceNamed(this.#client, resource);
     const found: KubeObject[] = [];
     let token: string | undefined;
     do {
@@ -69,7 +65,7 @@ export class ObjectServer implements ObjectCalls {
   }
 
   async patch(target: Target, change: object, namespace?: string): Promise<KubeObject> {
-    const found = await this.#names.target(target, namespace);
+    const found = await findTarget(this.#client, target, namespace);
     const { ref, name, namespace: targetNamespace } = found;
     const type = Array.isArray(change) ? 'json' : 'merge';
     const stored = await this.#client.resource(ref).patch(name, type, change, targetNamespace);
@@ -78,7 +74,7 @@ export class ObjectServer implements ObjectCalls {
   }
 
   async setStatus(target: Target, status: object, namespace?: string): Promise<KubeObject> {
-    const { ref, name, namespace: targetNamespace } = await this.#names.target(target, namespace);
+    const { ref, name, namespace: targetNamespace } = await findTarget(this.#client, target, namespace);
     const write = (subresource: string): Promise<KubeObject> =>
       this.#client.resource(ref).patch(name, 'merge', { status }, targetNamespace, subresource);
     // if a custom resource has no status subresource, patch the main resource instead
@@ -86,7 +82,7 @@ export class ObjectServer implements ObjectCalls {
   }
 
   async delete(target: Target, namespace?: string): Promise<void> {
-    const { ref, name, namespace: targetNamespace } = await this.#names.target(target, namespace);
+    const { ref, name, namespace: targetNamespace } = await findTarget(this.#client, target, namespace);
     try {
       await this.#client.resource(ref).delete(name, targetNamespace, { propagationPolicy: 'Background' });
     } catch (error) {
@@ -119,7 +115,7 @@ export class ObjectServer implements ObjectCalls {
 
   async explain(target: Target, namespace?: string): Promise<string> {
     try {
-      const found = await this.#names.target(target, namespace);
+      const found = await findTarget(this.#client, target, namespace);
       return await explainObject(this.#client, found, systemClock.nowMs());
     } catch (error) {
       if (error instanceof UnknownResourceError) return '';
@@ -135,7 +131,7 @@ export class ObjectServer implements ObjectCalls {
     left: () => number,
   ): Promise<ObservedState> {
     try {
-      const found = await this.#names.target(target, namespace);
+      const found = await findTarget(this.#client, target, namespace);
       const gone: ObservedState = { version: 'absent', absence: `${describe(found)} does not exist` };
       const resource = this.#client.resource(found.ref);
       const only = { namespace: found.namespace, fieldSelector: `metadata.name=${found.name}` };
