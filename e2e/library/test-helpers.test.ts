@@ -142,6 +142,13 @@ void t.test('the library reports wrong options and invalid objects', async (t) =
     await t.rejects(cluster.setStatus('deployment/none', {}), { code: 404, reason: 'NotFound' });
   });
 
+  await t.test('a wait finds an object whose name has the operators of a field selector', async (t) => {
+    const metadata = { name: 'cn=dev,ou=shop' };
+    const role = { apiVersion: 'rbac.authorization.k8s.io/v1', kind: 'ClusterRole', metadata };
+    await cluster.apply(role);
+    t.hasStrict(await cluster.waitFor(role, {}), { metadata });
+  });
+
   await t.test('a name such as book/one follows a CRD that returns with another version and scope', async (t) => {
     const empty = await cluster.snapshot();
     for (const [version, scope] of Object.entries({ v1: 'Namespaced', v2: 'Cluster' })) {

@@ -1,3 +1,4 @@
+import { escapeValue } from '../../api/meta/fields.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { ifFound, isNotFound, isPathNotFound } from '../../client/api-errors.ts';
@@ -134,7 +135,7 @@ export class ObjectServer implements ObjectCalls {
       const found = await findTarget(this.#client, target, namespace);
       const gone: ObservedState = { version: 'absent', absence: `${describe(found)} does not exist` };
       const resource = this.#client.resource(found.ref);
-      const only = { namespace: found.namespace, fieldSelector: `metadata.name=${found.name}` };
+      const only = { namespace: found.namespace, fieldSelector: `metadata.name=${escapeValue(found.name)}` };
       const { items, metadata } = await resource.list(only);
       const now = items[0] === undefined ? gone : sightingOf(typed(items[0], found.ref));
       if (now.version !== known || left() <= 0) return now;
