@@ -65,3 +65,11 @@ void t.test('a wait refuses a timeout that is not a number', async (t) => {
     );
   }
 });
+
+void t.test('waitFor refuses a condition that no object can meet', async (t) => {
+  const kit = new TestKit(({ call }) => Promise.resolve(call === 'observe' ? { object: deployment } : ''));
+  const wait = (condition: unknown) => kit.waitFor('deployment/web', condition as object, { timeoutMs: 0 });
+  await t.rejects(wait(undefined), /needs a condition such as 'Ready'/);
+  await t.rejects(wait({ status: { conditions: [{ message: /pods/ }] } }), /plain values, but "message" is \/pods\//);
+  await t.rejects(wait({ spec: { replicas: (count: number) => count > 2 } }), /but "replicas" is \[Function/);
+});

@@ -1,3 +1,4 @@
+import { inspect, types } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import { differences } from './differences.ts';
 import type { Condition } from './types.ts';
@@ -48,6 +49,21 @@ async function missesFunction(object: unknown, check: (object: never) => unknown
     return messageOf(error);
   }
   return `this is not true: ${check.toString()}`;
+}
+
+/** Throws for a condition that no object can meet, so that the wait fails at once and says why. */
+export function checkCondition(condition: unknown): void {
+  if (condition === undefined || condition === null) {
+    throw new TypeError("waitFor() needs a condition such as 'Ready', or {} to wait until the object exists");
+  }
+  if (typeof condition !== 'object') return;
+  JSON.stringify(condition, (field, value: unknown) => {
+    if (typeof value !== 'function' && !types.isRegExp(value)) return value;
+    const where = field === '' ? 'the condition' : `"${field}"`;
+    throw new TypeError(
+      `waitFor() compares only plain values, but ${where} is ${inspect(value)}. Pass a function as the whole condition`,
+    );
+  });
 }
 
 /** Returns why the object does not meet the condition; undefined if it does. */

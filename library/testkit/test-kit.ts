@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { checkOptions } from './check-options.ts';
-import { missing } from './condition.ts';
+import { checkCondition, missing } from './condition.ts';
 import type { ObjectCalls, ObjectRequest, ObservedState } from './messages.ts';
 import type {
   Condition,
@@ -113,6 +113,7 @@ export class TestKit implements ObjectHelpers {
     options: WaitOptions = {},
   ): Promise<Fetched<T>> {
     checkOptions('waitFor', options, waitOptions);
+    checkCondition(condition);
     const judge = async ({ object, absence }: ObservedState): Promise<string | undefined> =>
       object === undefined ? absence : missing(object, condition);
     const { seen, why } = await this.#follow(target, options, judge);
