@@ -67,6 +67,7 @@ class StartedCluster extends TestKit implements ReplicatedCluster {
     // null is allowed, because YAML parsers return it for an empty document
     if (manifests.some((manifest) => manifest === undefined))
       throw new TypeError('apply() needs objects or paths, but an argument is undefined');
+    if (manifests.some(Array.isArray)) throw new TypeError('apply() takes no array. Write apply(...manifests)');
     await this.#host.call('apply', manifests.map(absolute));
   }
 
