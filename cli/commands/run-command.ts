@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 import { endSignals } from '../../base/system/end-signals.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -15,6 +16,21 @@ export interface Ending {
   readonly isInterrupted: boolean;
 }
 
+function startError(name: string, { code, message }: NodeJS.ErrnoException): UserError {
+  if (code === 'EACCES') {
+    return new UserError(
+      `cannot run ${name}: permission denied. It must be an executable file (chmod +x)`,
+      notExecutableCode,
+    );
+  }
+  if (code !== 'ENOENT') return new UserError(`cannot run ${name}: ${message}`, notExecutableCode);
+  if (!name.includes('/') || !existsSync(name)) return new UserError(`${name}: command not found`, notFoundCode);
+  return new UserError(
+    `cannot run ${name}: its interpreter does not exist. Check its #! line, also for Windows line endings`,
+    notFoundCode,
+  );
+}
+
 /** Runs the command with `KUBECONFIG` set, and passes signals on to it. */
 export function runCommand(name: string, args: readonly string[], kubeconfig: string): Promise<Ending> {
   return new Promise((resolve, reject) => {
@@ -27,10 +43,7 @@ export function runCommand(name: string, args: readonly string[], kubeconfig: st
         if (signal !== 'SIGINT' || !process.stdin.isTTY) command.kill(signal);
       });
     }
-    command.once('error', ({ code, message }: NodeJS.ErrnoException) => {
-      if (code === 'ENOENT') reject(new UserError(`${name}: command not found`, notFoundCode));
-      else reject(new UserError(`cannot run ${name}: ${message}`, notExecutableCode));
-    });
+    command.once('error', (error) => reject(startError(name, error)));
     command.once('exit', (exitCode, signal) => {
       resolve({ code: exitCode ?? signalCode + constants.signals[signal ?? 'SIGKILL'], isInterrupted });
     });
