@@ -7,7 +7,7 @@ import { ApiError } from '../client/types.ts';
 import type { KubeClient } from '../client/types.ts';
 import { Cluster, PeerNetwork, adminClient, ensurePki, onReservedPorts, withChoices } from '../cluster/cluster.ts';
 import type { Plan, RunOptions } from '../cluster/cluster.ts';
-import { everyPlace, findState, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
+import { componentsOf, everyPlace, findState, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../cluster/files.ts';
 import {
   Snapshots,
@@ -176,13 +176,13 @@ class HostedCluster implements HostCalls {
   }
 
   async pause(component?: string): Promise<string> {
-    const name = component ?? (await this.#leader());
+    const name = this.#known(component ?? (await this.#leader()));
     await this.#multiProcess.pause(name);
     return name;
   }
 
   async resume(component: string): Promise<void> {
-    await this.#multiProcess.resume(component);
+    await this.#multiProcess.resume(this.#known(component));
   }
 
   async partition(replica?: string): Promise<string> {
@@ -197,7 +197,7 @@ class HostedCluster implements HostCalls {
   }
 
   async start(component: string): Promise<void> {
-    await this.#multiProcess.startComponent(component);
+    await this.#multiProcess.startComponent(this.#known(component));
   }
 
   keepFolder(): Promise<void> {
@@ -230,6 +230,13 @@ class HostedCluster implements HostCalls {
       replicas.filter(({ name }) => this.#multiProcess.stateOf(name).state === 'running').map(({ apiUrl }) => apiUrl);
     this.#opened ??= new Snapshots(this.#createdLayout, this.#processes === undefined ? () => [balancerUrl] : running);
     return this.#opened;
+  }
+
+  /** Refuses a misspelled name, because the test would otherwise pass without its fault. */
+  #known(component: string): string {
+    const names = componentsOf(this.#multiProcess.layout);
+    if (names.includes(component)) return component;
+    throw new UserError(`there is no component ${JSON.stringify(component)}, only ${names.join(', ')}`);
   }
 
   #networkOf(replica: string): PeerNetwork {

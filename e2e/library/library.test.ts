@@ -129,6 +129,10 @@ void t.test('a cluster of three replicas works while its leader is dead, paused 
   const killed = await cluster.killLeader();
   await write('killed');
   await cluster.start(killed);
+  for (const call of ['pause', 'resume', 'start'] as const) {
+    const result: Promise<unknown> = cluster[call]('node1');
+    await t.rejects(result, { message: /^there is no component "node1", only replica-1, / }, call);
+  }
   const paused = await cluster.pause();
   await write('paused');
   await cluster.resume(paused);
