@@ -39,7 +39,7 @@ export { type Step, stepText } from './plan/steps/steps.ts';
 export { type UpOptions, folderToStart, onWantedPorts, wantedFor } from './plan/wanted.ts';
 export { isInFleet } from './processes/fleet.ts';
 export { onFreePorts } from './processes/free-port.ts';
-export { ownComponents } from './processes/own-components.ts';
+export { knownComponent, ownComponents } from './processes/own-components.ts';
 export {
   type RunState,
   hasCrashed,

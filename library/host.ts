@@ -5,9 +5,17 @@ import { createLog } from '../base/log.ts';
 import { UserError } from '../base/user-error.ts';
 import { ApiError } from '../client/types.ts';
 import type { KubeClient } from '../client/types.ts';
-import { Cluster, PeerNetwork, adminClient, ensurePki, onReservedPorts, withChoices } from '../cluster/cluster.ts';
+import {
+  Cluster,
+  PeerNetwork,
+  adminClient,
+  ensurePki,
+  knownComponent,
+  onReservedPorts,
+  withChoices,
+} from '../cluster/cluster.ts';
 import type { Plan, RunOptions } from '../cluster/cluster.ts';
-import { componentsOf, everyPlace, findState, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
+import { everyPlace, findState, layoutOf, parseClusterConfig, saveState } from '../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../cluster/files.ts';
 import {
   Snapshots,
@@ -232,11 +240,8 @@ class HostedCluster implements HostCalls {
     return this.#opened;
   }
 
-  /** Refuses a misspelled name, because the test would otherwise pass without its fault. */
   #known(component: string): string {
-    const names = componentsOf(this.#multiProcess.layout);
-    if (names.includes(component)) return component;
-    throw new UserError(`there is no component ${JSON.stringify(component)}, only ${names.join(', ')}`);
+    return knownComponent(this.#multiProcess.layout, component);
   }
 
   #networkOf(replica: string): PeerNetwork {

@@ -13,6 +13,7 @@ import {
   isInFleet,
   isRejoining,
   keptExportVariables,
+  knownComponent,
   requireLocalComponent,
   mergeKubeconfig,
   missingMajority,
@@ -22,7 +23,7 @@ import {
   replicasToHeal,
 } from '../../cluster/cluster.ts';
 import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
-import { pausedText, plainName, releasedName } from '../../cluster/state/layout/component-names.ts';
+import { pausedText, plainName } from '../../cluster/state/layout/component-names.ts';
 import { statusText } from '../status/status-text.ts';
 import { keptVariablesLines } from './greeting.ts';
 
@@ -33,14 +34,9 @@ async function componentNamed(cluster: Cluster, target: string): Promise<string>
     if (leader === undefined) throw new UserError('the cluster has no leader at the moment; see `kuorum status`');
     return componentNamed(cluster, leader);
   }
-  const name = /^\d+$/.test(target) ? `replica-${target}` : releasedName(target);
-  const { layout } = cluster;
-  requireLocalComponent(layout, name);
-  const components = ownComponents(layout);
-  if (!components.includes(name) && !isInFleet(layout, name)) {
-    throw new UserError(`unknown component "${target}". Choose one of leader, ${components.map(plainName).join(', ')}`);
-  }
-  return name;
+  const name = /^\d+$/.test(target) ? `replica-${target}` : target;
+  requireLocalComponent(cluster.layout, name);
+  return knownComponent(cluster.layout, name, ['leader']);
 }
 
 const processText = (pid: number, signal: string): string => ` (pid ${pid}, ${signal})`;

@@ -1,4 +1,7 @@
+import { UserError } from '../../base/user-error.ts';
+import { isInFleet } from './fleet.ts';
 import { runtimeOf } from './runtime/choose-runtime.ts';
+import { plainName, releasedName } from '../state/layout/component-names.ts';
 import { routerName, componentsOf } from '../state/layout/layout.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { hasNodeNetwork } from '../state/layout/node-network.ts';
@@ -12,3 +15,12 @@ export const ownComponents = (layout: Layout): string[] => [
   ...componentsOf(layout),
   ...(hasRouter(layout) ? [routerName] : []),
 ];
+
+/** Returns the internal name of a component that a user has named. Its error also offers `otherChoices`. */
+export function knownComponent(layout: Layout, text: string, otherChoices: readonly string[] = []): string {
+  const name = releasedName(text);
+  const components = ownComponents(layout);
+  if (components.includes(name) || isInFleet(layout, name)) return name;
+  const choices = [...otherChoices, ...components.map(plainName)];
+  throw new UserError(`unknown component "${text}". Choose one of ${choices.join(', ')}`);
+}

@@ -193,7 +193,7 @@ void t.test('each invalid API request gets one Status, and no data is lost', asy
         ['kill', 'replica-9'],
         /unknown component "replica-9"\. Choose one of leader, replica-1, balancer/,
       ],
-      ['an unknown replica number', ['pause', '7'], /unknown component "7"/],
+      ['an unknown replica number', ['pause', '7'], /unknown component "replica-7"/],
       ['an unknown log', ['logs', 'nobody'], /no matching container has run .*"nobody" is not a component/],
       ['-p for the log of a component', ['logs', 'replica-1', '-p'], /of the component replica-1, leave out/],
       ['starting a running replica', ['start', 'replica-1'], /replica-1 is already running \(pid \d+\)/],

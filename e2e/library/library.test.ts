@@ -131,7 +131,7 @@ void t.test('a cluster of three replicas works while its leader is dead, paused 
   await cluster.start(killed);
   for (const call of ['pause', 'resume', 'start'] as const) {
     const result: Promise<unknown> = cluster[call]('node1');
-    await t.rejects(result, { message: /^there is no component "node1", only replica-1, / }, call);
+    await t.rejects(result, { message: /^unknown component "node1". Choose one of replica-1, / }, call);
   }
   const paused = await cluster.pause();
   await write('paused');
