@@ -95,6 +95,14 @@ export function deleteFolder(dir: string): void {
   syncToDisk(dir);
 }
 
+/** Moves a folder's content into its parent, and deletes the folder. */
+export function moveContentUp(dir: string): void {
+  const parent = dirname(dir);
+  for (const name of contentOf(dir)) renameSync(join(dir, name), join(parent, name));
+  remove(dir);
+  syncToDisk(parent);
+}
+
 /**
  * Moves a folder to a sibling path that is missing or empty. After a crash, `from` or `to` has all the data.
  */
@@ -104,9 +112,7 @@ export function moveFolder(from: string, to: string): void {
   if (existsSync(to)) {
     const incoming = join(to, 'incoming');
     copyFolder(from, incoming);
-    for (const name of contentOf(incoming)) renameSync(join(incoming, name), join(to, name));
-    remove(incoming);
-    syncToDisk(to);
+    moveContentUp(incoming);
   } else copyFolder(from, to);
   deleteFolder(from);
 }

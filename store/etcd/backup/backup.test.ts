@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import t from 'tap';
 import { crc32c } from '../../../base/crypto/crc32c.ts';
@@ -134,6 +134,22 @@ void t.test('a member stops with a message if all its peers belong to another cl
     (await member.failed).message,
     new RegExp(`holds data of cluster ${clusterId}, and its peers are of cluster ${peers}`),
   );
+});
+
+void t.test('a restore fills an existing directory in place, also after an interrupted restore', async (t) => {
+  const cluster = await TestCluster.start(1);
+  t.teardown(() => cluster.stop());
+  const options = cluster.optionsOf(0);
+  const file = await saveTo(join(dirname(options.dataDir), 'backup.db'), cluster.clientUrl(0));
+  for (const names of [[], ['lost+found'], ['kuorum.restoring']]) {
+    const dataDir = await mkdtemp(`${options.dataDir}-`);
+    for (const name of names) await mkdir(join(dataDir, name));
+    const { ino } = await stat(dataDir);
+    await restoreBackup({ file, dataDir, bootstrap: bootstrapOf(options) });
+    t.equal((await stat(dataDir)).ino, ino, 'the directory is not replaced');
+    const content = (await readdir(dataDir)).filter((name) => name !== 'lost+found');
+    t.strictSame(content.sort(), ['store', 'version.json']);
+  }
 });
 
 void t.test('restoring a damaged backup fails with the file name and offset, and leaves no files', async (t) => {

@@ -1,9 +1,10 @@
 import { inBatches } from '../../../base/in-batches.ts';
 import { makeFolder } from '../../../base/files/make-folder.ts';
 import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { hasContent, moveFolder } from '../../../base/files/data-folder.ts';
+import { hasContent, moveContentUp, moveFolder } from '../../../base/files/data-folder.ts';
 import type { AuthMeta } from '../../auth/auth-store.ts';
 import type { BackendEntry } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
@@ -166,19 +167,22 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
 /**
  * Creates the data directory of a new cluster's member from a backup. All members must use the same file. The cluster
  * ID depends on the file, so members of the old cluster, or of a cluster restored from another file, cannot join by
- * mistake. The directory is built under a temporary name, and renamed when it is complete.
+ * mistake. The directory is built under a temporary name, and renamed when it is complete. An existing directory is
+ * filled from within: it keeps its owner, and its parent may be read-only or on a smaller disk.
  */
 export async function restoreBackup(options: RestoreOptions): Promise<Restored> {
   const dataDir = resolve(options.dataDir);
+  const exists = existsSync(dataDir);
+  const temporary = exists ? join(dataDir, 'kuorum.restoring') : `${dataDir}.restoring`;
+  await rm(temporary, { recursive: true, force: true });
   if (hasContent(dataDir)) throw new Error(`data-dir ${JSON.stringify(dataDir)} exists, and is not empty`);
   const checkHash = options.skipHashCheck !== true;
   const backup = await BackupFile.open(options.file, { checkHash });
-  const temporary = `${dataDir}.restoring`;
   try {
-    await rm(temporary, { recursive: true, force: true });
     await makeFolder(temporary, 0o700);
     const restored = await fill(temporary, options, backup);
-    moveFolder(temporary, dataDir);
+    if (exists) moveContentUp(temporary);
+    else moveFolder(temporary, dataDir);
     return restored;
   } catch (error) {
     await rm(temporary, { recursive: true, force: true });
