@@ -242,4 +242,13 @@ void t.test('unusable files are refused at startup, and the error names them', a
     message: /tls\.crt with the key .*tls\.key: the key does not match/,
   });
   await t.rejects(tlsFromFiles({ cert, key: files.path('none') }, silentLog), { message: /ENOENT.*none/ });
+  const sound = files.pair(one);
+  const wrongFiles = [
+    [{ ca: sound.key }, /^cannot use the CA file .*tls\.key: /],
+    [{ ca: files.path('none') }, /^cannot use the CA file .*none: /],
+    [{ crl: sound.key }, /^cannot use the revocation list .*tls\.key: /],
+    [{ client: { cert: files.path('none'), key } }, /^cannot use the certificate .*none with the key /],
+  ] as const;
+  for (const [wrong, message] of wrongFiles)
+    await t.rejects(tlsFromFiles({ ...sound, ...wrong }, silentLog), { message });
 });

@@ -7,11 +7,14 @@ import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { TlsPem, TlsSettings } from './tls.ts';
 
-export interface TlsPaths {
+interface Pair {
   readonly cert: string;
   readonly key: string;
+}
+
+export interface TlsPaths extends Pair {
   readonly ca?: string | undefined;
-  readonly client?: { readonly cert: string; readonly key: string } | undefined;
+  readonly client?: Pair | undefined;
   /** the file with the certificate revocation list */
   readonly crl?: string | undefined;
 }
@@ -34,12 +37,30 @@ export function checkPair(cert: string, key: string): X509Certificate {
   return certificate;
 }
 
-function readText(path: string): string {
+/** Runs `read`, and adds `subject` to its error, because OpenSSL's messages name no file. */
+function naming<T>(subject: string, read: () => T): T {
   try {
-    return readFileSync(path, 'utf8');
+    return read();
   } catch (error) {
-    throw new Error(messageOf(error), { cause: error });
+    throw new Error(`cannot use ${subject}: ${messageOf(error)}`, { cause: error });
   }
+}
+
+function readPair(paths: Pair): Pair {
+  return naming(`the certificate ${paths.cert} with the key ${paths.key}`, () => {
+    const cert = readFileSync(paths.cert, 'utf8');
+    const key = readFileSync(paths.key, 'utf8');
+    checkPair(cert, key);
+    return { cert, key };
+  });
+}
+
+function readCa(path: string): string {
+  return naming(`the CA file ${path}`, () => {
+    const pem = readFileSync(path, 'utf8');
+    void new X509Certificate(pem);
+    return pem;
+  });
 }
 
 function whyNotAllowed(certificate: PeerCertificate, allowed: TlsAllowed): string | undefined {
@@ -68,25 +89,20 @@ export async function tlsFromFiles(
   const lists = crl === undefined ? undefined : await import('./crl.ts');
   const load = (): Loaded => {
     const pem: TlsPem = {
-      cert: readText(cert),
-      key: readText(key),
-      ca: ca === undefined ? undefined : readText(ca),
-      client: client && { cert: readText(client.cert), key: readText(client.key) },
+      ...readPair(paths),
+      ca: ca === undefined ? undefined : readCa(ca),
+      client: client && readPair(client),
     };
-    const { subject, validTo } = checkPair(pem.cert, pem.key);
-    if (pem.client !== undefined) checkPair(pem.client.cert, pem.client.key);
-    if (pem.ca !== undefined) void new X509Certificate(pem.ca);
-    const revoked = crl === undefined ? new Set<string>() : lists!.revokedSerials(readFileSync(crl));
+    const revoked =
+      crl === undefined
+        ? new Set<string>()
+        : naming(`the revocation list ${crl}`, () => lists!.revokedSerials(readFileSync(crl)));
+    const { subject, validTo } = new X509Certificate(pem.cert);
     log.info({ cert, subject: subject.replaceAll('\n', ','), validTo }, 'using certificate');
     return { pem, revoked };
   };
   let stamp = stampOf(files);
-  let loaded: Loaded;
-  try {
-    loaded = load();
-  } catch (error) {
-    throw new Error(`cannot use the certificate ${cert} with the key ${key}: ${messageOf(error)}`, { cause: error });
-  }
+  let loaded = load();
   const refresh = (): Loaded => {
     const now = stampOf(files);
     if (now === stamp) return loaded;
