@@ -52,6 +52,8 @@ function pair(values: FlagValues, certFlag: string, keyFlag: string): { cert: st
   return undefined;
 }
 
+const usesTls = (url: string): boolean => /^(https|unixs):/.test(url);
+
 const hostsOf = (urls: readonly string[]): string[] =>
   urls.filter((url) => url.startsWith('https:')).map((url) => addressOf(url).host);
 
@@ -59,7 +61,7 @@ async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { 
   const { prefix, urls, dataDir } = port;
   const named = pair(values, `${prefix}cert-file`, `${prefix}key-file`);
   const auto = values.boolean(`${prefix}auto-tls`);
-  const needs = urls.find((url) => /^(https|unixs):/.test(url));
+  const needs = urls.find(usesTls);
   const common = {
     ca: values.optional(`${prefix}trusted-ca-file`),
     crl: values.optional(prefix === '' ? 'client-crl-file' : 'peer-crl-file'),
@@ -73,6 +75,18 @@ async function pathsFrom(values: FlagValues, port: Port): Promise<(TlsPaths & { 
   return { ...made, crl: common.crl, isSelfSigned: true };
 }
 
+/** Warns about each URL that ignores the port's TLS flags, because such a URL accepts every caller. */
+function warnOfPlainUrls(values: FlagValues, { prefix, urls }: Port, log: Log): void {
+  const flags = [
+    ...['cert-file', 'trusted-ca-file'].filter((name) => values.optional(`${prefix}${name}`) !== undefined),
+    ...['client-cert-auth', 'auto-tls'].filter((name) => values.boolean(`${prefix}${name}`)),
+  ].map((name) => `--${prefix}${name}`);
+  if (flags.length === 0) return;
+  for (const url of urls.filter((each) => !usesTls(each))) {
+    log.warn({ url }, `${url} has no TLS and checks no certificates: it ignores ${flags.join(', ')}`);
+  }
+}
+
 /**
  * Returns the port's TLS settings, or undefined without TLS. As in etcd, setting a trusted CA makes client certificates
  * mandatory. Rejects with a UserError if a file is unusable or flags contradict each other.
@@ -81,6 +95,7 @@ export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise
   const paths = await pathsFrom(values, port);
   const protocol = protocolFrom(values);
   const allowed = allowedFrom(values, port.prefix);
+  warnOfPlainUrls(values, port, log);
   if (paths === undefined) return undefined;
   const { isSelfSigned, ...files } = paths;
   try {
@@ -88,6 +103,6 @@ export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise
     const requireClientCert = files.ca !== undefined || values.boolean(`${port.prefix}client-cert-auth`);
     return { ...tls, ...protocol, requireClientCert, ...(isSelfSigned && { trustsAnybody: true }) };
   } catch (error) {
-    throw new UserError(`--${port.prefix}cert-file: ${messageOf(error)}`);
+    throw new UserError(messageOf(error));
   }
 }
