@@ -102,7 +102,7 @@ export function autoCompactionOf(mode: string, retention: string): Compaction {
   return periodMs === 0 ? undefined : { mode: 'periodic', periodMs };
 }
 
-function clusterFrom({ values, given }: Settings) {
+function clusterFrom({ values, given, file }: Settings) {
   const name = values.text('name');
   const peerUrls = urlsOf('initial-advertise-peer-urls', values.list('initial-advertise-peer-urls'));
   const initialCluster = values.optional('initial-cluster');
@@ -113,7 +113,8 @@ function clusterFrom({ values, given }: Settings) {
   if (twice !== undefined) {
     throw new UserError(`cannot bind both --listen-client-urls and --listen-client-http-urls on the same url ${twice}`);
   }
-  if (given.has('listen-client-urls') && !given.has('advertise-client-urls')) {
+  // etcd makes this check only for flags and environment variables
+  if (file === undefined && given.has('listen-client-urls') && !given.has('advertise-client-urls')) {
     throw new UserError('--advertise-client-urls is required when --listen-client-urls is set explicitly');
   }
   return {

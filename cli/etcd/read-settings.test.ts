@@ -186,6 +186,13 @@ void t.test('a configuration file overrides flags and environment variables', (t
   t.end();
 });
 
+void t.test('a configuration file needs no advertise-client-urls, as in etcd', (t) => {
+  const path = fileWith(t, 'listen-client-urls: http://127.0.0.1:2379');
+  const options = memberSettings(readSettings(['--config-file', path], {}));
+  t.strictSame(options.advertiseClientUrls, ['http://localhost:2379']);
+  t.end();
+});
+
 void t.test('an unknown key in a configuration file is refused with an error that names the file and the key', (t) => {
   t.throws(() => readSettings(['--config-file', fileWith(t, 'nmae: x')], {}), /etcd\.yaml: unknown key nmae/);
   const deep = fileWith(t, 'peer-transport-security:\n  cert: x\n');

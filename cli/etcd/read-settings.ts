@@ -15,6 +15,8 @@ export interface Settings {
   readonly values: FlagValues;
   /** the flags that the command line, the environment or the file sets */
   readonly given: ReadonlySet<string>;
+  /** the configuration file, if the settings come from one */
+  readonly file?: string;
   readonly notices: readonly Notice[];
   readonly asks: 'run' | 'help' | 'version';
 }
@@ -136,5 +138,5 @@ export function readSettings(args: readonly string[], environment: Environment):
     fields: { path: file },
     text: 'using the configuration file; other flags and environment variables are ignored',
   });
-  return { ...resolveFlags(readConfigFile(file, typeOf), notices), notices, asks: 'run' };
+  return { ...resolveFlags(readConfigFile(file, typeOf), notices), file, notices, asks: 'run' };
 }
