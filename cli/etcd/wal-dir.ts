@@ -27,6 +27,8 @@ export function linkWalDir(dataDir: string, walDir: string): void {
   }
   const target = existsSync(inside) ? realpathSync(inside) : readlinkSync(inside);
   if (target !== realpathSync(wanted)) {
-    throw new UserError(`--wal-dir is ${wanted}, but ${dataDir} already keeps its log in ${target}`);
+    throw new UserError(
+      `--wal-dir is ${wanted}, but ${dataDir} already keeps its log in ${target}. If you have moved the log, delete the link ${inside}`,
+    );
   }
 }

@@ -125,7 +125,10 @@ void t.test('a member moves to another peer URL', async (t) => {
 void t.test('a new member is refused if its flags do not describe the cluster', async (t) => {
   const { cluster, client } = await start(t, 1);
   const stranger = await cluster.reserve();
-  await t.rejects(cluster.startMember(stranger), /cannot fetch cluster info.*member count is unequal/);
+  await t.rejects(
+    cluster.startMember(stranger),
+    /cannot fetch cluster info.*member count is unequal: --initial-cluster has 2, the cluster has 1\. Run `etcdctl member add`/,
+  );
   await client(0).call('Cluster/MemberAdd', { peerURLs: ['http://127.0.0.1:1'], isLearner: true });
   await t.rejects(cluster.startMember(stranger), /cannot fetch cluster info.*--initial-cluster has no member with/);
   cluster.change(stranger, { initialCluster: { [cluster.optionsOf(stranger).name]: [peerUrlOf(cluster, stranger)] } });

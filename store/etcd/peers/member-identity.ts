@@ -177,7 +177,10 @@ function ownMemberId(info: ClusterInfo, options: EtcdMemberOptions): string {
   const urls = info.members.map(({ peerUrls }) => peerUrls);
   const text = `error validating peerURLs ${urls.map((u) => u.join()).join(' ')}`;
   if (initialClusterState === 'existing' && described.length !== urls.length) {
-    throw new Error(`${text}: member count is unequal: --initial-cluster names ${described.length} of ${urls.length}`);
+    const advice = described.length > urls.length ? '. Run `etcdctl member add` before you start a new member' : '';
+    throw new Error(
+      `${text}: member count is unequal: --initial-cluster has ${described.length}, the cluster has ${urls.length}${advice}`,
+    );
   }
   const unlistedUrls = urls.find((one) => !described.some((other) => sameUrls(one, other)));
   if (unlistedUrls !== undefined)

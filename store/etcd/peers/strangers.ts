@@ -51,8 +51,13 @@ export function failOnClusterIdMismatch(
     const [other] = await foreignClusterIds(context, callPeer);
     if (other === undefined) return;
     stop();
-    if (!arrival.isDone && restoredFor === undefined)
-      return log.warn({ other }, 'the peers belong to another cluster; waiting for members of this one');
+    if (!arrival.isDone && restoredFor === undefined) {
+      return log.warn(
+        { other },
+        'the peers belong to another cluster; waiting for members of this one. To join theirs, run ' +
+          '`etcdctl member add`, and start with an empty data directory and --initial-cluster-state existing',
+      );
+    }
     const advice = 'use data of the same cluster as the peers, or replace this member';
     fail(
       new Error(
