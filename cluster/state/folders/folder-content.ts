@@ -100,8 +100,8 @@ export function findAncestorWith(folder: string, kind: FolderContent): string | 
   return undefined;
 }
 
-/** Returns the direct subfolders whose content is `kind`. */
+/** Returns the direct subfolders whose content is `kind`, except for unfinished restores. */
 export const findSubfoldersWith = (folder: string, kind: FolderContent): string[] =>
   namesIn(folder)
     .map((name) => join(folder, name))
-    .filter((path) => isFolder(path) && contentOf(path) === kind);
+    .filter((path) => !path.endsWith('.restoring') && isFolder(path) && contentOf(path) === kind);
