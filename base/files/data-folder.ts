@@ -19,6 +19,9 @@ import { syncToDisk } from './write-whole.ts';
 /** The functions here skip this folder, because it belongs to the file system and only root may read it. */
 const lostAndFound = 'lost+found';
 
+/** A restore into an existing folder works in this subfolder, and removes it last. */
+export const restoringName = 'kuorum.restoring';
+
 const remove = (path: string): void => rmSync(path, { recursive: true, force: true });
 
 /**
@@ -31,10 +34,10 @@ const contentOf = (dir: string): string[] =>
     .sort()
     .reverse();
 
-/** False if the folder is missing, is empty, or contains only lost+found, as a new file system does. */
-export function hasContent(dir: string): boolean {
+/** False if the folder is missing, or contains nothing but `ignored` and the lost+found of a new file system. */
+export function hasContent(dir: string, ignored?: string): boolean {
   try {
-    return contentOf(dir).length > 0;
+    return contentOf(dir).some((name) => name !== ignored);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
     throw error;

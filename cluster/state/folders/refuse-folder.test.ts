@@ -55,6 +55,7 @@ void t.test('memberFolderFault refuses folders with other data, and suggests the
     ['a member’s database folder', join(single, 'store', 'db-1'), /is part of the data in .*m1\. Use/],
     ['a cluster', nested, /Start it with `kuorum up --data-dir .*cluster`/],
     ['the parent of members’ folders', folder('.', 'kept.bin'), /contains one\. Use .*m1 or .*an etcd's$/],
+    ['a half-moved restore', folder('half', 'version.json', 'store/current', 'kuorum.restoring/x'), /unfinished/],
     ['an interrupted restore', folder('cut', 'kuorum.restoring/store/current'), /contains an unfinished restore/],
     ['another program’s data', folder('postgres', 'PG_VERSION', 'base/1'), /contains other files \(PG_VERSION, base\)/],
     ['another program’s data with a raft folder', folder('consul', 'raft/raft.db', 'serf/x'), /contains other files/],

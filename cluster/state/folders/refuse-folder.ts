@@ -1,6 +1,7 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { type BootstrapOptions, memberDefaults } from '../../../store/etcd/options/member-options.ts';
+import { restoringName } from '../../../base/files/data-folder.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { contentOf, etcdFolderOf, findAncestorWith, findSubfoldersWith, isOurLog, namesIn } from './folder-content.ts';
 import { shellQuote } from '../../../base/text/shell-quote.ts';
@@ -52,6 +53,7 @@ const namesOf = (folder: string): string => {
 export function memberFolderFault(folder: string, options: BootstrapOptions): string | undefined {
   const dir = resolve(folder);
   const content = contentOf(dir);
+  if (existsSync(join(dir, restoringName))) return `${dir} contains an unfinished restore. Empty it, and restore again`;
   if (content === undefined || content === 'member') return undefined;
   if (content === 'etcd') {
     const into = shellQuote(`${etcdFolderOf(dir) ?? dir}.kuorum`);
@@ -62,7 +64,6 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
   }
   if (content === 'cluster')
     return `${dir} is the folder of a whole cluster. Start it with \`kuorum up --data-dir ${dir}\``;
-  if (namesIn(dir).includes('kuorum.restoring')) return `${dir} contains an unfinished restore. Restore it again`;
   const above = content === 'part' ? findAncestorWith(dir, 'member') : undefined;
   if (above !== undefined) return `${dir} is part of the data in ${above}. Use that folder`;
   const below = [...findSubfoldersWith(dir, 'member'), ...findSubfoldersWith(dir, 'etcd')];

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { hasContent, moveContentUp, moveFolder } from '../../../base/files/data-folder.ts';
+import { hasContent, moveContentUp, moveFolder, restoringName } from '../../../base/files/data-folder.ts';
 import type { AuthMeta } from '../../auth/auth-store.ts';
 import type { BackendEntry } from '../../backend/backend.ts';
 import { LevelBackend } from '../../backend/level-backend.ts';
@@ -173,12 +173,13 @@ async function fill(directory: string, options: RestoreOptions, backup: BackupFi
 export async function restoreBackup(options: RestoreOptions): Promise<Restored> {
   const dataDir = resolve(options.dataDir);
   const exists = existsSync(dataDir);
-  const temporary = exists ? join(dataDir, 'kuorum.restoring') : `${dataDir}.restoring`;
-  await rm(temporary, { recursive: true, force: true });
-  if (hasContent(dataDir)) throw new Error(`data-dir ${JSON.stringify(dataDir)} exists, and is not empty`);
+  const temporary = exists ? join(dataDir, restoringName) : `${dataDir}.restoring`;
+  if (hasContent(dataDir, restoringName))
+    throw new Error(`data-dir ${JSON.stringify(dataDir)} exists, and is not empty`);
   const checkHash = options.skipHashCheck !== true;
   const backup = await BackupFile.open(options.file, { checkHash });
   try {
+    await rm(temporary, { recursive: true, force: true });
     await makeFolder(temporary, 0o700);
     const restored = await fill(temporary, options, backup);
     if (exists) moveContentUp(temporary);
