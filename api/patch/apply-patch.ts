@@ -3,6 +3,7 @@ import { decodePatched } from '../codec/body.ts';
 import type { CustomKind } from '../crd/custom-kind.ts';
 import type { DecodedBody, FieldValidation, JsonObject } from '../codec/body.ts';
 import { JsonSyntaxError, plain, scanJson } from '../codec/json-scanner.ts';
+import { clone } from '../meta/clone.ts';
 import { newBadRequest } from '../meta/status.ts';
 import { typeOf } from '../schema/schema.ts';
 import type { GroupVersionKind } from '../schema/schema.ts';
@@ -40,7 +41,9 @@ export function applyPatch(
   custom?: CustomKind,
 ): DecodedBody {
   const value = patched(kind, current, patch, gvk);
-  return custom === undefined ? decodePatched(value, gvk, validation) : custom.decodePatched(value, validation);
+  if (custom === undefined) return decodePatched(value, gvk, validation);
+  // A merge patch shares the unchanged fields with `current`, and custom objects are pruned and defaulted in place.
+  return custom.decodePatched(kind === 'merge' ? clone(value) : value, validation);
 }
 
 function patched(kind: PatchKind, current: JsonObject, patch: unknown, gvk: GroupVersionKind): unknown {

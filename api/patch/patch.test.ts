@@ -6,6 +6,7 @@ import { typeOf } from '../schema/schema.ts';
 import { readTestdata } from '../testdata/read-testdata.ts';
 import { applyPatch, parsePatch } from './apply-patch.ts';
 import { applyMergePatch } from './json-merge.ts';
+import { CustomKind } from '../crd/custom-kind.ts';
 import { applyJsonPatch, operationsMax } from './json-patch.ts';
 import { applyStrategicPatch } from './strategic.ts';
 
@@ -235,4 +236,20 @@ void t.test('a strategic patch adds, changes and deletes the items of a list in 
     const steps = countCalls(Array, 'isArray', () => applyStrategicPatch(live, { spec: { containers } }, pod));
     t.ok(steps < 100 * containers.length, `${steps} steps`);
   }
+});
+
+void t.test('defaults of a patched custom object do not reach the object before the patch', (t) => {
+  const gvk = { group: 'example.com', version: 'v2', kind: 'Box' };
+  const spec = { type: 'object', properties: { size: { type: 'integer', default: 1 } } };
+  const custom = new CustomKind({
+    gvk,
+    namespaced: true,
+    hasStatus: false,
+    schema: { type: 'object', properties: { spec } },
+  });
+  const current = { apiVersion: 'example.com/v2', kind: 'Box', metadata: { name: 'a' }, spec: {} };
+  const { object } = applyPatch('merge', current, {}, gvk, 'Warn', custom);
+  custom.applyDefaults(object);
+  t.strictSame([current.spec, object['spec']], [{}, { size: 1 }]);
+  t.end();
 });
