@@ -8,7 +8,14 @@ import type { Change } from '../storage/resource-store.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
 import { guardManagedFields, isUnchanged, manageFields } from './field-management.ts';
 import { checkLarge, completeLarge, isLarge, preparedLarge } from './large-steps.ts';
-import { bumpGeneration, fillDefaults, normalized, prepareChange, type Prepared } from './object-preparation.ts';
+import {
+  bumpGeneration,
+  fillDefaults,
+  normalized,
+  prepareChange,
+  settleNamespace,
+  type Prepared,
+} from './object-preparation.ts';
 import { admissionRequest, withLease, type PreviousObject, type ObjectWrite } from './object-write.ts';
 import { inRequestedVersion, toStored } from './stored-version.ts';
 import { validateChange } from './validate.ts';
@@ -79,6 +86,7 @@ async function nextVersion(
   const { managedFields } = object.metadata ?? {};
   const admitted = admissionRequest(write, 'UpdateOptions', { operation: 'UPDATE', object, old: current });
   await services.admission.mutate(admitted);
+  settleNamespace(entry, object, current.metadata?.namespace ?? ''); // admission may have changed it
   guardManagedFields(write, object, managedFields);
   dropDuplicateOwners(write, object);
   const { clock, features } = services;

@@ -43,6 +43,7 @@ export async function createObject(
     old: undefined,
   });
   await services.admission.mutate(admitted);
+  settleNamespace(entry, object, write.namespace); // admission may have changed it
   guardManagedFields(write, object, managedFields);
   dropDuplicateOwners(write, object);
   const { resourceVersion } = object.metadata ?? {};
