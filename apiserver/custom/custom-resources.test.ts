@@ -160,6 +160,12 @@ void t.test('custom resources', async (t) => {
     t.match(scaled.json, { spec: { replicas: 6 } });
     const bad = await admin.request('PATCH', `${path}/counted/scale`, { body: { spec: { replicas: 60 } }, ...merge });
     t.match(bad.json, { code: 422, message: /spec.replicas in body should be less than or equal to 10/ });
+    const contentType = 'application/strategic-merge-patch+json';
+    const strategic = await admin.request('PATCH', `${path}/counted/scale`, {
+      body: { spec: { replicas: 2 } },
+      contentType,
+    });
+    t.equal(strategic.status, 415, 'custom resources take no strategic merge patch');
   });
 
   await t.test('field selectors accept only selectable fields', async (t) => {

@@ -10,7 +10,7 @@ import { managerOf } from '../field-manager.ts';
 import { fieldScopeOfKind } from '../../objects/field-scope.ts';
 import { isApply } from '../media-types.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
-import { patcherOf } from '../verbs/patch.ts';
+import { patcherOf, patchKindOf } from '../verbs/patch.ts';
 import { objectOf } from '../request-body.ts';
 import { writeOptions, type WriteOptions } from '../request-options.ts';
 import { placeOf, writeOf, type ResourceRequest } from '../resource-request.ts';
@@ -63,8 +63,9 @@ const scaleScope = fieldScopeOfKind(scaleKind, 'scale');
 
 /** Reads the request once, and returns a function that computes the new Scale from the current one. */
 function scaleMaker(request: ResourceRequest, options: WriteOptions): (live: KubeObject) => KubeObject {
-  const { ctx, services } = request;
+  const { ctx, entry, services } = request;
   if (ctx.info.verb === 'patch' && isApply(ctx)) return applierOf(ctx, options, scaleScope, services.clock);
+  if (ctx.info.verb === 'patch') patchKindOf(ctx, entry.custom);
   const body = ctx.info.verb === 'update' ? objectOf(ctx, scaleKind, options) : undefined;
   const scaleFrom = body === undefined ? patcherOf(ctx, scaleKind, options.fieldValidation) : () => body;
   return (live) => manageUpdate(scaleScope, live, scaleFrom(live), managerOf(ctx), rfc3339(services.clock.nowMs()));

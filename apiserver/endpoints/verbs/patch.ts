@@ -24,7 +24,7 @@ const utf8 = new TextDecoder();
 const customPatchTypes: readonly string[] = ['application/json-patch+json', 'application/merge-patch+json'];
 
 /** Throws 415 if this kind does not support the patch type. */
-function patchKindOf(ctx: Pick<BodyContext, 'headers'>, custom: object | undefined): PatchKind {
+export function patchKindOf(ctx: Pick<BodyContext, 'headers'>, custom: object | undefined): PatchKind {
   const mediaType = mediaTypeOf(ctx);
   const kind = patchMediaTypes[mediaType];
   if (kind !== undefined && (custom === undefined || customPatchTypes.includes(mediaType))) return kind;
