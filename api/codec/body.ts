@@ -232,11 +232,11 @@ export function decodePatched(
   value: unknown,
   gvk: GroupVersionKind,
   validation: FieldValidation = 'Warn',
+  refuse = (why: string): StatusError =>
+    newInvalid({ group: '', kind: '' }, '', [invalid('patch', JSON.stringify(value), why)]),
 ): DecodedBody {
   const schema = schemaOf(gvk);
   if (schema === undefined) throw newBadRequest(notRegistered(gvk));
-  const refuse = (why: string): StatusError =>
-    newInvalid({ group: '', kind: '' }, '', [invalid('patch', JSON.stringify(value), why)]);
   try {
     const { object, strictErrors } = decodeStruct(value, schema);
     if (validation === 'Strict' && strictErrors.length > 0) {

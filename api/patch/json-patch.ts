@@ -2,6 +2,7 @@
 import jsonpatch from 'fast-json-patch';
 import type { Operation } from 'fast-json-patch';
 import { isObject } from '../../base/json-object.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { clone } from '../meta/clone.ts';
 import { newBadRequest, newRequestEntityTooLarge, newUnprocessablePatch } from '../meta/status.ts';
 
@@ -63,8 +64,28 @@ function withResolvedPath(document: unknown, operation: Operation): Operation {
   return own.op === 'replace' && isAbsentMember(document, own.path) ? { ...own, op: 'add' } : own;
 }
 
-/** Returns a new document. Throws StatusError: 400 if the patch is invalid, 422 if it cannot be applied. */
-export function applyJsonPatch(document: unknown, patch: unknown): unknown {
+/** Says why an operation failed. For a missing path, it uses the words of Kubernetes' library. */
+function failureOf(operation: unknown, error: unknown): string {
+  const { op, path } = isObject(operation) ? operation : {};
+  const isMissing =
+    error instanceof TypeError || (error instanceof Error && /CANNOT_ADD|UNRESOLVABLE/.test(error.name));
+  const where = JSON.stringify(path);
+  // the library appends the whole document to the first line
+  const why = isMissing
+    ? `doc is missing path: ${where}: missing value`
+    : `${where}: ${messageOf(error).split('\n')[0]}`;
+  return `${String(op)} operation does not apply: ${why}`;
+}
+
+/**
+ * Returns a new document. Throws StatusError 400 if the patch is invalid. If an operation cannot be applied, it throws
+ * the result of `refuse`: by default 422 without the reason, as kube-apiserver answers a PATCH.
+ */
+export function applyJsonPatch(
+  document: unknown,
+  patch: unknown,
+  refuse: (why: string) => Error = newUnprocessablePatch,
+): unknown {
   if (!Array.isArray(patch)) {
     throw newBadRequest(`json: cannot unmarshal ${typeName(patch)} into Go value of type jsonpatch.Patch`);
   }
@@ -91,9 +112,8 @@ export function applyJsonPatch(document: unknown, patch: unknown): unknown {
       const isNullTest = operation.op === 'test' && operation.value === null;
       if (isNullTest && isAbsentMember(result, operation.path)) continue;
       result = jsonpatch.applyOperation(result, operation, true, true, true).newDocument;
-    } catch {
-      // like kube-apiserver, do not tell the client why the patch failed
-      throw newUnprocessablePatch();
+    } catch (error) {
+      throw refuse(failureOf(operation, error));
     }
   }
   return result;

@@ -1,6 +1,7 @@
 import { messageOf } from '../../../base/message-of.ts';
 import { withMarkedIntegers } from '../../../api/meta/large-integer.ts';
 import { randomUUID } from 'node:crypto';
+import { normalizeObject } from '../../../api/codec/body.ts';
 import { isObject } from '../../../base/json-object.ts';
 import type { Status } from '../../../api/types/meta-v1.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
@@ -99,6 +100,12 @@ const textMap = (value: unknown): Record<string, string> =>
       (entry): entry is [string, string] => typeof entry[1] === 'string',
     ),
   );
+
+/** Throws if a field of the response has the wrong type, such as `"allowed": "true"`. */
+export const checkResponseTypes = (answer: unknown): void => {
+  if (!isObject(answer)) return;
+  normalizeObject({ response: answer['response'] }, { group, version: 'v1', kind: 'AdmissionReview' });
+};
 
 /** Reads a webhook's response. Throws if it is invalid. */
 export const readReview = (review: Review, answer: unknown, mutating: boolean): ReviewAnswer => {

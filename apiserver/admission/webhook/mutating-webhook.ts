@@ -1,4 +1,3 @@
-import { messageOf } from '../../../base/message-of.ts';
 import { decodePatched } from '../../../api/codec/body.ts';
 import { semanticEqual } from '../../../api/meta/deep-equal.ts';
 import { newInternalError } from '../../../api/meta/status.ts';
@@ -20,13 +19,9 @@ const pluginName = 'MutatingAdmissionWebhook';
 
 const patchedObject = (current: KubeObject, patch: unknown, shown: ResourceEntry): KubeObject => {
   const gvk = gvkOf(shown);
-  try {
-    const patched = applyJsonPatch(current, patch) as KubeObject;
-    if (typeOf(gvk.group, gvk.version, gvk.kind) === undefined) return patched;
-    return decodePatched(patched, gvk, 'Ignore').object;
-  } catch (error) {
-    throw newInternalError(messageOf(error));
-  }
+  const patched = applyJsonPatch(current, patch, newInternalError) as KubeObject;
+  if (typeOf(gvk.group, gvk.version, gvk.kind) === undefined) return patched;
+  return decodePatched(patched, gvk, 'Ignore', newInternalError).object;
 };
 
 /** Applies the patch to the object; returns true if that changed anything. */
@@ -45,7 +40,9 @@ const applyPatch = async (
   const current = await inVersion(object, entry, shown);
   // Decode and set defaults only for the main resource and `status`. Other subresources may be another kind (Scale).
   const own = subresource === '' || subresource === 'status';
-  const next = own ? patchedObject(current, patch, shown) : (applyJsonPatch(current, patch) as KubeObject);
+  const next = own
+    ? patchedObject(current, patch, shown)
+    : (applyJsonPatch(current, patch, newInternalError) as KubeObject);
   if (own) fillDefaults(shown, next);
   const changed = !semanticEqual(current, next);
   replaceContents(object, await inVersion(next, shown, entry));

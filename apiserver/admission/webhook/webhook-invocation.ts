@@ -8,7 +8,14 @@ import { WebhookCallFailure } from '../../egress/webhook-failure.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
-import { patchTypeOf, readReview, reviewOf, UndecodablePatch, type ReviewAnswer } from './admission-review.ts';
+import {
+  checkResponseTypes,
+  patchTypeOf,
+  readReview,
+  reviewOf,
+  UndecodablePatch,
+  type ReviewAnswer,
+} from './admission-review.ts';
 import type { Webhook } from './webhook-hooks.ts';
 import type { WebhookMetrics } from './webhook-metrics.ts';
 import { targetOfClientConfig } from './target-of-client-config.ts';
@@ -73,6 +80,7 @@ const ask = async (
   try {
     const target = await targetOfClientConfig(clientConfig, store, egress);
     answer = await client.ask(target, review.body, timeoutSeconds * 1000);
+    checkResponseTypes(answer);
   } catch (error) {
     const code = error instanceof WebhookCallFailure && error.code !== 0 ? error.code : 503;
     throw failed('failed to call webhook', error, code);
@@ -114,7 +122,7 @@ export const invokeWebhook = async (
   try {
     const answer = await ask(webhook, request, shown, services, type === 'admit');
     for (const [key, value] of Object.entries(answer.auditAnnotations)) request.annotate?.(`${name}/${key}`, value);
-    for (const text of answer.warnings) request.warn?.(text);
+    for (const text of answer.warnings) if (text !== '') request.warn?.(text);
     if (!answer.allowed) throw rejection(name, answer.result);
     observe(200, false);
     return answer;

@@ -296,7 +296,22 @@ void t.test('mutating webhooks', async (t) => {
         { allowed: true, patchType: 'JSONPatch', patch: 'e30=' },
         /received undecodable patch in webhook response: json: cannot unmarshal object into Go value of type jsonpatch.Patch$/,
       ],
-      ['wrong', patch({ op: 'remove', path: '/none' }), /Internal error occurred/],
+      [
+        'wrong',
+        patch({ op: 'remove', path: '/none' }),
+        /remove operation does not apply: doc is missing path: "\/none"/,
+      ],
+      [
+        'orphan',
+        patch({ op: 'add', path: '/metadata/labels/a', value: 'b' }),
+        /occurred: add operation does not apply: doc is missing path: "\/metadata\/labels\/a": missing value$/,
+      ],
+      [
+        'number',
+        patch({ op: 'add', path: '/data/a', value: 1 }),
+        /^Internal error occurred: json: cannot unmarshal number/,
+      ],
+      ['quoted', { allowed: 'true' }, /failed to call webhook: json: cannot unmarshal string .*allowed of type bool$/],
     ];
     for (const [name, response, wanted] of cases) {
       hooks.at(`/${name}`, () => response);
