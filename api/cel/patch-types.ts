@@ -19,7 +19,7 @@ class FieldsObject extends CelObject {
     this.#absent = absent;
   }
   get(field: string): CelValue | undefined {
-    return this.#fields.get(field) ?? this.#absent;
+    return this.#fields.has(field) ? this.#fields.get(field) : this.#absent;
   }
   has(field: string): boolean {
     return this.#fields.has(field);
@@ -56,29 +56,35 @@ export const patchStructs = (name: string): StructDeclaration | undefined => {
   return { type, field: () => dynType, construct: (fields) => new FieldsObject(type, fields) };
 };
 
-const check = (value: CelValue, path: string): void => {
+const check = (value: CelValue, path: string, takesNull: boolean): void => {
   if (value instanceof CelObject) {
     if (value.type.name !== path) {
       const why = `unexpected type name "${value.type.name}", expected "${path}", which matches field name path`;
       throw new EvaluationError(`type mismatch: ${why} from root Object type`);
     }
-    for (const field of value.fields()) check(value.get(field)!, `${path}.${field}`);
+    for (const field of value.fields()) {
+      const set = value.get(field)!;
+      if (set === null && !takesNull) {
+        throw new EvaluationError(`error applying patch: ${path}.${field} is null; use a JSONPatch to remove a field`);
+      }
+      check(set, `${path}.${field}`, takesNull);
+    }
   } else if (value instanceof CelList) {
-    for (const element of value.values()) check(element, path);
+    for (const element of value.values()) check(element, path, takesNull);
   } else if (value instanceof CelMap) {
-    for (const key of value.keys()) check(value.find(key)!, path);
+    for (const key of value.keys()) check(value.find(key)!, path, takesNull);
   }
 };
 
 /** Converts an object from an expression to JSON. Each nested type name must match its field path. */
 export const objectJson = (value: CelValue): unknown => {
-  check(value, value instanceof CelObject ? objectType.name : '');
+  check(value, value instanceof CelObject ? objectType.name : '', false);
   return toJson(value);
 };
 
 /** Converts the `value` of a JSON patch. Unlike in `objectJson`, the top-level type may be e.g. `Object.spec`. */
 const valueJson = (value: CelValue): unknown => {
-  if (value instanceof CelObject) check(value, value.type.name);
+  if (value instanceof CelObject) check(value, value.type.name, true);
   return toJson(value);
 };
 

@@ -145,6 +145,7 @@ export const inVersion = async (object: KubeObject, from: ResourceEntry, to: Res
 
 /** Overwrites `target` in place with the content of `next`, because other code has references to `target`. */
 export const replaceContents = (target: KubeObject, next: KubeObject): void => {
+  if (target === next) return;
   for (const key of Object.keys(target)) delete target[key];
   Object.assign(target, next);
 };

@@ -7,7 +7,7 @@ import { deducedSchema, type TypedSchema } from '../../../api/apply/typed-schema
 import { decodePatched } from '../../../api/codec/body.ts';
 import { isObject } from '../../../base/json-object.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import { newBadRequest } from '../../../api/meta/status.ts';
+import { newBadRequest, type StatusError } from '../../../api/meta/status.ts';
 import { parseGroupVersion, typeOf, type GroupVersionKind } from '../../../api/schema/schema.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
 
@@ -46,10 +46,13 @@ export function mergeConfiguration(object: KubeObject, configuration: KubeObject
   }
 }
 
-/**
- * Checks that a patched object still matches the type of `before`, the object before the patch. Throws a StatusError.
- */
-export function checkedObject(object: KubeObject, before: KubeObject): KubeObject {
+/** Checks that a patched object still matches the type of `before`, the object before the patch. */
+export function checkedObject(
+  object: KubeObject,
+  before: KubeObject,
+  refuse: (why: string) => StatusError,
+): KubeObject {
   const gvk = kindOf(before);
-  return typeOf(gvk.group, gvk.version, gvk.kind) === undefined ? object : decodePatched(object, gvk, 'Strict').object;
+  if (typeOf(gvk.group, gvk.version, gvk.kind) === undefined) return object;
+  return decodePatched(object, gvk, 'Strict', refuse).object;
 }

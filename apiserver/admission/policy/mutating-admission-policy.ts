@@ -1,4 +1,3 @@
-import { deepEqual } from '../../../api/meta/deep-equal.ts';
 import { newForbidden, type StatusError } from '../../../api/meta/status.ts';
 import type {
   MutatingAdmissionPolicy,
@@ -64,7 +63,7 @@ const invoke = async (
   if (!match.matches || request.object === undefined) return '';
   const key = `${pluginName}/${nameOf(policy)}/${nameOf(binding)}/${param?.metadata?.namespace ?? ''}/${param?.metadata?.name ?? ''}`;
   if (request.reinvocation?.skips(key)) return '';
-  const before = structuredClone(request.object);
+  if (policy.spec?.reinvocationPolicy === 'IfNeeded') request.reinvocation?.mayRunAgain(pluginName, key);
   let problem = '';
   for (const mutation of program.mutations) {
     const latest = await subject();
@@ -76,9 +75,9 @@ const invoke = async (
     const next = await inVersion(result.object, shown, request.entry);
     if (next.kind === request.entry.info.kind) fillDefaults(request.entry, next);
     replaceContents(request.object, next);
+    // As in Kubernetes, each mutation counts as a change, so an `IfNeeded` policy also runs again after its own.
+    request.reinvocation?.changed(pluginName);
   }
-  if (!deepEqual(before, request.object)) request.reinvocation?.changed(pluginName);
-  if (policy.spec?.reinvocationPolicy === 'IfNeeded') request.reinvocation?.mayRunAgain(pluginName, key);
   return problem;
 };
 

@@ -2,7 +2,7 @@ import { memoizedByObject } from '../../../base/memoized.ts';
 import { listType } from '../../../api/cel/types.ts';
 import { jsonPatchOf, jsonPatchType, objectJson, objectType } from '../../../api/cel/patch-types.ts';
 import { EvaluationError } from '../../../api/cel/errors.ts';
-import { StatusError } from '../../../api/meta/status.ts';
+import { newBadRequest, newInternalError, StatusError } from '../../../api/meta/status.ts';
 import { applyJsonPatch } from '../../../api/patch/json-patch.ts';
 import type { MutatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
@@ -59,8 +59,10 @@ export const conditionsOf = (
 const patched = (object: KubeObject, operations: readonly Record<string, unknown>[]): KubeObject => {
   let result: unknown = object;
   for (const operation of operations) {
+    // In Kubernetes' policies, an unset `value` means null, and a test for an explicit null always fails.
+    if (operation['op'] === 'test' && operation['value'] === null) return object;
     try {
-      result = applyJsonPatch(result, [operation]);
+      result = applyJsonPatch(result, [{ value: null, ...operation }], (why) => newBadRequest(`JSON Patch: ${why}`));
     } catch (error) {
       if (operation['op'] === 'test') return object;
       throw error;
@@ -69,7 +71,10 @@ const patched = (object: KubeObject, operations: readonly Record<string, unknown
   return result as KubeObject;
 };
 
-/** Returns the object after one mutation, in the API version that the policy sees. It has no side effects. */
+/**
+ * Returns the object after one mutation, in the API version that the policy sees. It has no side effects. Throws 500 if
+ * the result of a JSON patch does not fit the kind, because Kubernetes then fails whatever the `failurePolicy` is.
+ */
 export const mutateOnce = (
   program: MutatingProgram,
   { kind, expression }: CompiledMutation,
@@ -87,9 +92,10 @@ export const mutateOnce = (
       kind === 'JSONPatch'
         ? patched(object, jsonPatchOf(result.value))
         : mergeConfiguration(object, objectJson(result.value) as KubeObject, subject.shown);
-    return { object: checkedObject(next, object) };
+    return { object: checkedObject(next, object, kind === 'JSONPatch' ? newInternalError : newBadRequest) };
   } catch (error) {
-    const isExpected = error instanceof OutOfBudget || error instanceof EvaluationError || error instanceof StatusError;
+    const isRefusal = error instanceof StatusError && error.code < 500;
+    const isExpected = isRefusal || error instanceof OutOfBudget || error instanceof EvaluationError;
     if (!isExpected) throw error;
     return { error: error.message };
   }
