@@ -1,6 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
+import { checkWritableFile, checkWritableFolder } from '../../base/files/check-writable.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { print } from '../../base/print.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { killDescendantsOnExit } from '../../base/system/end-together.ts';
@@ -77,7 +79,9 @@ async function clusterFor(settings: ChaosSettings, flags: ChaosFlags, signal: Ab
 
 /** Resolves with the exit code. */
 async function runWith(command: readonly string[], settings: ChaosSettings, flags: ChaosFlags): Promise<number> {
-  for (const dir of [flags.report, flags.junit && dirname(flags.junit)]) if (dir) mkdirSync(dir, { recursive: true });
+  if (flags.report !== undefined) checkWritableFolder(flags.report);
+  if (flags.junit !== undefined) checkWritableFile(flags.junit);
+  for (const dir of [flags.report, flags.junit && dirname(flags.junit)]) if (dir) makeFolderSync(dir);
   // ignore write errors: if the terminal has been closed, this process must still go on to stop the cluster
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name} before anything was checked`));

@@ -1,11 +1,12 @@
 import { lstatSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { messageOf } from '../../base/user-error.ts';
+import { dirname, join, resolve } from 'node:path';
+import { checkWritableFile, checkWritableFolder } from '../../base/files/check-writable.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadUsersCluster } from '../../client/users-kubeconfig.ts';
 import { loadState } from '../../cluster/files.ts';
+import { readableErrorText } from '../../cluster/process.ts';
 import { problemsText } from '../../diagnosis/problems-text.ts';
 import { readCluster } from '../../diagnosis/read-cluster.ts';
 import { startCluster } from '../../library/start-cluster.ts';
@@ -45,7 +46,7 @@ async function keepFailure(
     await recordCluster(loadState(dataDir), file, { command: command.join(' '), exitCode });
     process.stderr.write(`${what} To look into the cluster: ${commandName()} replay ${shellQuote(file)}\n`);
   } catch (error) {
-    process.stderr.write(`${what} The cluster could not be recorded: ${messageOf(error)}\n`);
+    process.stderr.write(`${what} The cluster could not be recorded: ${readableErrorText(error)}\n`);
   }
 }
 
@@ -63,6 +64,10 @@ async function showProblems(kubeconfig: string): Promise<void> {
 export async function run(command: readonly string[], options: RunOptions): Promise<number> {
   const { apply = [], record, ...choices } = options;
   const [name = '', ...args] = command;
+  if (record !== undefined) {
+    checkWritableFile(record);
+    checkWritableFolder(dirname(record)); // a recording replaces the old file by a rename
+  }
   // print warnings as kubectl does, without the PID and hint that Node.js adds
   process.removeAllListeners('warning').on('warning', ({ message }) => process.stderr.write(`Warning: ${message}\n`));
   const cluster = await startCluster(choices);

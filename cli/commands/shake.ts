@@ -1,7 +1,9 @@
-import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { availableParallelism, tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { dayMs, systemClock } from '../../base/clock.ts';
+import { checkWritableFile, checkWritableFolder } from '../../base/files/check-writable.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
 import { killDescendantsOnExit } from '../../base/system/end-together.ts';
@@ -117,9 +119,13 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
   const settings = await settingsOf(command, flags);
   checkCommand(command);
   const { junit, json, recordings } = flags;
-  for (const file of [junit, json]) if (file !== undefined) mkdirSync(dirname(file), { recursive: true });
+  for (const file of [junit, json].filter((each) => each !== undefined)) {
+    checkWritableFile(file);
+    makeFolderSync(dirname(file));
+  }
   const folder = recordings === undefined ? mkdtempSync(join(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
-  mkdirSync(folder, { recursive: true });
+  checkWritableFolder(folder);
+  makeFolderSync(folder);
   const recordingOf = (plan: string): string => join(folder, `${plan.replace(/[^\w.]+/g, '-').slice(0, 200)}.tgz`);
   const { steps, account } = settings.scenario;
   const rights = account === undefined ? 'full access' : `the permissions of the ServiceAccount ${account}`;

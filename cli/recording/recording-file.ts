@@ -3,6 +3,7 @@ import { open } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip, createGzip } from 'node:zlib';
+import { makeFolder } from '../../base/files/make-folder.ts';
 import { writeByPart } from '../../base/files/part-file.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { ClusterConfig } from '../../cluster/files.ts';
@@ -78,6 +79,7 @@ async function* blocksOf(files: Iterable<RecordedFile>, mtime: number): AsyncGen
 
 /** Writes the file completely or not at all. It contains the cluster's Secrets, so only its owner may read it. */
 export async function writeRecording(file: string, files: Iterable<RecordedFile>, nowMs: number): Promise<void> {
+  await makeFolder(dirname(file));
   await writeByPart(file, (part) =>
     pipeline(
       blocksOf(files, Math.floor(nowMs / 1000)),

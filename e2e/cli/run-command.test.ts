@@ -83,6 +83,18 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     });
   });
 
+  await t.test('--record creates missing folders, and refuses a bad path before the command runs', async (t) => {
+    const dir = t.testdir();
+    const runWith = (file: string): ReturnType<typeof execute> => {
+      const { command, args, env } = kuorumProgram(['run', '--record', file, '--', 'sh', '-c', 'echo ran; exit 7']);
+      return execute(command, args, { env: { ...env, TMPDIR: temporary } });
+    };
+    t.hasStrict(await runWith(dir), { code: 1, stdout: '' });
+    const file = join(dir, 'missing', 'folder', 'x.tgz');
+    t.hasStrict(await runWith(file), { code: 7 });
+    t.ok(existsSync(file));
+  });
+
   await t.test('a failed command leaves a recording, which `kuorum replay` serves as a cluster', async (t) => {
     const failing = kuorumProgram([...shell, 'cat; exit 7']);
     const result = await execute(failing.command, failing.args, {

@@ -1,0 +1,24 @@
+/** A command that writes a result at its end calls these checks first, so that a bad path does not lose its work. */
+import { accessSync, constants, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { UserError } from '../user-error.ts';
+
+/** Throws unless files can be created in the folder. The folder may be missing if it can be created. */
+export function checkWritableFolder(folder: string): void {
+  const path = resolve(folder);
+  try {
+    accessSync(`${path}/`, constants.W_OK); // with the slash, a file gives ENOTDIR
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
+    checkWritableFolder(dirname(path));
+  }
+}
+
+/** Throws unless the file can be overwritten or created. */
+export function checkWritableFile(file: string): void {
+  const path = resolve(file);
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isDirectory()) throw new UserError(`${path} is a folder. Use the path of a file`);
+  if (stats === undefined) checkWritableFolder(dirname(path));
+  else accessSync(path, constants.W_OK);
+}
