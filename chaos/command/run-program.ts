@@ -3,8 +3,8 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { linkedAbort } from '../../base/abort.ts';
 import { sleep } from '../../base/clock.ts';
+import { startError } from '../../base/system/check-command.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
-import { UserError } from '../../base/user-error.ts';
 import { descendantsOf, signalAll } from '../cluster/process-tree.ts';
 import type { Run } from '../run.ts';
 import { secondsText, until } from '../waits.ts';
@@ -60,9 +60,7 @@ export function runProgram([program = '', ...args]: readonly string[], options: 
   if (signal.aborted) interrupt();
   signal.addEventListener('abort', interrupt);
   return new Promise((resolve, reject) => {
-    child.once('error', ({ code, message }: NodeJS.ErrnoException) =>
-      reject(new UserError(`${program}: ${code === 'ENOENT' ? 'command not found' : message}`)),
-    );
+    child.once('error', (error) => reject(startError(program, error)));
     child.once('exit', (code, name) => {
       signal.removeEventListener('abort', interrupt);
       const exitCode = code ?? 128 + constants.signals[name ?? 'SIGKILL'];

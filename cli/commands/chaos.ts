@@ -5,11 +5,11 @@ import { checkWritableFile, checkWritableFolder } from '../../base/files/check-w
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { print } from '../../base/print.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
+import { checkCommand } from '../../base/system/check-command.ts';
 import { killDescendantsOnExit } from '../../base/system/end-together.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ChaosCluster } from '../../chaos/cluster/chaos-cluster.ts';
-import { checkCommand } from '../../chaos/command/check-command.ts';
 import { checkManifests } from '../../chaos/parts/prepare.ts';
 import { htmlReport } from '../../chaos/report/html-report.ts';
 import { hasFigures } from '../../chaos/report/run-result.ts';

@@ -1,12 +1,9 @@
 import { spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
+import { startError } from '../../base/system/check-command.ts';
 import { endSignals } from '../../base/system/end-signals.ts';
-import { UserError } from '../../base/user-error.ts';
 
-/** The conventional shell exit codes. */
-const notFoundCode = 127;
-const notExecutableCode = 126;
+/** A shell adds this to the number of the signal that ended a command. */
 const signalCode = 128;
 
 export interface Ending {
@@ -14,21 +11,6 @@ export interface Ending {
   readonly code: number;
   /** the user interrupted the command */
   readonly isInterrupted: boolean;
-}
-
-function startError(name: string, { code, message }: NodeJS.ErrnoException): UserError {
-  if (code === 'EACCES') {
-    return new UserError(
-      `cannot run ${name}: permission denied. It must be an executable file (chmod +x)`,
-      notExecutableCode,
-    );
-  }
-  if (code !== 'ENOENT') return new UserError(`cannot run ${name}: ${message}`, notExecutableCode);
-  if (!name.includes('/') || !existsSync(name)) return new UserError(`${name}: command not found`, notFoundCode);
-  return new UserError(
-    `cannot run ${name}: its interpreter does not exist. Check its #! line, also for Windows line endings`,
-    notFoundCode,
-  );
 }
 
 /** Runs the command with `KUBECONFIG` set, and passes signals on to it. */

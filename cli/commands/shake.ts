@@ -6,12 +6,12 @@ import { checkWritableFile, checkWritableFolder } from '../../base/files/check-w
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { counted } from '../../base/text/counted.ts';
 import { print } from '../../base/print.ts';
+import { checkCommand } from '../../base/system/check-command.ts';
 import { killDescendantsOnExit } from '../../base/system/end-together.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
-import { checkCommand } from '../../chaos/command/check-command.ts';
 import { parseIgnored } from '../../chaos/shake/judge/ignored.ts';
 import { findingDetails, junitReport, summary } from '../../chaos/shake/report.ts';
 import { shake } from '../../chaos/shake/shake.ts';
