@@ -88,6 +88,19 @@ void t.test('a backup dated in the future is reported, and does not displace a n
   }
 });
 
+void t.test('backUpEvery explains an error of the disk', async (t) => {
+  const to = join(t.testdir({ file: '' }), 'file');
+  const said: string[] = [];
+  const abort = new AbortController();
+  t.intercept(process.stderr, 'write', { value: (text: string) => said.push(text) > 0 });
+  const address = { endpoints: [gone], tls: {} };
+  const running = backUpEvery({ address, directory: to, everyMs: 20, keep: 1, once: false, signal: abort.signal });
+  await eventually('a backup has failed', () => said.length > 0, timeoutMs);
+  abort.abort();
+  await running;
+  t.match(said[0], /this is a file, but must be a folder/);
+});
+
 void t.test('backUpEvery reports a failed backup and continues', async (t) => {
   const cluster = await oneMember(t);
   const to = join(directory, 'every');

@@ -6,6 +6,7 @@ import { rfc3339, sleep, systemClock } from '../../base/clock.ts';
 import { print } from '../../base/print.ts';
 import { type BackupStatus, BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
+import { readableErrorText } from '../../cluster/process.ts';
 import { saveSnapshot } from './save-snapshot.ts';
 import { sizeText } from './status-text.ts';
 import type { StoreAddress } from './store-connection.ts';
@@ -135,7 +136,7 @@ export async function backUpEvery(options: BackupOptions): Promise<void> {
       if (once) throw signal.aborted ? new UserError('interrupted; no backup was saved', 1, { cause: error }) : error;
       if (signal.aborted) return;
       process.stderr.write(
-        `${rfc3339(systemClock.nowMs())} backup failed, the next one runs as planned: ${messageOf(error)}\n`,
+        `${rfc3339(systemClock.nowMs())} backup failed, the next one runs as planned: ${readableErrorText(error)}\n`,
       );
     }
     if (once) return;
