@@ -29,6 +29,7 @@ export class ClusterHost {
   readonly #waiting = new Map<number, Waiting>();
   readonly #ended: Promise<void>;
   #lastId = 0;
+  #isStopped = false;
 
   constructor(log: number, logFile: string) {
     const { file, flags } = ownProgram();
@@ -46,7 +47,9 @@ export class ClusterHost {
         this.#waiting.clear();
         resolve();
       };
-      this.#process.once('exit', () => end(() => exitReasonIn(logFile)));
+      this.#process.once('exit', () =>
+        end(() => (this.#isStopped ? 'stop() was called before this call finished' : exitReasonIn(logFile))),
+      );
       this.#process.once('error', (error) => end(() => error.message));
     });
     this.#process.unref();
@@ -67,6 +70,7 @@ export class ClusterHost {
   }
 
   async end(): Promise<void> {
+    this.#isStopped = this.#process.connected;
     this.#process.ref();
     if (this.#process.connected) this.#process.disconnect();
     await this.#ended;

@@ -2,6 +2,7 @@ import { closeSync, cpSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { UserError } from '../base/user-error.ts';
+import { readableErrorText } from '../cluster/process.ts';
 import { ClusterHost } from './cluster-host.ts';
 import type { Place } from './messages.ts';
 import { checkOptions } from './testkit/check-options.ts';
@@ -137,6 +138,22 @@ function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unk
   return error instanceof UserError ? new UserError(message) : new Error(message);
 }
 
+/** Creates the cluster's folder, by default a temporary one, and starts its process. */
+function startHost(folder: string | undefined): { dataDir: string; logDir: string; host: ClusterHost } {
+  try {
+    const dataDir = folder ?? mkdtempSync(join(tmpdir(), 'kuorum-'));
+    const logDir = join(dataDir, 'logs');
+    mkdirSync(logDir, { recursive: true, mode: 0o700 });
+    const logFile = join(logDir, 'cluster.log');
+    const log = openSync(logFile, 'a', 0o600);
+    const host = new ClusterHost(log, logFile);
+    closeSync(log);
+    return { dataDir, logDir, host };
+  } catch (cause) {
+    throw new UserError(readableErrorText(cause), 1, { cause });
+  }
+}
+
 /**
  * Starts a cluster; see types.ts for the API. The cluster's code runs in another process, so that the test loads little
  * code and its event loop stays free.
@@ -145,13 +162,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Replic
   checkOptions('startCluster', options, optionNames);
   checkOptions('startCluster', options.flags ?? {}, ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
   const isTemporary = options.dataDir === undefined;
-  const dataDir = isTemporary ? mkdtempSync(join(tmpdir(), 'kuorum-')) : resolve(options.dataDir);
-  const logDir = join(dataDir, 'logs');
-  mkdirSync(logDir, { recursive: true, mode: 0o700 });
-  const logFile = join(logDir, 'cluster.log');
-  const log = openSync(logFile, 'a', 0o600);
-  const host = new ClusterHost(log, logFile);
-  closeSync(log);
+  const { dataDir, logDir, host } = startHost(options.dataDir === undefined ? undefined : resolve(options.dataDir));
   const end = async (keep: boolean): Promise<void> => {
     if (keep) await host.call('keepFolder');
     await host.end();

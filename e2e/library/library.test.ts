@@ -85,7 +85,11 @@ void t.test('startCluster starts a cluster with manifests from a folder, and lea
   await t.rejects(cluster.setStatus('deployment/late', {}), absent);
   await t.rejects(cluster.apply(join(folder, 'none')), { name: 'UserError', message: /none: no such file or folder/ });
   await t.rejects(cluster.apply(undefined as never), { name: 'TypeError', message: /an argument is undefined$/ });
+  const waiting = t.rejects(cluster.waitFor('deployment/late', 'Available'), {
+    message: /^the cluster has ended: stop\(\)/,
+  });
   await cluster.stop();
+  await waiting;
   t.notOk(existsSync(cluster.dataDir));
   await t.rejects(cluster.apply(web), { message: 'the cluster has ended' });
 });
@@ -107,6 +111,7 @@ void t.test('with controllers: false, only the API server runs, and it accepts p
 
 void t.test('startCluster refuses impossible options, and leaves no folder', async (t) => {
   await t.rejects(startCluster({ replicas: 2 }), { message: /^replicas must be one of 1, 3, 5, 7/ });
+  await t.rejects(startCluster({ dataDir: path }), { name: 'UserError', message: /is a file, but must be a folder/ });
   await t.rejects(startCluster({ runtime: 'docker' }), {
     message: /^runtime must be auto, oci, simulated or a socket/,
   });
