@@ -1,11 +1,15 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
+import { build } from 'esbuild';
 import t from 'tap';
 import { eventually } from '../../../testing/eventually.ts';
 import { freePort } from '../../../testing/ports.ts';
 import { ImageStore } from '../image-store.ts';
+import { parseReference } from '../reference.ts';
 import { makeImage, named, pointerTo, writeLayout } from '../testing/images.ts';
+import { helloImage } from './hello-image.ts';
 import { librariesIn, machineFiles } from './machine-files.ts';
 
 void t.test('kuorum.dev/hello is in every image store, even after remove or prune', async (t) => {
@@ -20,6 +24,15 @@ void t.test('kuorum.dev/hello is in every image store, even after remove or prun
   t.hasStrict(await store.prune({ all: true }), [{ names: ['kuorum.dev/hello:v2'] }], 'prune removes other tags');
   t.equal(await store.resolve('kuorum.dev/other'), undefined);
   await t.rejects(store.pull('kuorum.dev/other'), { code: 'not-found', message: /the only image/ });
+});
+
+void t.test('the id of kuorum.dev/hello does not depend on how a bundle was compiled', async (t) => {
+  const outfile = join(t.testdir(), 'bundle.cjs');
+  const entryPoints = ['node/images/hello/hello-image.ts'];
+  await build({ entryPoints, outfile, bundle: true, minify: true, platform: 'node' });
+  const bundled = createRequire(outfile)(outfile) as { helloImage: typeof helloImage };
+  const reference = parseReference('kuorum.dev/hello');
+  t.equal(bundled.helloImage(reference).id, helloImage(reference).id);
 });
 
 void t.test('a loaded image with the name and label of kuorum.dev/hello does not count as built in', async (t) => {

@@ -9,8 +9,8 @@ import type { ImageConfig } from '../manifest.ts';
 import { nameOf } from '../reference.ts';
 import type { ImageReference } from '../reference.ts';
 import { tarOf } from '../tar-archive.ts';
+import { helloProgram } from './hello-program.ts';
 import { helloPage } from './page.ts';
-import { serveHello } from './serve-hello.ts';
 
 /** The registry name of built-in images. No such registry exists, and no request is ever sent to it. */
 export const builtInRegistry = 'kuorum.dev';
@@ -19,15 +19,13 @@ const program = '/hello.cjs';
 const tagLabel = 'dev.kuorum.hello';
 
 function layerFor(tag: string): Buffer {
-  // a compiler may insert calls of `__name` into the source of `serveHello`, so define that function too
-  const text = `const __name = (of) => of;\n(${serveHello.toString()})(require, ${JSON.stringify(helloPage(tag))});\n`;
   return tarOf(
     ...['bin/', 'dev/', 'etc/', 'proc/', 'sys/'].map((path) => ({ path })),
     { path: 'tmp/', mode: 0o1777 },
     { path: 'etc/passwd', content: 'root:x:0:0:root:/:/bin/sh\n' },
     { path: 'etc/group', content: 'root:x:0:\n' },
     { path: 'etc/nsswitch.conf', content: 'hosts: files dns\n' },
-    { path: program.slice(1), content: text },
+    { path: program.slice(1), content: helloProgram(helloPage(tag)) },
   );
 }
 
