@@ -54,7 +54,9 @@ export class ExecProcess {
   static async start(request: ExecRequest): Promise<ExecProcess> {
     const { commands, containerId, folder, args, hasTerminal, hasInput } = request;
     const name = `exec-${newId().slice(0, 12)}`;
-    const config: OciProcess = { ...request.process, args, terminal: hasTerminal };
+    const { env } = request.process;
+    const term = hasTerminal && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
+    const config: OciProcess = { ...request.process, args, env: [...env, ...term], terminal: hasTerminal };
     await writeFile(join(folder, `${name}.json`), JSON.stringify(config), { mode: 0o600 });
     const options = ['--process', join(folder, `${name}.json`), '--pid-file', join(folder, `${name}.pid`)];
     const log = ['--log', join(folder, `${name}.log`), '--log-format', 'json'];

@@ -101,6 +101,16 @@ void t.test('clients connect to processes and ports of containers', { skip, time
     t.match(client.heard['error'], 'Success');
   });
 
+  await t.test('exec sets TERM only with a terminal', async (t) => {
+    for (const tty of [true, false]) {
+      const { url } = await exec(['sh', '-c', 'echo "[$TERM]"'], { tty, stdin: false, stderr: false });
+      const client = await connect(url, command);
+      for (const name of ['error', 'stdout', ...(tty ? ['resize'] : [])]) client.open(name);
+      await eventually('the session ends', () => client.over.has('error'));
+      t.equal(client.heard['stdout']?.trim(), tty ? '[xterm]' : '[]');
+    }
+  });
+
   await t.test('exec works the same over a WebSocket', async (t) => {
     // until the client has sent a terminal size, busybox's `stty size` succeeds but prints nothing
     const script = 'until [ "$(stty size 2>/dev/null)" ]; do sleep 0.1; done; stty size; cat; exit 3';
