@@ -24,6 +24,8 @@ const hopByHopHeaders = new Set([
 function passedHeaders({ rawHeaders, headers }: IncomingMessage): [string, string][] {
   const named = (headers.connection ?? '').toLowerCase().split(',');
   const dropped = new Set([...hopByHopHeaders, ...named.map((name) => name.trim())]);
+  // the chunks decide a body's length (RFC 9112, 6.3)
+  if (headers['transfer-encoding'] !== undefined) dropped.add('content-length');
   const pairs = rawHeaders.flatMap((name, i): [string, string][] =>
     i % 2 === 0 ? [[name, rawHeaders[i + 1] ?? '']] : [],
   );
@@ -66,6 +68,8 @@ export async function passRequest(
     method: incoming.method,
     path: incoming.url,
     maxHeaderSize: headerBytesMax,
+    // accept header lines without a carriage return, as browsers and nginx do. The connection carries only this request
+    insecureHTTPParser: true,
     headers: { ...headers, ...(isChunked && { 'transfer-encoding': 'chunked' }) },
     // use the given connection; an HTTP agent would open its own
     createConnection: () => connection,

@@ -1,9 +1,10 @@
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { createServer, request } from 'node:http';
-import type { IncomingHttpHeaders, IncomingMessage, Server } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { AddressInfo, Socket } from 'node:net';
+import { createServer as createTcpServer } from 'node:net';
+import type { AddressInfo, Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
@@ -199,6 +200,39 @@ void t.test('Services are reachable by name under .localhost, and cross-site req
   balancer = await start();
   t.equal(namesPortOf(layout), port, 'the original port is used again once it is free');
 });
+
+const looseResponses: readonly (readonly [what: string, response: string, status: number, text: RegExp])[] = [
+  ['header lines without CR, as from CGI scripts', 'HTTP/1.1 200 OK\r\nContent-Type: text/plain\n\nhi', 200, /^hi$/],
+  [
+    'chunks and a Content-Length',
+    'HTTP/1.1 200 OK\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nhi\r\n0\r\n\r\n',
+    200,
+    /^hi$/,
+  ],
+  ['a control character in a header', 'HTTP/1.1 200 OK\r\nA: \x01\r\n\r\nhi', 502, /^The Service's response/],
+  ['a control character in the status line', 'HTTP/1.1 200 \x01\r\n\r\nhi', 502, /^The Service's response/],
+  ['another protocol', '-ERR unknown command\r\n', 502, /^The Service's response is not valid HTTP/],
+];
+for (const [what, response, status, text] of looseResponses) {
+  void t.test(`a response with ${what} gets the status ${status}`, async (t) => {
+    const backend = createTcpServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(response)));
+    const target = { host: '127.0.0.1', port: await listening(backend) };
+    const api = new FakeApiServer([services, ingresses, endpointSlices]);
+    const client = createKubeClient({ servers: [await api.listen()] });
+    const spec = { clusterIP: '10.96.0.7', ports: [{ port: 80 }] };
+    await client.resource(services).create({ metadata: { name: 'web', namespace: 'shop' }, spec });
+    const names = new NamedServices({ client, port: 80, dial: () => dial(target), nodes: () => [], log: silentLog });
+    const server = createServer((incoming, answer) => void names.serve(incoming, answer));
+    t.teardown(async () => {
+      server.close();
+      backend.close();
+      await names.stop();
+      await client.close();
+      await api.close();
+    });
+    t.match(await ask(await listening(server), 'web.shop.localhost'), { status, text });
+  });
+}
 
 void t.test('an upload fails at once if its client disconnected while the balancer was connecting', async (t) => {
   const incoming = Object.assign(new PassThrough(), { rawHeaders: [], headers: { 'content-length': '9' }, socket: {} });

@@ -1,3 +1,4 @@
+import { STATUS_CODES } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import type { Socket } from 'node:net';
@@ -192,7 +193,9 @@ export class NamedServices {
 
   #pageOf(error: unknown): Page {
     if (error instanceof PageError) return error.page;
-    return { status: 502, title: 'The Service ended the connection', text: messageOf(error) };
+    const isInvalid = /^(HPE_|ERR_INVALID_CHAR)/.test((error as NodeJS.ErrnoException).code ?? '');
+    const title = isInvalid ? "The Service's response is not valid HTTP/1.1" : 'The Service ended the connection';
+    return { status: 502, title, text: messageOf(error) };
   }
 
   #answer(request: IncomingMessage, response: ServerResponse, error: unknown): void {
@@ -202,7 +205,8 @@ export class NamedServices {
     }
     const page = this.#pageOf(error);
     const { type, body } = pageBody(page, request.headers.accept);
-    response.writeHead(page.status, {
+    // replace the reason phrase, which may be left from a response that could not be forwarded
+    response.writeHead(page.status, STATUS_CODES[page.status], {
       'content-type': type,
       'content-length': Buffer.byteLength(body),
       'content-security-policy': "default-src 'none'; style-src 'unsafe-inline'",
