@@ -32,8 +32,13 @@ const withRules = (host: string, spec: Ingress['spec']): Ingress => ({
   ...served,
   spec: { ...spec, rules: [{ host, http: { paths: [path('/', 'Prefix', 'web')] } }] },
 });
+const alias: Service = {
+  metadata: { name: 'alias', namespace: 'shop' },
+  spec: { type: 'ExternalName', externalName: 'web.shop.svc.cluster.local' },
+};
+const ofAlias = 'Service shop/alias is an alias for web.shop.svc.cluster.local, and only pods can follow aliases';
 const objects = {
-  services: [service('web', [[9090, 'metrics'], [80]]), service('api', [[80]]), controller],
+  services: [service('web', [[9090, 'metrics'], [80]]), service('api', [[80]]), controller, alias],
   ingresses: [
     ingress('front', {
       'front.localhost': [path('/', 'Prefix', 'web'), path('/api', 'Prefix', 'api'), path('/api/x', 'Exact', 'web')],
@@ -41,6 +46,7 @@ const objects = {
       'front.example.com': [path('/', 'Prefix', 'api')],
     }),
     ingress('broken', { 'broken.localhost': [path('/a', 'Prefix', 'gone'), path('/b', 'Prefix', 'web', 81)] }),
+    ingress('aliased', { 'aliased.localhost': [path('/', 'Prefix', 'alias')] }),
     ingress('everyone', { '': [path('/foo', 'Prefix', 'api')] }),
     ingress('web', { 'web.example.com': [path('/', 'Prefix', 'api')] }),
     served,
@@ -80,6 +86,8 @@ const cases: readonly (readonly [host: string, path: string, expectedTarget: str
   ['broken.localhost', '/a', 'Ingress shop/broken routes to Service shop/gone, which does not exist'],
   ['broken.localhost', '/b', 'Ingress shop/broken routes to port 81 of Service shop/web, which has no such port'],
   ['broken.localhost', '/c', 'no rule of Ingress shop/broken matches the path /c'],
+  ['alias.shop.localhost', '/', ofAlias],
+  ['aliased.localhost', '/', ofAlias],
   ['served.localhost', '/', 'nginx:80'],
   ['a.secret.example.localhost', '/', 'nginx:443 as a.secret.example'],
   ['half.example.localhost', '/', 'nginx:80 as half.example'],

@@ -91,6 +91,8 @@ function backendRoute(ingress: Ingress, { service: named }: IngressBackend, serv
   const key = `${ingress.metadata?.namespace}/${named.name}`;
   const service = services.find((each) => keyOf(each) === key);
   if (service === undefined) return nowhere(`routes to Service ${key}, which does not exist`);
+  const alias = aliasText(service);
+  if (alias !== undefined) return { kind: 'nowhere', why: alias };
   const id = String(named.port?.name ?? named.port?.number ?? '');
   const port = portNamed(service, id);
   return port

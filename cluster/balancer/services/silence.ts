@@ -29,7 +29,7 @@ const selectorText = (selector: Readonly<Record<string, string>>): string =>
 /** For an ExternalName Service, returns a message that says why it cannot be reached. Undefined for other Services. */
 export function aliasText({ metadata, spec }: Service): string | undefined {
   if (spec?.type !== 'ExternalName') return undefined;
-  return `Service ${keyOf({ metadata })} is an alias for ${spec.externalName}, which is outside of the cluster`;
+  return `Service ${keyOf({ metadata })} is an alias for ${spec.externalName}, and only pods can follow aliases`;
 }
 
 /** Returns why a Service cannot answer; undefined if one of its pods is ready and not simulated. */
