@@ -22,9 +22,9 @@ interface Answer {
 }
 
 const userOf = (status: TokenReviewStatus): User | undefined => {
-  const { username = '', uid, groups = [], extra } = status.user ?? {};
+  const { username = '', uid, groups, extra } = status.user ?? {};
   if (status.authenticated !== true) return undefined;
-  return { name: username, groups, ...(uid && { uid }), ...(extra && { extra }) };
+  return { name: username, groups: groups ?? [], ...(uid && { uid }), ...(extra && { extra }) };
 };
 
 /** Sends a TokenReview to a webhook, and caches the response. */

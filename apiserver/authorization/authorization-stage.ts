@@ -1,5 +1,5 @@
 import { goQuote } from '../../api/meta/go-text.ts';
-import { newForbidden, newUnauthorized, type StatusError } from '../../api/meta/status.ts';
+import { newForbidden, newInternalError, newUnauthorized, type StatusError } from '../../api/meta/status.ts';
 import type { Authorizer } from './authorizer.ts';
 import type { RequestContext } from '../request/request-context.ts';
 import type { RequestInfo } from '../request/request-info.ts';
@@ -34,7 +34,11 @@ export const authorizationStage =
   (authorizer: Authorizer): Stage =>
   async (ctx, next) => {
     if (ctx.user === undefined) throw newUnauthorized();
-    const { allowed, reason } = await authorizer.authorize(ctx.user, ctx.info);
+    const { allowed, reason, error } = await authorizer.authorize(ctx.user, ctx.info);
+    if (!allowed && error !== undefined) {
+      ctx.audit?.annotate('authorization.k8s.io/reason', 'internal error');
+      throw newInternalError(error);
+    }
     ctx.audit?.annotate('authorization.k8s.io/decision', allowed ? 'allow' : 'forbid');
     ctx.audit?.annotate('authorization.k8s.io/reason', reason);
     if (!allowed) throw forbidden(ctx.user, ctx.info, reason);

@@ -7,6 +7,8 @@ export interface Decision {
   readonly denied?: boolean;
   /** for the Forbidden message: `forbidden: User "x" cannot get resource "pods" in API group "" …: <reason>` */
   readonly reason: string;
+  /** why an authorizer could not decide. A request that is not allowed then gets 500 instead of 403 */
+  readonly error?: string;
 }
 
 export interface Authorizer {

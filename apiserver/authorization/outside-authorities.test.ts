@@ -11,6 +11,7 @@ import { fakeContext, FakeStore, requestInfo } from '../testing/fake-context.ts'
 import { TestCa } from '../../testing/certificates.ts';
 import { readAuthenticationConfiguration } from '../authentication/authentication-configuration.ts';
 import { readAuthorizationConfiguration } from './authorization-configuration.ts';
+import { authorizationStage } from './authorization-stage.ts';
 import { ConfiguredAuthorizer, type AuthorizerSetting } from './authorizers.ts';
 import { BearerAuthenticator } from '../authentication/bearer-authenticator.ts';
 import { BootstrapTokenAuthenticator } from '../authentication/bootstrap-token-authenticator.ts';
@@ -349,6 +350,8 @@ void t.test('WebhookTokenAuthenticator returns the webhook’s user, and caches 
   });
   t.ok(await tokens.authenticateToken('good', ['api']), 'no audiences in the response: valid for this server');
   t.equal(await tokens.authenticateToken('good', ['vault']), undefined);
+  outside.answers.set('/review', () => ({ status: { authenticated: true, user: { username: 'joe', groups: null } } }));
+  t.strictSame(await tokens.authenticateToken('other'), { name: 'joe', groups: [] }, 'null stands for no groups');
 });
 
 void t.test('a webhook token’s audiences are the requested ones that the webhook confirms', async (t) => {
@@ -477,6 +480,31 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
   t.equal(outside.asked.length, 0, 'the webhook is called only if the conditions hold');
   const broken = authorizerOf(configuration({ ...conditions('request.nope.x == 1'), failurePolicy: 'Deny' }));
   t.equal((await broken.authorize(jane, pods)).denied, true, 'an error in a condition triggers failurePolicy');
+
+  const onEmpty = conditions(
+    "request.resourceAttributes.namespace == '' && request.resourceAttributes.group == ''",
+    "request.uid == '' && !('a' in request.groups) && !('k' in request.extra)",
+  );
+  outside.answers.set('/access', () => ({ status: { allowed: true } }));
+  t.strictSame(
+    await authorizerOf(configuration(onEmpty)).authorize({ name: 'x', groups: [] }, requestInfo({ resource: 'nodes' })),
+    { allowed: true, reason: '' },
+    'conditions can read empty fields',
+  );
+
+  const asJane = { ...fakeContext({ info: pods }), user: jane };
+  for (const status of [{ allowed: 'false' }, { allowed: true, denied: 'true' }, { allowed: true, denied: true }]) {
+    outside.answers.set('/access', () => ({ status }));
+    const stage = authorizationStage(authorizerOf(configuration({})));
+    await t.rejects(
+      stage(asJane, () => Promise.resolve()),
+      { code: 500 },
+      JSON.stringify(status),
+    );
+  }
+  outside.answers.set('/access', () => ({ status: { allowed: 'false' } }));
+  const withFallback = authorizerOf(configuration({}, { type: 'AlwaysAllow', name: 'all' }));
+  t.equal((await withFallback.authorize(jane, pods)).allowed, true, 'after a failure, the next authorizer decides');
 
   t.throws(() => configuration({ timeout: '60s' }), /must be > 0s and <= 30s/);
   t.throws(() => configuration({ failurePolicy: 'Allow' }), /failurePolicy: Unsupported value: "Allow"/);

@@ -84,6 +84,7 @@ async function decide(
     allowed: decision.allowed,
     ...(decision.denied === true && { denied: true }),
     ...(decision.reason === '' ? {} : { reason: decision.reason }),
+    ...(decision.error !== undefined && { evaluationError: decision.error }),
   };
 }
 

@@ -38,11 +38,14 @@ export class UnionAuthorizer implements Authorizer {
 
   async authorize(user: User, info: RequestInfo): Promise<Decision> {
     const reasons: string[] = [];
+    let error: string | undefined;
     for (const authorizer of this.#authorizers) {
       const decision = await authorizer.authorize(user, info);
       if (decision.allowed || decision.denied === true) return decision;
       if (decision.reason !== '') reasons.push(decision.reason);
+      error ??= decision.error;
     }
-    return { allowed: false, reason: reasons.join('\n') };
+    const reason = reasons.join('\n');
+    return error === undefined ? { allowed: false, reason } : { allowed: false, reason, error };
   }
 }

@@ -1,4 +1,5 @@
-import type { SubjectAccessReviewStatus } from '../../api/types/authorization-v1.ts';
+import { fieldsOf, textOf } from '../../api/meta/configuration-fields.ts';
+import type { SubjectAccessReviewSpec } from '../../api/types/authorization-v1.ts';
 import type { Log } from '../../base/log.ts';
 import type { Authorizer, Decision } from './authorizer.ts';
 import type { RequestInfo } from '../request/request-info.ts';
@@ -29,7 +30,11 @@ const cachedDecisionsMax = 8_192;
 const cachedCharactersMax = 10_000;
 const noOpinion: Decision = { allowed: false, reason: '' };
 
-const attributesOf = (info: RequestInfo): object => {
+const emptyAttributes = { namespace: '', verb: '', group: '', version: '', resource: '', subresource: '', name: '' };
+
+const attributesOf = (
+  info: RequestInfo,
+): Pick<SubjectAccessReviewSpec, 'resourceAttributes' | 'nonResourceAttributes'> => {
   if (!info.isResourceRequest) return { nonResourceAttributes: { path: info.path, verb: info.verb } };
   const { namespace, verb, group, version, resource, subresource, name } = info;
   const all = { namespace, verb, group, version, resource, subresource, name };
@@ -37,11 +42,34 @@ const attributesOf = (info: RequestInfo): object => {
   return { resourceAttributes: { ...named, ...reviewSelectors(info) } };
 };
 
+/** Returns the variable `request` of match conditions. Unlike the review that a webhook gets, it has empty fields, too. */
+function conditionInput({ name, groups, uid = '', extra = {} }: User, info: RequestInfo): object {
+  const { resourceAttributes, nonResourceAttributes } = attributesOf(info);
+  const attributes = resourceAttributes
+    ? { resourceAttributes: { ...emptyAttributes, ...resourceAttributes } }
+    : { nonResourceAttributes };
+  return { ...attributes, user: name, groups, uid, extra };
+}
+
+/** Throws if the verdict is not boolean, such as the string "false". */
+function decisionOf(answer: unknown): Decision {
+  const status = fieldsOf(fieldsOf(answer)['status']);
+  const allowed = status['allowed'] ?? false;
+  const denied = status['denied'] ?? false;
+  const reason = textOf(status['reason']);
+  if (typeof allowed !== 'boolean' || typeof denied !== 'boolean') {
+    throw new Error('status.allowed and status.denied must be booleans');
+  }
+  if (!denied) return { allowed, reason };
+  const error = 'webhook subject access review returned both allow and deny response';
+  return { allowed: false, denied, reason, ...(allowed && { error }) };
+}
+
 /** Asks another server with a SubjectAccessReview, and caches the response. */
 export class WebhookAuthorizer implements Authorizer {
   readonly #settings: AuthorizationWebhookSettings;
   readonly #client: WebhookClient;
-  readonly #cache: ExpiringCache<SubjectAccessReviewStatus>;
+  readonly #cache: ExpiringCache<Decision>;
   readonly #log: Log;
 
   constructor(settings: AuthorizationWebhookSettings, nowMs: () => number, egress: Egress, log: Log) {
@@ -63,8 +91,8 @@ export class WebhookAuthorizer implements Authorizer {
       ...(user.extra && { extra: user.extra }),
     };
     if (conditions !== undefined) {
-      const outcome = conditions.all({ ...spec, groups });
-      if (outcome === 'failed') return this.#onFailure('a match condition could not be evaluated');
+      const outcome = conditions.all(conditionInput(user, info));
+      if (outcome === 'failed') return this.#onFailure('has a match condition that could not be evaluated');
       if (outcome === 'no') return noOpinion;
     }
     return this.#decide(spec);
@@ -72,28 +100,28 @@ export class WebhookAuthorizer implements Authorizer {
 
   async #decide(spec: object): Promise<Decision> {
     const key = JSON.stringify(spec);
-    let status = this.#cache.get(key);
-    if (status === undefined) {
+    let decision = this.#cache.get(key);
+    if (decision === undefined) {
       try {
-        status = await this.#ask(spec);
+        decision = await this.#ask(spec);
       } catch (error) {
         this.#log.error({ webhook: this.#settings.name, err: error }, 'an authorization webhook failed');
-        return this.#onFailure('');
+        return this.#onFailure('failed; the log of the API server has the cause');
       }
       const { authorizedTtlMs, unauthorizedTtlMs } = this.#settings;
-      const ttlMs = status.allowed ? authorizedTtlMs : unauthorizedTtlMs;
-      if (key.length <= cachedCharactersMax) this.#cache.set(key, status, ttlMs);
+      const ttlMs = decision.allowed ? authorizedTtlMs : unauthorizedTtlMs;
+      if (key.length <= cachedCharactersMax) this.#cache.set(key, decision, ttlMs);
     }
-    const { allowed, denied, reason = '' } = status;
-    // if a response both allows and denies, it denies
-    return denied === true ? { allowed: false, denied: true, reason } : { allowed, reason };
+    return decision;
   }
 
-  #onFailure(reason: string): Decision {
-    return this.#settings.failurePolicy === 'Deny' ? { allowed: false, denied: true, reason } : noOpinion;
+  #onFailure(problem: string): Decision {
+    const { name, failurePolicy } = this.#settings;
+    const error = `the authorization webhook "${name}" ${problem}`;
+    return { allowed: false, denied: failurePolicy === 'Deny', reason: '', error };
   }
 
-  async #ask(spec: object): Promise<SubjectAccessReviewStatus> {
+  async #ask(spec: object): Promise<Decision> {
     const { target, version, timeoutMs } = this.#settings;
     const review = {
       kind: 'SubjectAccessReview',
@@ -101,8 +129,7 @@ export class WebhookAuthorizer implements Authorizer {
       metadata: {},
       spec,
     };
-    const answer = await withBackoff(() => this.#client.ask(target, review, timeoutMs));
-    return (answer as { status?: SubjectAccessReviewStatus } | undefined)?.status ?? { allowed: false };
+    return decisionOf(await withBackoff(() => this.#client.ask(target, review, timeoutMs)));
   }
 
   close(): void {
