@@ -9,9 +9,11 @@ export const authenticatedGroup = 'system:authenticated';
 export const unauthenticatedGroup = 'system:unauthenticated';
 export const anonymousUser: User = { name: 'system:anonymous', groups: [unauthenticatedGroup] };
 
-/** Adds the group of all authenticated users. */
+/** Adds the group of all authenticated users, unless the user is marked as unauthenticated. */
 export const authenticated = (user: User): User =>
-  user.groups.includes(authenticatedGroup) ? user : { ...user, groups: [...user.groups, authenticatedGroup] };
+  user.groups.includes(authenticatedGroup) || user.groups.includes(unauthenticatedGroup)
+    ? user
+    : { ...user, groups: [...user.groups, authenticatedGroup] };
 
 async function identify(authenticators: readonly Authenticator[], ctx: RequestContext): Promise<User | undefined> {
   let refusal: unknown;

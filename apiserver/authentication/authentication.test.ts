@@ -104,6 +104,18 @@ void t.test('TokenFile reports which line has too few fields', (t) => {
   t.end();
 });
 
+void t.test('a token file may leave the uid empty', (t) => {
+  t.strictSame(new TokenFile('a,jane,,dev\n').authenticateToken('a'), { name: 'jane', groups: ['dev'] });
+  t.end();
+});
+
+void t.test('a user in system:unauthenticated does not join system:authenticated', async (t) => {
+  const user = { name: 'guest', groups: ['system:unauthenticated'] };
+  const ctx = fakeContext();
+  await authenticationStage([{ authenticate: () => user }])(ctx, () => Promise.resolve());
+  t.strictSame(ctx.user, user);
+});
+
 void t.test('a request authenticated before its body is read is not authenticated again', async (t) => {
   let asked = 0;
   const authenticator = {

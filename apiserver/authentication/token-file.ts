@@ -19,13 +19,13 @@ export class TokenFile implements TokenAuthenticator {
   constructor(text: string, fileName = 'token file') {
     for (const [index, line] of text.split(/\r?\n/).entries()) {
       if (line.trim() === '' || line.trimStart().startsWith('#')) continue;
-      const [token = '', name = '', uid = '', groups = ''] = csvFields(line);
-      if (token === '' || name === '' || uid === '') {
+      const [token = '', name = '', uid, groups = ''] = csvFields(line);
+      if (token === '' || name === '' || uid === undefined) {
         throw new Error(`${fileName}, line ${index + 1}: expected token,user name,user uid[,"group1,group2"]`);
       }
       const user = {
         name,
-        uid,
+        ...(uid !== '' && { uid }),
         groups: groups
           .split(',')
           .map((group) => group.trim())
