@@ -127,7 +127,9 @@ export function readAuditPolicy(document: unknown): AuditPolicy {
   if (policy.kind !== 'Policy' || policy.apiVersion !== 'audit.k8s.io/v1') {
     throw new Error('unknown group version field in policy: kind Policy of audit.k8s.io/v1 is expected');
   }
-  const { rules = [], omitStages = [], omitManagedFields = false } = policy;
+  const rules = policy.rules ?? [];
+  const omitStages = policy.omitStages ?? [];
+  const omitManagedFields = policy.omitManagedFields ?? false;
   if (rules.length === 0) throw new Error('loaded illegal policy with 0 rules');
   const errors = [
     ...stageErrors(omitStages, 'omitStages'),

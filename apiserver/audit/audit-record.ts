@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { rfc3339Micro } from '../../base/clock.ts';
 import { exactJson } from '../../api/meta/large-integer.ts';
 import { decodeObject, hasProtobufPrefix, protobufMediaType } from '../../api/codec/protobuf.ts';
@@ -32,8 +33,8 @@ const userInfo = (user: User): object => ({
 function sourceIps({ headers, remoteAddress }: RequestContext): string[] {
   const listed = [headers['x-forwarded-for'] ?? []].flat().join(',').split(',');
   const real = [headers['x-real-ip'] ?? []].flat();
-  const ips = listed.map((ip) => ip.trim()).filter((ip) => ip !== '');
-  for (const ip of real) if (ip !== '' && !ips.includes(ip)) ips.push(ip);
+  const ips = listed.map((ip) => ip.trim()).filter((ip) => isIP(ip) !== 0);
+  for (const ip of real) if (isIP(ip) !== 0 && !ips.includes(ip)) ips.push(ip);
   const own = remoteAddress.replace(/^::ffff:/, '');
   if (own !== '' && ips.at(-1) !== own) ips.push(own);
   return ips;
@@ -60,6 +61,10 @@ function withoutManagedFields(object: unknown): unknown {
     ...(metadata !== undefined && { metadata: bare }),
     ...(Array.isArray(items) && { items: items.map(withoutManagedFields) }),
   };
+}
+
+function responseStatus({ kind: _, apiVersion: __, ...rest }: Status, code: number | undefined): object {
+  return { ...rest, metadata: {}, code };
 }
 
 const statusCharactersMax = 1_000_000;
@@ -118,22 +123,21 @@ export class AuditRecord implements AuditTrail {
     if (body === undefined) return;
     const isStatus = body.length < statusCharactersMax && (code >= 400 || this.#ctx.method === 'DELETE');
     if (!this.#wantsResponse && !isStatus) return;
-    if (!contentType.startsWith('application/json') && contentType !== protobufMediaType) return;
+    if (!/^application\/(json|yaml)/.test(contentType) && contentType !== protobufMediaType) return;
     const object = objectIn(body, contentType);
-    if (object?.kind === 'Status') this.#status = { ...object, metadata: {} };
+    if (object?.kind === 'Status') this.#status = responseStatus(object as Status, code);
     if (this.#wantsResponse) this.#responseObject = object;
   }
 
   failed(status: Status): void {
-    const { kind: _, apiVersion: __, ...rest } = status;
-    this.#status = { ...rest, metadata: {} };
+    this.#status = responseStatus(status, status.code);
     if (this.#wantsResponse) this.#responseObject = status;
   }
 
   stage(stage: AuditStage): boolean {
     const { omitStages, level } = this.#decision;
     if (omitStages.has(stage)) return true;
-    const { ctx } = { ctx: this.#ctx };
+    const ctx = this.#ctx;
     const isAnswer = stage !== 'RequestReceived';
     if (isAnswer) this.#readRequest();
     const withObjects = level === 'Request' || level === 'RequestResponse';
@@ -150,7 +154,7 @@ export class AuditRecord implements AuditTrail {
       ...(this.#impersonated && { impersonatedUser: userInfo(this.#impersonated) }),
       sourceIPs: sourceIps(ctx),
       ...(userAgent !== '' && { userAgent: shortened(userAgent) }),
-      ...(ctx.info.isResourceRequest && { objectRef: this.#objectRef(isAnswer) }),
+      ...(ctx.info.isResourceRequest && { objectRef: this.#objectRef(isAnswer && ctx.info.verb !== 'patch') }),
       ...(isAnswer && this.#status && { responseStatus: this.#status }),
       ...(isAnswer &&
         withObjects &&
@@ -176,7 +180,7 @@ export class AuditRecord implements AuditTrail {
       resourceVersion: metadata?.resourceVersion,
       subresource,
     };
-    return Object.fromEntries(Object.entries(ref).filter(([, value]) => value !== undefined && value !== ''));
+    return Object.fromEntries(Object.entries(ref).filter(([, value]) => typeof value === 'string' && value !== ''));
   }
 }
 

@@ -70,6 +70,7 @@ void t.test('the first matching rule sets the audit level', (t) => {
 const bad: readonly [string, object, RegExp][] = [
   ['another kind', { kind: 'Pod' }, /kind Policy of audit.k8s.io\/v1 is expected/],
   ['no rules', policyOf([]), /loaded illegal policy with 0 rules/],
+  ['empty keys', policyOf([], { rules: null, omitStages: null }), /loaded illegal policy with 0 rules/],
   ['no level', policyOf([{}]), /rules\[0\]\.level: Required value/],
   ['an unknown level', policyOf([{ level: 'All' }]), /rules\[0\]\.level: Unsupported value: "All"/],
   ['an unknown stage', policyOf([{ level: 'None', omitStages: ['Start'] }]), /allowed stages are RequestReceived,/],
@@ -132,6 +133,30 @@ void t.test('the API server records requests in the audit log', async (t) => {
       responseObject: { kind: /^ConfigMap$/, data: { x: 'y' }, metadata: { uid: String } },
       annotations: { 'authorization.k8s.io/decision': 'allow', 'authorization.k8s.io/reason': '' },
     });
+  });
+
+  await t.test('a YAML response is recorded, and sourceIPs has only addresses', async (t) => {
+    const headers = { accept: 'application/yaml', 'x-forwarded-for': 'unknown, 192.0.2.7', 'x-real-ip': 'unknown' };
+    await admin.request('GET', `${maps}/a`, { headers });
+    const [, complete] = take();
+    t.hasStrict(complete, { responseObject: { data: { x: 'y' } } });
+    t.strictSame(complete?.['sourceIPs'], ['192.0.2.7', '127.0.0.1']);
+  });
+
+  await t.test('a patch adds nothing to objectRef', async (t) => {
+    const body = { metadata: { resourceVersion: null } };
+    await admin.request('PATCH', `${maps}/a`, { body, headers: { 'content-type': 'application/merge-patch+json' } });
+    t.strictSame(take()[1]?.['objectRef'], {
+      resource: 'configmaps',
+      namespace: 'default',
+      name: 'a',
+      apiVersion: 'v1',
+    });
+  });
+
+  await t.test('a deletion is recorded with its status code', async (t) => {
+    await admin.request('DELETE', `${maps}/a`);
+    t.hasStrict(take()[1]?.['responseStatus'], { status: 'Success', code: 200, kind: undefined });
   });
 
   await t.test('the level Metadata records no bodies, so a Secret’s data is not logged', async (t) => {
