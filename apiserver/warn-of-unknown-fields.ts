@@ -1,64 +1,71 @@
-import { unknownFields, type Shape } from '../api/meta/configuration-fields.ts';
+import { mistypedFields, unknownFields, type Shape } from '../api/meta/configuration-fields.ts';
 import type { Log } from '../base/log.ts';
 
-const leaves = (...names: string[]): Shape => Object.fromEntries(names.map((name) => [name, true]));
-const list = (item: Shape): Shape => ({ '[]': item });
+const fields = (shape: Shape[string], names: string[]): Shape => Object.fromEntries(names.map((name) => [name, shape]));
+const list = (item: Shape[string]): Shape => ({ '[]': item });
+const strings = (...names: string[]): Shape => fields('string', names);
+const lists = (...names: string[]): Shape => fields(list('string'), names);
 
-const prefixedClaim = leaves('claim', 'prefix', 'expression');
-const cipher = { keys: list(leaves('name', 'secret')) };
+const prefixedClaim = strings('claim', 'prefix', 'expression');
+const cipher = { keys: list(strings('name', 'secret')) };
 
 /** The known fields of each configuration file, besides `apiVersion` and `kind`, keyed by the file's flag. */
 const shapes = {
-  'admission-control-config-file': { plugins: list(leaves('name', 'path', 'configuration')) },
+  'admission-control-config-file': { plugins: list({ ...strings('name', 'path'), configuration: true }) },
   'audit-policy-file': {
-    ...leaves('metadata', 'omitStages', 'omitManagedFields'),
+    metadata: true,
+    omitStages: list('string'),
+    omitManagedFields: 'boolean',
     rules: list({
-      ...leaves('level', 'omitStages', 'omitManagedFields'),
-      ...leaves('users', 'userGroups', 'verbs', 'namespaces', 'nonResourceURLs'),
-      resources: list(leaves('group', 'resources', 'resourceNames')),
+      level: 'string',
+      omitManagedFields: 'boolean',
+      ...lists('omitStages', 'users', 'userGroups', 'verbs', 'namespaces', 'nonResourceURLs'),
+      resources: list({ group: 'string', ...lists('resources', 'resourceNames') }),
     }),
   },
   'authentication-config': {
-    anonymous: { enabled: true, conditions: list(leaves('path')) },
+    anonymous: { enabled: 'boolean', conditions: list(strings('path')) },
     jwt: list({
-      issuer: leaves(
-        'url',
-        'discoveryURL',
-        'certificateAuthority',
-        'audiences',
-        'audienceMatchPolicy',
-        'egressSelectorType',
-      ),
+      issuer: {
+        ...strings('url', 'discoveryURL', 'certificateAuthority', 'audienceMatchPolicy', 'egressSelectorType'),
+        audiences: list('string'),
+      },
       claimMappings: {
         username: prefixedClaim,
         groups: prefixedClaim,
-        uid: leaves('claim', 'expression'),
-        extra: list(leaves('key', 'valueExpression')),
+        uid: strings('claim', 'expression'),
+        extra: list(strings('key', 'valueExpression')),
       },
-      claimValidationRules: list(leaves('claim', 'requiredValue', 'expression', 'message')),
-      userValidationRules: list(leaves('expression', 'message')),
+      claimValidationRules: list(strings('claim', 'requiredValue', 'expression', 'message')),
+      userValidationRules: list(strings('expression', 'message')),
     }),
   },
   'authorization-config': {
     authorizers: list({
-      ...leaves('type', 'name'),
+      ...strings('type', 'name'),
       webhook: {
-        ...leaves('authorizedTTL', 'cacheAuthorizedRequests', 'unauthorizedTTL', 'cacheUnauthorizedRequests'),
-        ...leaves('timeout', 'failurePolicy', 'subjectAccessReviewVersion', 'matchConditionSubjectAccessReviewVersion'),
-        connectionInfo: leaves('type', 'kubeConfigFile'),
-        matchConditions: list(leaves('expression')),
+        ...strings('authorizedTTL', 'unauthorizedTTL'),
+        ...fields('boolean', ['cacheAuthorizedRequests', 'cacheUnauthorizedRequests']),
+        ...strings(
+          'timeout',
+          'failurePolicy',
+          'subjectAccessReviewVersion',
+          'matchConditionSubjectAccessReviewVersion',
+        ),
+        connectionInfo: strings('type', 'kubeConfigFile'),
+        matchConditions: list(strings('expression')),
       },
     }),
   },
   'encryption-provider-config': {
     resources: list({
-      resources: true,
+      resources: list('string'),
       providers: list({ aesgcm: cipher, aescbc: cipher, secretbox: cipher, identity: {}, kms: true }),
     }),
   },
 } satisfies Record<string, Shape>;
 
-/** Logs each unknown field of a configuration file. Never throws, because earlier releases accepted such fields. */
+/** Logs each field that is unknown or has the wrong type. Never throws, because earlier releases accepted such fields. */
 export function warnOfUnknownFields(
   flag: keyof typeof shapes,
   document: unknown,
@@ -67,5 +74,11 @@ export function warnOfUnknownFields(
 ): void {
   for (const field of unknownFields(document, { apiVersion: true, kind: true, ...shapes[flag] })) {
     log.warn({ flag: shownFlag, field }, 'ignoring an unknown field in the configuration file');
+  }
+  for (const mistyped of mistypedFields(document, shapes[flag])) {
+    log.warn(
+      { flag: shownFlag, ...mistyped },
+      'a field in the configuration file has the wrong type, and may not work',
+    );
   }
 }
