@@ -65,7 +65,7 @@ const shapes = {
   },
 } satisfies Record<string, Shape>;
 
-/** Logs each field that is unknown or has the wrong type. Never throws, because earlier releases accepted such fields. */
+/** Logs unknown fields and values of the wrong type. Never throws, because earlier releases accepted such fields. */
 export function warnOfUnknownFields(
   flag: keyof typeof shapes,
   document: unknown,

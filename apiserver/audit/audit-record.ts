@@ -63,7 +63,8 @@ function withoutManagedFields(object: unknown): unknown {
   };
 }
 
-function responseStatus({ kind: _, apiVersion: __, ...rest }: Status, code: number | undefined): object {
+function responseStatus(status: Status, code: number | undefined): object {
+  const { kind: _, apiVersion: __, ...rest } = status;
   return { ...rest, metadata: {}, code };
 }
 
@@ -125,7 +126,7 @@ export class AuditRecord implements AuditTrail {
     if (!this.#wantsResponse && !isStatus) return;
     if (!/^application\/(json|yaml)/.test(contentType) && contentType !== protobufMediaType) return;
     const object = objectIn(body, contentType);
-    if (object?.kind === 'Status') this.#status = responseStatus(object as Status, code);
+    if (object?.kind === 'Status') this.#status = responseStatus(object, code);
     if (this.#wantsResponse) this.#responseObject = object;
   }
 

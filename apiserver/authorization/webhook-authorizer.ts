@@ -42,7 +42,7 @@ const attributesOf = (
   return { resourceAttributes: { ...named, ...reviewSelectors(info) } };
 };
 
-/** Returns the variable `request` of match conditions. Unlike the review that a webhook gets, it has empty fields, too. */
+/** Returns the variable `request` of match conditions. Unlike the webhook's review, it includes empty fields. */
 function conditionInput({ name, groups, uid = '', extra = {} }: User, info: RequestInfo): object {
   const { resourceAttributes, nonResourceAttributes } = attributesOf(info);
   const attributes = resourceAttributes
