@@ -13,6 +13,9 @@ import {
 const usesNodePorts = (service: Service): boolean =>
   service.spec?.type === 'NodePort' || service.spec?.type === 'LoadBalancer';
 
+export const allocatesNodePorts = ({ spec }: Service): boolean =>
+  spec?.type === 'NodePort' || (spec?.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false);
+
 const needsHealthCheck = ({ spec }: Service): boolean =>
   spec?.type === 'LoadBalancer' && spec.externalTrafficPolicy === 'Local';
 const nodePortsOf = ({ spec }: Service): number[] => (spec?.ports ?? []).flatMap(({ nodePort }) => nodePort || []);
@@ -33,16 +36,16 @@ function keepAllocated(service: Service, old: Service): void {
   const before = old.spec;
   if (spec === undefined || before === undefined) return;
   if (spec.type !== 'ExternalName' && before.type !== 'ExternalName') {
-    if (!spec.clusterIP && !spec.clusterIPs?.length) {
-      spec.clusterIP = before.clusterIP;
-      spec.clusterIPs = before.clusterIPs;
-    } else if (spec.clusterIP && !spec.clusterIPs?.length) {
-      spec.clusterIPs = spec.clusterIP === before.clusterIP ? before.clusterIPs : [spec.clusterIP];
-    } else if (!spec.clusterIP && spec.clusterIPs?.[0]) spec.clusterIP = spec.clusterIPs[0];
+    spec.clusterIP ||= before.clusterIP;
+    if (!spec.clusterIPs?.length) spec.clusterIPs = before.clusterIPs;
     spec.ipFamilies ??= before.ipFamilies;
     spec.ipFamilyPolicy ??= before.ipFamilyPolicy;
   }
-  if (usesNodePorts(service) && usesNodePorts(old)) keepNodePorts(service, old);
+  // clients may change `clusterIP` alone, and `clusterIPs` then follows it
+  if ((spec.clusterIP ?? '') !== (before.clusterIP ?? '') && same(spec.clusterIPs, before.clusterIPs)) {
+    spec.clusterIPs = spec.clusterIP ? [spec.clusterIP] : undefined;
+  }
+  if (allocatesNodePorts(service) && allocatesNodePorts(old)) keepNodePorts(service, old);
   if (needsHealthCheck(service) && needsHealthCheck(old)) spec.healthCheckNodePort ||= before.healthCheckNodePort;
 }
 
@@ -140,9 +143,16 @@ function serviceDefaults(service: Service): void {
   }
 }
 
-function serviceWarnings({ spec }: Service): string[] {
+const hintsAnnotation = 'service.kubernetes.io/topology-aware-hints';
+
+function serviceWarnings({ metadata, spec }: Service): string[] {
   if (spec === undefined) return [];
   const warnings: string[] = [];
+  if (metadata?.annotations?.[hintsAnnotation] !== undefined) {
+    warnings.push(
+      `annotation ${hintsAnnotation} is deprecated, please use service.kubernetes.io/topology-mode instead`,
+    );
+  }
   const hasExternalIps = (spec.externalIPs?.length ?? 0) > 0;
   const isHeadless = spec.type === 'ClusterIP' && spec.clusterIP === 'None';
   if (isHeadless) {
@@ -151,6 +161,9 @@ function serviceWarnings({ spec }: Service): string[] {
     if (spec.sessionAffinity !== 'None') warnings.push('spec.SessionAffinity is ignored for headless services');
   }
   const isExternal = spec.type === 'ExternalName';
+  if (hasExternalIps && !isHeadless && !isExternal) {
+    warnings.push('spec.externalIPs is deprecated and may no longer be implemented in some clusters');
+  }
   if (isExternal && hasExternalIps) warnings.push('spec.externalIPs is ignored when spec.type is "ExternalName"');
   if (!isExternal && spec.externalName) {
     warnings.push('spec.externalName is ignored when spec.type is not "ExternalName"');

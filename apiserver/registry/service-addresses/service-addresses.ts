@@ -7,6 +7,7 @@ import {
   nodePortOutOfRange,
   nodePortTaken,
 } from '../../../api/kinds/core/service-allocation-errors.ts';
+import { allocatesNodePorts } from '../../../api/kinds/core/service.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { IpFamily } from '../../../base/net/ip-block.ts';
 import { encodeForStore } from '../../storage/stored-json.ts';
@@ -42,9 +43,6 @@ interface TakenPorts {
   readonly ports: ReadonlySet<number>;
   readonly revision: number;
 }
-
-const usesNodePorts = ({ spec }: Service): boolean =>
-  spec?.type === 'NodePort' || (spec?.type === 'LoadBalancer' && spec.allocateLoadBalancerNodePorts !== false);
 
 const nodePortsOf = (service: Service | undefined): number[] => {
   const { ports = [], healthCheckNodePort = 0 } = service?.spec ?? {};
@@ -115,7 +113,7 @@ export class ServiceAddresses implements Allocator {
     const own = new Set(nodePortsOf(before));
     const needsMore =
       nodePortsOf(service).some((port) => !own.has(port)) ||
-      (usesNodePorts(service) && (service.spec?.ports ?? []).some(({ nodePort }) => !nodePort)) ||
+      (allocatesNodePorts(service) && (service.spec?.ports ?? []).some(({ nodePort }) => !nodePort)) ||
       (needsHealthCheck(service) && !needsHealthCheck(before));
     if (!needsMore) return { ports: own, revision: 0 };
     const range = this.#allPortKeys();
@@ -187,8 +185,9 @@ export class ServiceAddresses implements Allocator {
   /** Checks the requested node ports and allocates the missing ones. Returns all node ports in `spec.ports`. */
   #settleNodePorts(service: Service, before: Service | undefined, taken: ReadonlySet<number>): Set<number> {
     const ports = service.spec?.ports ?? [];
-    const own = new Set(nodePortsOf(before));
-    if (!usesNodePorts(service)) {
+    // the Service's health check port is taken like that of any other Service
+    const own = new Set(before?.spec?.ports?.map(({ nodePort }) => nodePort));
+    if (!allocatesNodePorts(service)) {
       // A LoadBalancer Service keeps the node ports that it sets explicitly. Other types lose all node ports.
       const isLoadBalancer = service.spec?.type === 'LoadBalancer';
       if (!isLoadBalancer) for (const port of ports) delete port.nodePort;
@@ -207,7 +206,7 @@ export class ServiceAddresses implements Allocator {
       }
       if (taken.has(port.nodePort)) throw refuse(nodePortTaken(index, port.nodePort));
     }
-    if (!usesNodePorts(service)) return chosen;
+    if (!allocatesNodePorts(service)) return chosen;
     const used = new Set([...taken, ...chosen]);
     for (const port of ports) {
       if (port.nodePort) continue;
