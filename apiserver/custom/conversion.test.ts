@@ -184,6 +184,21 @@ void t.test('a custom resource with several versions', async (t) => {
     t.hasStrict(json, { apiVersion: 'stable.example.com/v2', spec: { both: 'b' } });
   });
 
+  await t.test('a dry run loses the fields that the storage version lacks, as a write does', async (t) => {
+    const contentType = 'application/merge-patch+json';
+    const versions = [{ ...v1, schema: schema('both') }, { ...v2, schema: schema('both', 'newer') }]; // prettier-ignore
+    const name = `${definitionsPath}/crontabs.stable.example.com`;
+    await admin.request('PATCH', name, { body: { spec: { versions } }, contentType });
+    const spec = { both: 'c', newer: 'n' };
+    const body = { apiVersion: 'stable.example.com/v2', kind: 'CronTab', metadata: { name: 'dry' }, spec };
+    const query = '?dryRun=All&fieldValidation=Strict';
+    const created = await admin.request('POST', path('v2') + query, { body });
+    t.strictSame(specOf(created), { both: 'c' });
+    const patched = await admin.request('PATCH', `${path('v2')}/plain${query}`, { body: { spec }, contentType });
+    t.strictSame(specOf(patched), { both: 'c' });
+    t.strictSame(specOf(await admin.request('GET', `${path('v2')}/plain`)), { both: 'b' });
+  });
+
   await t.test('a field manager keeps the fields that it applied in a version that is no longer served', async (t) => {
     const apply = (version: string, manager: string, spec: object): ReturnType<typeof admin.request> =>
       admin.request('PATCH', `${path(version)}/applied?fieldManager=${manager}`, {

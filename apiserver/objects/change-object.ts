@@ -41,8 +41,8 @@ export async function changeObject(
 ): Promise<CachedObject> {
   const { entry, storage, namespace, name, dryRun } = write;
   const key = keyOf(entry, storage.prefix, namespace, name);
-  let wouldBe: Change['object'] | undefined;
-  let last: KubeObject | undefined;
+  /** the response, if it differs from the stored object */
+  let shown: KubeObject | undefined;
   const decide = async (stored: CachedObject | undefined): Promise<Change> => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = inRequestedVersion(entry, stored).object;
@@ -54,17 +54,14 @@ export async function changeObject(
     options.accept?.(object, current);
     const prepared = madeElsewhere === undefined ? options : preparedLarge;
     const change = await nextVersion(write, { current, stored: stored.object }, object, prepared, large);
+    shown = change?.last;
     if (change === undefined) return { object: stored.object, checksOnly: dryRun };
-    ({ last } = change);
     if (!dryRun) return change;
-    wouldBe = change.object;
+    if (change.object !== 'delete') shown = await storage.store.preview(change.object);
     return { object: stored.object, checksOnly: true };
   };
   const result = await withLease(write, (lease) => storage.store.update(key, decide, lease));
-  const shown = wouldBe;
-  const gone = last;
-  if (shown !== undefined && shown !== 'delete') return result.object.withObject(shown);
-  return gone === undefined || !result.deleted ? result.object : result.object.withObject(gone);
+  return shown === undefined ? result.object : result.object.withObject(shown);
 }
 
 interface NextVersion extends Change {

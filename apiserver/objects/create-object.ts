@@ -91,9 +91,8 @@ async function store(write: ObjectWrite, object: KubeObject): Promise<CachedObje
     const reserved = await allocator?.reserve(wanted, undefined);
     const stored = toStored(entry, wanted);
     if (dryRun) {
-      entry.custom?.kind.restore(stored); // return the object as a later GET would
       const taken = (await storage.store.read(key)) !== undefined;
-      return taken ? undefined : new CachedObject(key, stored, 0, noLease);
+      return taken ? undefined : new CachedObject(key, await storage.store.preview(stored), 0, noLease);
     }
     let lostRace = false;
     const onTaken = (): void => {

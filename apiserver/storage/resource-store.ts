@@ -1,3 +1,4 @@
+import { clone } from '../../api/meta/clone.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { withoutManagedFields } from '../../api/meta/kube-object.ts';
 import { CachedObject } from './cached-object.ts';
@@ -114,6 +115,13 @@ export class ResourceStore {
     if (result.done) return result.object;
     if (result.current === undefined) details.onTaken?.(result.guarded);
     return undefined;
+  }
+
+  /** Returns the object as readers would see it after a write, for a dry run. Does not change `object`. */
+  async preview(object: KubeObject): Promise<KubeObject> {
+    if (this.#codec === undefined) return object;
+    const [shown] = await this.#codec.fromStored([clone(await this.#codec.toStored(object))]);
+    return shown as KubeObject;
   }
 
   /** Writes the object. If the store refuses it as too large, tries its smaller forms (see `storedForms`). */
