@@ -34,6 +34,8 @@ export interface KindRules<T> {
   readonly returnsDeleted?: boolean;
   /** a DELETE without a propagation policy orphans the dependents, which is the legacy behavior */
   readonly orphansByDefault?: boolean;
+  /** a DELETE ignores its propagation policy, because the garbage collector does not watch this kind */
+  readonly ignoresPropagation?: boolean;
   /** clients get this warning if their DELETE orphans the dependents because of `orphansByDefault` */
   readonly deleteWarning?: string;
   /** clients get this warning with every request */

@@ -5,7 +5,6 @@ import type { DeleteOptions } from '../../api/types/meta-v1.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { groupResourceOf } from '../registry/resource-names.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
-import type { Change } from '../storage/resource-store.ts';
 import { isGone } from './change-object.ts';
 import { keyOfPlace } from './get-object.ts';
 import { admissionRequest, type ObjectWrite } from './object-write.ts';
@@ -21,8 +20,8 @@ export async function deleteObject(
 ): Promise<{ object: CachedObject; deleted: boolean }> {
   const { entry, services, storage, name, dryRun } = write;
   const { admission, clock } = services;
-  let wouldBe: Change['object'] | undefined;
-  let last: KubeObject | undefined;
+  let shown: KubeObject | undefined;
+  let deleted = false;
   const result = await storage.store.update(keyOfPlace(write), async (stored) => {
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = inRequestedVersion(entry, stored).object;
@@ -32,30 +31,17 @@ export async function deleteObject(
     await admission.mutate(admitted);
     await admission.validate(admitted);
     const next = afterDelete(entry, current, options, clock.nowMs());
-    if (dryRun) {
-      wouldBe = next;
-      return { object: stored.object };
-    }
+    deleted = isGone(entry, next);
+    // a kind with a grace period is marked as deleted even if it is removed at once
+    const isShown = deleted ? entry.graceSecondsOf !== undefined : dryRun;
+    shown = isShown ? toStored(entry, next, stored.object) : undefined;
+    if (dryRun) return { object: stored.object, checksOnly: true };
     const allocator = entry.allocator && services.allocators[entry.allocator];
-    if (next === 'delete') {
-      last = entry.graceSecondsOf === undefined ? undefined : markedNow(current, clock.nowMs());
-      return { object: 'delete', ...allocator?.release(current) };
-    }
+    if (deleted) return { object: 'delete', ...allocator?.release(current) };
     return { object: next === current ? stored.object : toStored(entry, next, stored.object) };
   });
-  const would = wouldBe;
-  const marked = last;
-  if (would === undefined) {
-    return marked === undefined || !result.deleted ? result : { ...result, object: result.object.withObject(marked) };
-  }
-  return { object: would === 'delete' ? result.object : result.object.withObject(would), deleted: would === 'delete' };
+  return { object: shown === undefined ? result.object : result.object.withObject(shown), deleted };
 }
-
-/** Sets an object's deletion timestamp to now, and its grace period to 0. */
-const markedNow = (object: KubeObject, nowMs: number): KubeObject => ({
-  ...object,
-  metadata: { ...object.metadata, deletionTimestamp: rfc3339(nowMs), deletionGracePeriodSeconds: 0 },
-});
 
 export function checkPreconditions(
   { info }: ResourceEntry,
@@ -88,36 +74,37 @@ function finalizersAfter(entry: ResourceEntry, current: readonly string[], optio
   const orphans = policy === 'Orphan' || (policy === '' && has(orphan)) || orphansImplicitly;
   const waits = policy === 'Foreground' || (policy === '' && has(foreground) && !orphans);
   const kept = current.filter((finalizer) => finalizer !== orphan && finalizer !== foreground);
+  if (entry.ignoresPropagation === true) return kept;
   return [...kept, ...(orphans ? [orphan] : []), ...(waits ? [foreground] : [])];
 }
 
-/** Returns the object with its deletion timestamp and finalizers, or 'delete' if it can be removed at once. */
-function afterDelete(
-  entry: ResourceEntry,
-  current: KubeObject,
-  options: DeleteOptions,
-  nowMs: number,
-): KubeObject | 'delete' {
+/** Returns the object with its deletion timestamp and finalizers, or `current` if the request has no effect. */
+function afterDelete(entry: ResourceEntry, current: KubeObject, options: DeleteOptions, nowMs: number): KubeObject {
   const before = current.metadata ?? {};
   const finalizers = finalizersAfter(entry, before.finalizers ?? [], options);
-  const graceSeconds = entry.graceSecondsOf?.(current, options.gracePeriodSeconds) ?? 0;
   const metadata = { ...before };
   if (finalizers.length > 0) metadata.finalizers = finalizers;
   else delete metadata.finalizers;
   const next: KubeObject = { ...current, metadata };
   if (before.deletionTimestamp === undefined) {
+    const graceSeconds = entry.graceSecondsOf?.(current, options.gracePeriodSeconds) ?? 0;
     metadata.deletionTimestamp = rfc3339(nowMs + graceSeconds * 1000);
     metadata.deletionGracePeriodSeconds = graceSeconds;
     if (before.generation) metadata.generation = before.generation + 1;
     entry.markDeleted?.(next);
-  } else {
-    const earlier = before.deletionGracePeriodSeconds ?? 0;
-    const isShorter = options.gracePeriodSeconds !== undefined && graceSeconds < earlier;
-    if (isShorter) {
-      const beganMs = Date.parse(before.deletionTimestamp) - earlier * 1000;
-      metadata.deletionTimestamp = rfc3339(beganMs + graceSeconds * 1000);
-      metadata.deletionGracePeriodSeconds = graceSeconds;
-    } else if (finalizers.join() === (before.finalizers ?? []).join() && !isGone(entry, current)) return current;
+    return next;
   }
-  return isGone(entry, next) ? 'delete' : next;
+  const earlier = before.deletionGracePeriodSeconds ?? 0;
+  if (earlier === 0) {
+    const isSame = finalizers.join() === (before.finalizers ?? []).join();
+    return isSame || entry.heldBy?.(current) === true ? current : next;
+  }
+  // during the grace period, a request has an effect only if it shortens the period
+  const { gracePeriodSeconds: requested = earlier } = options;
+  const seconds = requested < 0 ? 1 : requested;
+  if (seconds >= earlier) return current;
+  const endMs = Date.parse(before.deletionTimestamp) - (earlier - seconds) * 1000;
+  metadata.deletionTimestamp = rfc3339(Math.max(endMs, nowMs));
+  metadata.deletionGracePeriodSeconds = endMs < nowMs ? Math.min(seconds, 1) : seconds;
+  return next;
 }

@@ -92,7 +92,14 @@ export function prepareChange(
     resourceVersion: before.resourceVersion,
   };
   const fixed = ['deletionTimestamp', 'deletionGracePeriodSeconds', 'generation'] as const;
+  // keep values that would begin a deletion or change its grace period, so that validation refuses them
+  const isRefused = {
+    deletionTimestamp: before.deletionTimestamp === undefined && Boolean(metadata.deletionTimestamp),
+    deletionGracePeriodSeconds: metadata.deletionGracePeriodSeconds !== undefined,
+    generation: false,
+  };
   for (const field of fixed) {
+    if (subresource === '' && isRefused[field]) continue;
     if (before[field] === undefined) delete object.metadata[field];
     else Object.assign(object.metadata, { [field]: before[field] });
   }

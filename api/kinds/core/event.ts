@@ -22,6 +22,7 @@ export const event = kind<Event>({
   plural: 'events',
   createOnUpdate: true,
   ttlSeconds: eventTtlSeconds,
+  ignoresPropagation: true,
   validate: validateCoreEvent,
   validateUpdate: validateCoreEvent,
   columns: {

@@ -39,6 +39,7 @@ export const event = kind<Event>({
   plural: 'events',
   createOnUpdate: true,
   ttlSeconds: eventTtlSeconds,
+  ignoresPropagation: true,
   validate: validateEvent,
   validateUpdate: validateEventUpdate,
   conversion: {
