@@ -176,10 +176,14 @@ function kindOf(value: unknown, expected: GroupVersionKind): GroupVersionKind {
   if ((apiVersion.match(/\//g)?.length ?? 0) > 1) {
     throw new DecodeError(`unexpected GroupVersion string: ${apiVersion}`);
   }
-  return {
-    ...(apiVersion === '' ? expected : parseGroupVersion(apiVersion)),
-    kind: kind === '' ? expected.kind : kind,
-  };
+  return completedKind(apiVersion, kind, expected);
+}
+
+function completedKind(apiVersion: string, ownKind: string, expected: GroupVersionKind): GroupVersionKind {
+  const kind = ownKind === '' ? expected.kind : ownKind;
+  // Kubernetes still accepts evictions in this version, which has the same fields as v1
+  const isOldEviction = apiVersion === 'policy/v1beta1' && kind === 'Eviction' && expected.kind === kind;
+  return { ...(apiVersion === '' || isOldEviction ? expected : parseGroupVersion(apiVersion)), kind };
 }
 
 /** Throws if the body's kind or version is not the expected one, with a separate message for a wrong version. */
@@ -211,10 +215,7 @@ function decodeProtobuf(bytes: Uint8Array, expected: GroupVersionKind): JsonObje
   let gvk = expected;
   try {
     const { apiVersion, kind, raw } = decodeEnvelope(bytes);
-    gvk = {
-      ...(apiVersion === '' ? expected : parseGroupVersion(apiVersion)),
-      kind: kind === '' ? expected.kind : kind,
-    };
+    gvk = completedKind(apiVersion, kind, expected);
     if (schemaOf(gvk) === undefined) throw new ProtobufError(notRegistered(gvk));
     const object = decodeRaw(raw, gvk);
     checkExpected(gvk, expected);

@@ -21,7 +21,9 @@ function bound(pod: Pod, binding: Binding, nowMs: number): Pod {
   if (pod.metadata?.deletionTimestamp) throw refuse(`pod ${name} is being deleted, cannot be assigned to a host`);
   if (pod.spec?.nodeName) throw refuse(`pod ${name} is already assigned to node "${pod.spec.nodeName}"`);
   if (pod.spec?.schedulingGates?.length) throw refuse(`pod ${name} has non-empty .spec.schedulingGates`);
-  const scheduled: PodCondition = { type: 'PodScheduled', status: 'True', lastTransitionTime: rfc3339(nowMs) };
+  // without the null that Go writes, the next writer of the status would seem to set `lastProbeTime`, and own it
+  const times = { lastProbeTime: null, lastTransitionTime: rfc3339(nowMs) };
+  const scheduled = { type: 'PodScheduled', status: 'True', ...times } as unknown as PodCondition;
   const { nominatedNodeName: _, ...status } = pod.status ?? {};
   const others = (status.conditions ?? []).filter((condition) => condition.type !== 'PodScheduled');
   const metadata = { ...pod.metadata };
@@ -41,6 +43,6 @@ export async function bindPod(write: ObjectWrite, binding: Binding): Promise<voi
   await storage.store.update(keyOfPlace(write), (stored) => {
     if (stored === undefined) throw newNotFound({ group: '', resource: 'pods' }, name);
     const next = bound(stored.object, binding, services.clock.nowMs()) as unknown as KubeObject;
-    return { object: dryRun ? stored.object : next };
+    return { object: dryRun ? stored.object : next, checksOnly: dryRun };
   });
 }

@@ -1,3 +1,4 @@
+import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { newNotFound, StatusError } from '../../api/meta/status.ts';
 import { rfc3339 } from '../../base/clock.ts';
@@ -116,7 +117,8 @@ async function removeNow(write: ObjectWrite, wanted: DeleteOptions): Promise<voi
       if (stored === undefined) throw newNotFound({ group: '', resource: 'pods' }, name);
       checkPreconditions(entry, stored.object, wanted);
       const next = withTarget(stored.object, services.clock.nowMs());
-      return { object: normalized(entry, next as unknown as KubeObject) };
+      const normal = normalized(entry, next as unknown as KubeObject);
+      return { object: deepEqual(normal['status'], stored.object['status']) ? stored.object : normal };
     });
     if (wanted.preconditions?.resourceVersion !== undefined) {
       const resourceVersion = object.object.metadata?.resourceVersion ?? '';

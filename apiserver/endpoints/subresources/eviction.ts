@@ -9,7 +9,7 @@ import { sendAny } from '../answer.ts';
 import { created } from './binding.ts';
 import { negotiateOrThrow } from '../negotiation.ts';
 import { objectOf } from '../request-body.ts';
-import { isDryRun, writeOptions } from '../request-options.ts';
+import { isDryRun, validateDeleteOptions, writeOptions } from '../request-options.ts';
 import { writeOf, type ResourceRequest } from '../resource-request.ts';
 
 const evictionKind = { group: 'policy', version: 'v1', kind: 'Eviction' };
@@ -22,6 +22,7 @@ function deleteOptionsOf(eviction: Eviction, dryRun: boolean, name: string): Del
     const why = 'can not be set for pod eviction, try after removing the option';
     throw newInvalid(evictionKind, name, [invalid(`deleteOptions.${breaking}`, true, why)]);
   }
+  validateDeleteOptions(options);
   return { ...options, ...(dryRun && !options.dryRun?.length && { dryRun: ['All'] }) };
 }
 
