@@ -1,7 +1,6 @@
 import { age, containerCells, nameOf } from '../../columns/cell-text.ts';
 import { specEqual } from '../../meta/deep-equal.ts';
 import { invalid, notSupported, required, type FieldError } from '../../meta/field-error.ts';
-import { fieldPaths, metadataLabels } from '../../meta/fields.ts';
 import { validateLabelSelector } from '../../meta/labels.ts';
 import { nameIsDnsLabel } from '../../meta/names.ts';
 import { fieldImmutable, validateImmutable, validateNonnegative, validateObjectMeta } from '../../meta/object-meta.ts';
@@ -213,5 +212,4 @@ export const statefulSet = kind<StatefulSet>({
     ],
     texts: { Ready: 'Number of the pod with ready state' },
   },
-  fieldLabels: { ...metadataLabels, ...fieldPaths('status.successful') },
 });
