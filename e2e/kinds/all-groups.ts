@@ -15,6 +15,7 @@ import { customGroup } from './cases/custom-cases.ts';
 import { definitionGroup } from './cases/definition-cases.ts';
 import { deviceGroup } from './cases/device-cases.ts';
 import { gangGroup } from './cases/gang-cases.ts';
+import { deletionGroup, serviceChangeGroup } from './cases/lifecycle-cases.ts';
 import { limitGroup } from './cases/limit-cases.ts';
 import { networkingGroup } from './cases/networking-cases.ts';
 import { newerGroup, olderGroup } from './cases/older-cases.ts';
@@ -58,6 +59,8 @@ export const allGroups: readonly KindGroup[] = [
   policyGroup,
   autoscalingGroup,
   coreGroup,
+  serviceChangeGroup,
+  deletionGroup,
   trustGroup,
   gangGroup,
   betaGroup,
