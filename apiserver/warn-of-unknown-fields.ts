@@ -1,4 +1,5 @@
-import { mistypedFields, unknownFields, type Shape } from '../api/meta/configuration-fields.ts';
+import { mistypedFields, type Shape } from '../base/json-shape.ts';
+import { unknownFields } from '../api/meta/configuration-fields.ts';
 import type { Log } from '../base/log.ts';
 
 const fields = (shape: Shape[string], names: string[]): Shape => Object.fromEntries(names.map((name) => [name, shape]));

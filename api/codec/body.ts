@@ -249,7 +249,7 @@ export function decodePatched(
   }
 }
 
-/** Normalizes an object from our own code as decoding in Go would. Throws DecodeError or similar for wrong types. */
+/** Normalizes a parsed object as decoding in Go would. Throws DecodeError or similar for wrong types. */
 export function normalizeObject(value: unknown, gvk: GroupVersionKind): JsonObject {
   const schema = schemaOf(gvk);
   if (schema === undefined) throw new DecodeError(notRegistered(gvk));

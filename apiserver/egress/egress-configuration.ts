@@ -10,14 +10,8 @@ import {
   type FieldError,
 } from '../../api/meta/field-error.ts';
 import { messageOf } from '../../base/message-of.ts';
-import {
-  fieldsOf,
-  listOf,
-  textOf,
-  unknownFields,
-  type Fields,
-  type Shape,
-} from '../../api/meta/configuration-fields.ts';
+import { fieldsOf, listOf, textOf, unknownFields, type Fields } from '../../api/meta/configuration-fields.ts';
+import type { Shape } from '../../base/json-shape.ts';
 import type { ConnectProxy, Destination, EgressSelector, ProxyTls } from './egress-selector.ts';
 
 const kind = 'EgressSelectorConfiguration';
