@@ -5,7 +5,6 @@ import type { ClientPem } from '../../base/crypto/client-pem.ts';
 import { nextRound, rfc3339, type Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import type { APIService, APIServiceCondition } from '../../api/types/apiregistration-v1.ts';
-import type { APIResourceList } from '../../api/types/meta-v1.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { LiveObjects } from '../flowcontrol/flow-controller.ts';
@@ -203,7 +202,7 @@ export class Aggregator {
         const why = `failing or missing response from ${url}: bad status from ${url}: ${answer.statusCode}`;
         return failed('FailedDiscoveryCheck', why);
       }
-      const resources = resourcesOf(remote, JSON.parse(text) as APIResourceList);
+      const resources = resourcesOf(remote, JSON.parse(text));
       return {
         condition: { type: 'Available', status: 'True', reason: 'Passed', message: 'all checks passed' },
         resources,

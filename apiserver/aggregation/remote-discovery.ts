@@ -1,4 +1,5 @@
 /** Converts the resource lists of aggregated API servers for our discovery documents. */
+import { normalizeObject } from '../../api/codec/body.ts';
 import type { APIResource, APIResourceList } from '../../api/types/meta-v1.ts';
 import type { ResourceInfo } from '../../api/schema/resources.ts';
 import type { RemoteService } from './remote-services.ts';
@@ -17,9 +18,13 @@ function implied(all: readonly APIResource[]): APIResource[] {
   return [...orphans].map(([name, { namespaced }]) => ({ name, singularName: '', namespaced, kind: '', verbs: [] }));
 }
 
-/** Converts the APIResourceList of a remote group version to ResourceInfos, with subresources under their parents. */
-export function resourcesOf({ group, version }: RemoteService, list: APIResourceList): ResourceInfo[] {
-  const all = list.resources ?? [];
+/**
+ * Converts the APIResourceList of a remote group version to ResourceInfos, with subresources under their parents.
+ * Throws if a field has the wrong type, because one such field makes all discovery unreadable for Go clients.
+ */
+export function resourcesOf({ group, version }: RemoteService, answer: unknown): ResourceInfo[] {
+  const list = normalizeObject(answer, { group: '', version: 'v1', kind: 'APIResourceList' });
+  const all = (list as Partial<APIResourceList>).resources ?? [];
   return [...all.filter(({ name }) => !name.includes('/')), ...implied(all)].map((resource) => ({
     group,
     version,

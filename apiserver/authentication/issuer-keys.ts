@@ -7,6 +7,7 @@ import {
   type JWTVerifyGetKey,
   type JWTVerifyOptions,
 } from 'jose';
+import { decodeShape } from '../../base/json-shape.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { Egress } from '../egress/egress.ts';
 import type { Destination } from '../egress/egress-selector.ts';
@@ -20,6 +21,16 @@ const keysPauseMs = 30_000;
 /** the interval of background refreshes, because the issuer may withdraw keys */
 const refreshMs = 600_000;
 const answerBytesMax = 1024 * 1024;
+
+const discoveryShape = { issuer: 'string', jwks_uri: 'string' } as const;
+/** jose ignores a restriction of the wrong type, such as `"use": ["enc"]`, and would verify tokens with that key. */
+const keyShape = {
+  ...Object.fromEntries(
+    ['kty', 'kid', 'alg', 'use', 'crv', 'n', 'e', 'x', 'y', 'd'].map((name) => [name, 'string'] as const),
+  ),
+  key_ops: { '[]': 'string' },
+} as const;
+const keySetShape = { keys: { '[]': keyShape } } as const;
 
 /** Where an issuer publishes its keys. */
 export interface IssuerLocation {
@@ -105,7 +116,7 @@ export class IssuerKeys {
     const signal = timeoutSignal(requestTimeoutMs);
     const response = await this.#agent.follow(url, { signal });
     if (!response.ok) throw new Error(`oidc: ${url} answered ${response.status}`);
-    const { issuer: named, jwks_uri: keysUrl } = (await response.json()) as { issuer?: string; jwks_uri?: string };
+    const { issuer: named, jwks_uri: keysUrl } = decodeShape(await response.json(), discoveryShape);
     if (named !== issuer) {
       throw new Error(
         `oidc: issuer did not match the issuer returned by provider, expected "${issuer}" got "${named}"`,
@@ -115,8 +126,9 @@ export class IssuerKeys {
       throw new Error('oidc: provider did not return JWKS URL');
     const withAgent = async (asked: string, init: object): Promise<unknown> => {
       const answer = await this.#agent.follow(asked, init);
-      if (answer.ok) this.#loadedAtMs = this.#nowMs();
-      return answer;
+      if (answer.status !== 200) return answer;
+      this.#loadedAtMs = this.#nowMs();
+      return Response.json(decodeShape(await answer.json(), keySetShape));
     };
     return createRemoteJWKSet(new URL(keysUrl), {
       timeoutDuration: requestTimeoutMs,

@@ -67,6 +67,7 @@ export class JwtAuthenticator implements TokenAuthenticator {
       requiredClaims: ['exp'],
     });
     if ((claims.exp ?? 0) * 1000 < nowMs) throw new Error('oidc: token is expired');
+    listOf(claims.aud, 'claim "aud"'); // jose checks only the item that matches
     return this.#userOf(claims);
   }
 

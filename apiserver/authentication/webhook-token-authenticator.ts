@@ -1,4 +1,5 @@
-import type { TokenReviewStatus } from '../../api/types/authentication-v1.ts';
+import { normalizeObject } from '../../api/codec/body.ts';
+import type { TokenReview, TokenReviewStatus } from '../../api/types/authentication-v1.ts';
 import type { User } from '../../api/meta/user.ts';
 import { WebhookClient, type WebhookTarget } from '../egress/webhook-client.ts';
 import type { Egress } from '../egress/egress.ts';
@@ -16,15 +17,18 @@ export interface TokenWebhookSettings {
 
 const cachedTokensMax = 4_096;
 const timeoutMs = 30_000;
+/** v1beta1 has the same fields */
+const reviewKind = { group: 'authentication.k8s.io', version: 'v1', kind: 'TokenReview' };
 
 interface Answer {
   readonly reviewed: ReviewedToken | undefined;
 }
 
 const userOf = (status: TokenReviewStatus): User | undefined => {
-  const { username = '', uid, groups, extra } = status.user ?? {};
+  const { username = '', uid, groups = [], extra } = status.user ?? {};
   if (status.authenticated !== true) return undefined;
-  return { name: username, groups: groups ?? [], ...(uid && { uid }), ...(extra && { extra }) };
+  const lists = extra && Object.fromEntries(Object.entries(extra).map(([key, values]) => [key, values ?? []]));
+  return { name: username, groups, ...(uid && { uid }), ...(lists && { extra: lists }) };
 };
 
 /** Sends a TokenReview to a webhook, and caches the response. */
@@ -46,7 +50,7 @@ export class WebhookTokenAuthenticator implements TokenAuthenticator {
     return (await this.reviewToken(token, audiences))?.user;
   }
 
-  /** Throws if the webhook is unreachable. That failure is not cached, because the token may be valid. */
+  /** Throws if the call fails or its response is malformed. That is not cached, because the token may be valid. */
   async reviewToken(token: string, wanted: readonly string[]): Promise<ReviewedToken | undefined> {
     const key = sha256(JSON.stringify([token, wanted]));
     const known = this.#cache.get(key);
@@ -65,7 +69,7 @@ export class WebhookTokenAuthenticator implements TokenAuthenticator {
       spec: { token, ...(wanted.length > 0 && { audiences: wanted }) },
     };
     const answer = await withBackoff(() => this.#client.ask(target, review, timeoutMs));
-    const status = (answer as { status?: TokenReviewStatus } | undefined)?.status ?? {};
+    const { status = {} } = normalizeObject(answer, reviewKind) as Partial<TokenReview>;
     const user = userOf(status);
     // a response without audiences means that the token is valid for this server
     const good = status.audiences?.length ? status.audiences : this.#audiences;

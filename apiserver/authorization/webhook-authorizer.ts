@@ -1,5 +1,5 @@
-import { fieldsOf, textOf } from '../../api/meta/configuration-fields.ts';
-import type { SubjectAccessReviewSpec } from '../../api/types/authorization-v1.ts';
+import { normalizeObject } from '../../api/codec/body.ts';
+import type { SubjectAccessReview, SubjectAccessReviewSpec } from '../../api/types/authorization-v1.ts';
 import type { Log } from '../../base/log.ts';
 import type { Authorizer, Decision } from './authorizer.ts';
 import type { RequestInfo } from '../request/request-info.ts';
@@ -28,6 +28,8 @@ export interface AuthorizationWebhookSettings {
 const cachedDecisionsMax = 8_192;
 /** to save memory, a decision is not cached if the JSON of its SubjectAccessReview spec is longer than this */
 const cachedCharactersMax = 10_000;
+/** v1beta1 has the same status */
+const reviewKind = { group: 'authorization.k8s.io', version: 'v1', kind: 'SubjectAccessReview' };
 const noOpinion: Decision = { allowed: false, reason: '' };
 
 const emptyAttributes = { namespace: '', verb: '', group: '', version: '', resource: '', subresource: '', name: '' };
@@ -51,15 +53,10 @@ function conditionInput({ name, groups, uid = '', extra = {} }: User, info: Requ
   return { ...attributes, user: name, groups, uid, extra };
 }
 
-/** Throws if the verdict is not boolean, such as the string "false". */
+/** Throws if a field has the wrong type, such as `"allowed": "false"`. */
 function decisionOf(answer: unknown): Decision {
-  const status = fieldsOf(fieldsOf(answer)['status']);
-  const allowed = status['allowed'] ?? false;
-  const denied = status['denied'] ?? false;
-  const reason = textOf(status['reason']);
-  if (typeof allowed !== 'boolean' || typeof denied !== 'boolean') {
-    throw new Error('status.allowed and status.denied must be booleans');
-  }
+  const { status } = normalizeObject(answer, reviewKind) as Partial<SubjectAccessReview>;
+  const { allowed = false, denied = false, reason = '' } = status ?? {};
   if (!denied) return { allowed, reason };
   const error = 'webhook subject access review returned both allow and deny response';
   return { allowed: false, denied, reason, ...(allowed && { error }) };

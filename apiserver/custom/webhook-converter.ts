@@ -1,3 +1,4 @@
+import { normalizeObject } from '../../api/codec/body.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { randomUUID } from 'node:crypto';
 import { isObject } from '../../base/json-object.ts';
@@ -6,7 +7,7 @@ import { validateLabels } from '../../api/meta/labels.ts';
 import { validateAnnotations } from '../../api/meta/object-meta.ts';
 import { StatusError } from '../../api/meta/status.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
-import type { WebhookConversion } from '../../api/types/apiextensions-v1.ts';
+import type { ConversionResponse, ConversionReview, WebhookConversion } from '../../api/types/apiextensions-v1.ts';
 import { targetOfClientConfig } from '../admission/webhook/target-of-client-config.ts';
 import type { Egress } from '../egress/egress.ts';
 import { WebhookClient } from '../egress/webhook-client.ts';
@@ -16,13 +17,9 @@ import type { VersionConverter } from './stored-form.ts';
 
 const timeoutMs = 30_000;
 const group = 'apiextensions.k8s.io';
+const reviewKind = { group, version: 'v1', kind: 'ConversionReview' };
+const metadataKind = { group: 'meta.k8s.io', version: 'v1', kind: 'PartialObjectMetadata' };
 const knownReviews: readonly string[] = ['v1', 'v1beta1'];
-
-interface ReviewResponse {
-  readonly uid?: string;
-  readonly convertedObjects?: unknown[];
-  readonly result?: { readonly status?: string; readonly message?: string };
-}
 
 /** `stable.example.com/v1, Kind=CronTab` */
 const shownKind = (object: KubeObject): string => `${object.apiVersion ?? ''}, Kind=${object.kind ?? ''}`;
@@ -73,22 +70,23 @@ export class WebhookConverter implements VersionConverter {
     const review = { kind: 'ConversionReview', apiVersion, request: { uid, desiredAPIVersion, objects } };
     const answer = await this.#client.ask(target, review, timeoutMs);
     if (!isObject(answer)) throw new Error('no response provided');
-    const { kind, response } = answer;
+    const { kind } = answer;
     if (version === 'v1' && (kind !== 'ConversionReview' || answer['apiVersion'] !== apiVersion)) {
       const found = parseGroupVersion(typeof answer['apiVersion'] === 'string' ? answer['apiVersion'] : '');
       const got = `${found.group}/${found.version}, Kind=${typeof kind === 'string' ? kind : ''}`;
       throw new Error(`expected webhook response of ${apiVersion}, Kind=ConversionReview, got ${got}`);
     }
-    if (!isObject(response)) throw new Error('no response provided');
+    const { response } = normalizeObject({ response: answer['response'] }, reviewKind) as ConversionReview;
+    if (response === undefined) throw new Error('no response provided');
     return objectsOf(response, version === 'v1' ? uid : undefined);
   }
 }
 
-function objectsOf(response: ReviewResponse, uid: string | undefined): unknown[] {
+function objectsOf(response: ConversionResponse, uid: string | undefined): unknown[] {
   if (uid !== undefined && response.uid !== uid) {
-    throw new Error(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid ?? '')}`);
+    throw new Error(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid)}`);
   }
-  const { status = '', message } = response.result ?? {};
+  const { status = '', message } = response.result;
   if (status !== 'Success') throw new Error(message || `response.result.status was '${status}', not 'Success'`);
   return response.convertedObjects ?? [];
 }
@@ -118,7 +116,9 @@ function checked(original: KubeObject, converted: unknown, apiVersion: string): 
     const found = metadata[field] ?? '';
     if (expected !== found) throw new Error(`must have the same ${shown}: ${expected} != ${found}`);
   }
-  const { labels, annotations } = metadata;
+  const changeable = { labels: metadata.labels, annotations: metadata.annotations };
+  const { labels, annotations } =
+    (normalizeObject({ metadata: changeable }, metadataKind) as KubeObject).metadata ?? {};
   const errors = [
     ...validateLabels(labels, 'metadata.labels'),
     ...validateAnnotations(annotations, 'metadata.annotation'),
