@@ -1,9 +1,11 @@
+import { decodeShape, type Decoded, type Shape } from '../../base/json-shape.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { readAtMost } from '../../base/http/read-at-most.ts';
 import { once } from 'node:events';
 import { Agent as HttpAgent, request as httpRequest } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import type { Node, Pod } from '../../api/types/core-v1.ts';
+import type { Pod } from '../../api/types/core-v1.ts';
 import { timeoutSignal } from '../../base/time/timeout.ts';
 import type { ExtenderSettings } from './configuration/extender-settings.ts';
 import type { NodeInfo, PodInfo } from './framework.ts';
@@ -34,9 +36,19 @@ function agentOf({ urlPrefix, tls }: ExtenderSettings): HttpAgent | HttpsAgent {
 const answerBytesMax = 256 * 1024 * 1024;
 const tooLong = (bytesMax: number): Error => new Error(`the answer of an extender is longer than ${bytesMax} bytes`);
 
-/** Lowercases an object's keys, because Go's JSON decoder treats `NodeNames`, `nodeNames` and `nodenames` alike. */
-const lowerKeys = (value: unknown): Record<string, unknown> =>
-  Object.fromEntries(Object.entries(value ?? {}).map(([key, each]) => [key.toLowerCase(), each]));
+const reasons = { '*': 'string' } as const;
+const filterResult = {
+  Nodes: { items: { '[]': { metadata: { name: 'string' } } } },
+  NodeNames: { '[]': 'string' },
+  FailedNodes: reasons,
+  FailedAndUnresolvableNodes: reasons,
+  Error: 'string',
+} as const;
+const priorityList = { '[]': { Host: 'string', Score: 'number' } } as const;
+const preemptionResult = {
+  NodeNameToMetaVictims: { '*': { Pods: { '[]': { UID: 'string' } }, NumPDBViolations: 'number' } },
+} as const;
+const bindingResult = { Error: 'string' } as const;
 
 /** An HTTP client for a scheduler extender. It speaks kube-scheduler's extender protocol. */
 export class Extender {
@@ -59,11 +71,10 @@ export class Extender {
 
   async filter({ pod }: PodInfo, nodes: readonly NodeInfo[]): Promise<ExtenderFilterResult> {
     if (this.settings.filterVerb === undefined) return { nodes, failed: {} };
-    const result = lowerKeys(await this.#ask(this.settings.filterVerb, { Pod: pod, ...this.#listOf(nodes) }));
-    if (result['error']) throw new Error(result['error'] as string);
-    const items = lowerKeys(result['nodes'])['items'] as Node[] | undefined;
-    const names = (this.settings.nodeCacheCapable && (result['nodenames'] as string[] | undefined)) || undefined;
-    const left = names ?? (items ?? []).map(({ metadata }) => metadata?.name ?? '');
+    const result = await this.#ask(this.settings.filterVerb, { Pod: pod, ...this.#listOf(nodes) }, filterResult);
+    if (result.Error) throw new Error(result.Error);
+    const names = this.settings.nodeCacheCapable ? result.NodeNames : undefined;
+    const left = names ?? (result.Nodes?.items ?? []).map(({ metadata }) => metadata?.name ?? '');
     const byName = new Map(nodes.map((node) => [node.name, node]));
     const kept = left.map((name) => {
       const node = byName.get(name);
@@ -71,16 +82,15 @@ export class Extender {
       const claim = `extender "${this.settings.urlPrefix}" claims a filtered node "${name}"`;
       throw new Error(`${claim} which is not found in the input node list`);
     });
-    const failed = { ...(result['failednodes'] as object), ...(result['failedandunresolvablenodes'] as object) };
-    return { nodes: kept, failed };
+    return { nodes: kept, failed: { ...result.FailedNodes, ...result.FailedAndUnresolvableNodes } };
   }
 
   /** Returns scores by node, already multiplied by the extender's weight. */
   async prioritize({ pod }: PodInfo, nodes: readonly NodeInfo[]): Promise<ReadonlyMap<string, number>> {
     const { prioritizeVerb, weight } = this.settings;
     if (prioritizeVerb === undefined) return new Map();
-    const result = (await this.#ask(prioritizeVerb, { Pod: pod, ...this.#listOf(nodes) })) as unknown[];
-    return new Map(result.map(lowerKeys).map(({ host, score }) => [String(host), Number(score) * weight]));
+    const result = await this.#ask(prioritizeVerb, { Pod: pod, ...this.#listOf(nodes) }, priorityList);
+    return new Map(result.map(({ Host = '', Score = 0 }) => [Host, Score * weight]));
   }
 
   /** Sends the preemption candidates to the extender, and returns the nodes and victims that it accepts. */
@@ -96,24 +106,22 @@ export class Extender {
     const body = nodeCacheCapable
       ? { Pod: pod, NodeNameToMetaVictims: shown(({ metadata }) => ({ UID: metadata?.uid })) }
       : { Pod: pod, NodeNameToVictims: shown((each) => each) };
-    const result = lowerKeys(await this.#ask(preemptVerb, body));
+    const result = await this.#ask(preemptVerb, body, preemptionResult);
     const accepted = new Map<string, Victims>();
-    for (const [node, value] of Object.entries(result['nodenametometavictims'] ?? {})) {
-      const { pods, numpdbviolations } = lowerKeys(value);
-      const uids = ((pods ?? []) as unknown[]).map((each) => lowerKeys(each)['uid']);
+    for (const [node, { Pods = [], NumPDBViolations = 0 }] of Object.entries(result.NodeNameToMetaVictims ?? {})) {
+      const uids = Pods.map(({ UID }) => UID);
       const victims = podsOn(node).filter(({ metadata }) => uids.includes(metadata?.uid));
       if (victims.length < uids.length) throw new Error(`an extender names a victim that is not on node ${node}`);
-      if (victims.length > 0) accepted.set(node, { pods: victims, violations: Number(numpdbviolations ?? 0) });
+      if (victims.length > 0) accepted.set(node, { pods: victims, violations: NumPDBViolations });
     }
     return accepted;
   }
 
   async bind({ metadata }: Pod, node: string): Promise<void> {
     const { name: PodName, namespace: PodNamespace, uid: PodUID } = metadata ?? {};
-    const result = lowerKeys(
-      await this.#ask(this.settings.bindVerb ?? '', { PodName, PodNamespace, PodUID, Node: node }),
-    );
-    if (result['error']) throw new Error(result['error'] as string);
+    const body = { PodName, PodNamespace, PodUID, Node: node };
+    const result = await this.#ask(this.settings.bindVerb ?? '', body, bindingResult);
+    if (result.Error) throw new Error(result.Error);
   }
 
   close(): void {
@@ -126,7 +134,7 @@ export class Extender {
       : { Nodes: { metadata: {}, items: nodes.map(({ node }) => node) } };
   }
 
-  async #ask(verb: string, body: object): Promise<unknown> {
+  async #ask<S extends Shape>(verb: string, body: object, shape: S): Promise<Decoded<S>> {
     const { urlPrefix, timeoutMs } = this.settings;
     const url = `${urlPrefix.replace(/\/+$/, '')}/${verb}`;
     const send = url.startsWith('https:') ? httpsRequest : httpRequest;
@@ -137,6 +145,11 @@ export class Extender {
     const answer = await readAtMost(response, answerBytesMax, tooLong);
     if (response.statusCode !== 200)
       throw new Error(`failed ${verb} with extender at URL ${url}, code ${response.statusCode}`);
-    return JSON.parse(answer.toString());
+    try {
+      // Go's JSON decoder treats `NodeNames`, `nodeNames` and `nodenames` alike
+      return decodeShape(JSON.parse(answer.toString()), shape, { ignoresCase: true });
+    } catch (error) {
+      throw new Error(`failed ${verb} with extender at URL ${url}: ${messageOf(error)}`, { cause: error });
+    }
   }
 }
