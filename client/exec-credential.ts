@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { isatty } from 'node:tty';
+import { decodeShape, type Decoded } from '../base/json-shape.ts';
 import type { ClientPem } from '../base/crypto/client-pem.ts';
 import { machineTimeMs, startTimer, systemClock } from '../base/clock.ts';
 import type { Clock } from '../base/clock.ts';
@@ -18,12 +19,13 @@ export interface ExecSpec {
   readonly provideClusterInfo?: boolean;
 }
 
-interface Credential {
-  readonly token?: string;
-  readonly clientCertificateData?: string;
-  readonly clientKeyData?: string;
-  readonly expirationTimestamp?: string;
-}
+const credential = {
+  token: 'string',
+  clientCertificateData: 'string',
+  clientKeyData: 'string',
+  expirationTimestamp: 'string',
+} as const;
+type Credential = Decoded<typeof credential>;
 
 /** Credentials that an external program provides. */
 export interface CredentialSource {
@@ -70,11 +72,13 @@ async function run(spec: ExecSpec, input: object, isInteractive: boolean): Promi
 
 /** Parses the program's output. The error for invalid JSON does not quote the output, which may hold a secret. */
 function statusIn(output: string, command: string): Credential | undefined {
+  let printed: unknown;
   try {
-    return (JSON.parse(output) as { status?: Credential }).status;
+    printed = JSON.parse(output);
   } catch {
     throw new Error(`${command} must print only an ExecCredential as JSON`);
   }
+  return decodeShape(printed, { status: credential }).status;
 }
 
 /** `cluster` is passed to the program if `provideClusterInfo` is set. */

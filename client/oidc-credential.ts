@@ -1,3 +1,4 @@
+import { decodeShape } from '../base/json-shape.ts';
 import { machineTimeMs, systemClock } from '../base/clock.ts';
 import { messageOf } from '../base/message-of.ts';
 import type { CredentialSource } from './exec-credential.ts';
@@ -9,7 +10,8 @@ const marginMs = 10_000;
 /** True if the token is not about to expire. It does not check the signature, because the API server does. */
 function isValid(idToken: string): boolean {
   try {
-    const { exp } = JSON.parse(Buffer.from(idToken.split('.')[1] ?? '', 'base64url').toString()) as { exp?: number };
+    const claims: unknown = JSON.parse(Buffer.from(idToken.split('.')[1] ?? '', 'base64url').toString());
+    const { exp } = decodeShape(claims, { exp: 'number' });
     return (exp ?? 0) * 1000 - marginMs > machineTimeMs(systemClock);
   } catch (error) {
     throw new Error('its id-token is not a valid JWT', { cause: error });

@@ -2,6 +2,7 @@ import { chown, realpath, rm, stat, writeFile } from 'node:fs/promises';
 import { Agent, ProxyAgent, fetch } from 'undici';
 import type { RequestInit } from 'undici';
 import { Scalar, isMap, isSeq, parseDocument } from 'yaml';
+import { decodeShape, type Decoded, type Shape } from '../base/json-shape.ts';
 import { sleep } from '../base/clock.ts';
 import { trustingContext } from '../base/crypto/trusted-certificates.ts';
 import { mebibyte, readText } from '../base/files/read-text.ts';
@@ -31,7 +32,12 @@ const lockTriesMax = 100;
 const lockPauseMs = 50;
 
 /** Resolves with the JSON of a successful response. */
-async function askIssuer<T>(url: string, ca: string | undefined, init: RequestInit = {}): Promise<Partial<T>> {
+async function askIssuer<const S extends Shape>(
+  url: string,
+  shape: S,
+  ca: string | undefined,
+  init: RequestInit = {},
+): Promise<Decoded<S>> {
   const tls = { secureContext: trustingContext({ ca }) };
   const uri = environmentProxy(new URL(url));
   const dispatcher = uri === undefined ? new Agent({ connect: tls }) : new ProxyAgent({ uri, requestTls: tls });
@@ -40,7 +46,7 @@ async function askIssuer<T>(url: string, ca: string | undefined, init: RequestIn
     const tooLong = (): Error => new Error('the answer is too long');
     const text = body === null ? '' : (await readAtMost(body, mebibyte, tooLong)).toString();
     if (!ok) throw new Error(`answered ${status}: ${text.slice(0, 200)}`);
-    return (JSON.parse(text) ?? {}) as Partial<T>;
+    return decodeShape(JSON.parse(text), shape);
   } catch (error) {
     // fetch puts the actual network error in `error.cause`
     throw new Error(`${url}: ${messageOf((error as Error).cause ?? error)}`, { cause: error });
@@ -62,11 +68,11 @@ export async function refreshTokens(settings: OidcSettings): Promise<Tokens> {
   if (!refreshToken) throw new Error('the user has no valid id-token, and no refresh-token. Log in again');
   const ca = issuerCaOf(settings);
   const discovery = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
-  const { token_endpoint: endpoint } = await askIssuer<{ token_endpoint: string }>(discovery, ca);
+  const { token_endpoint: endpoint } = await askIssuer(discovery, { token_endpoint: 'string' }, ca);
   if (!endpoint) throw new Error(`${discovery} names no token_endpoint`);
   const post = (more: Record<string, string>, headers: Record<string, string> = {}) => {
     const body = new URLSearchParams({ grant_type: 'refresh_token', refresh_token: refreshToken, ...more });
-    return askIssuer<{ id_token: string; refresh_token: string }>(endpoint, ca, { method: 'POST', headers, body });
+    return askIssuer(endpoint, { id_token: 'string', refresh_token: 'string' }, ca, { method: 'POST', headers, body });
   };
   // some issuers want the client secret in a header, others in the body. They do not say which, so try both
   const basic = Buffer.from(`${encodeURIComponent(id)}:${encodeURIComponent(secret)}`).toString('base64');
