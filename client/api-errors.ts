@@ -1,4 +1,6 @@
-import type { Status } from '../api/types/meta-v1.ts';
+import { isObject } from '../base/json-object.ts';
+import { mistypedFields } from '../base/json-shape.ts';
+import type { Status, StatusCause } from '../api/types/meta-v1.ts';
 import { ApiError } from './types.ts';
 
 const isCode = (error: unknown, code: number): error is ApiError => error instanceof ApiError && error.code === code;
@@ -32,10 +34,20 @@ export async function ifFound<T>(request: Promise<T>): Promise<T | undefined> {
 /** True if a create failed because its namespace is being deleted. */
 export const isNamespaceTerminating = (error: unknown): boolean =>
   isForbidden(error) &&
-  (error.status?.details?.causes ?? []).some((c) => (c.reason as string) === 'NamespaceTerminating');
+  (error.status?.details?.causes ?? []).some(
+    (cause: StatusCause | null) => (cause?.reason as string) === 'NamespaceTerminating',
+  );
 
+const statusShape = {
+  code: 'number',
+  reason: 'string',
+  message: 'string',
+  details: { causes: { '[]': { reason: 'string' } } },
+} as const;
+
+/** False for a Status with a field of the wrong type, which an extension API server may send. */
 const isStatus = (value: unknown): value is Status =>
-  typeof value === 'object' && value !== null && (value as { kind?: unknown }).kind === 'Status';
+  isObject(value) && value['kind'] === 'Status' && mistypedFields(value, statusShape).length === 0;
 
 /** Converts an HTTP response ≥ 400 into an error. `body` is the parsed body, or its text. */
 export function apiErrorFrom(code: number, body: unknown, request: string): ApiError {

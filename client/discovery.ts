@@ -1,5 +1,6 @@
+import { decodeResourceList } from './resource-list.ts';
 import type { APIGroupDiscovery, APIGroupDiscoveryList } from '../api/types/apidiscovery-v2.ts';
-import type { APIGroupList, APIResourceList, APIVersions } from '../api/types/meta-v1.ts';
+import type { APIGroupList, APIVersions } from '../api/types/meta-v1.ts';
 import { messageOf } from './api-errors.ts';
 import type { KubeClient, ResourceRef } from './types.ts';
 
@@ -78,7 +79,7 @@ async function discoverEach(client: KubeClient, { groups }: APIGroupList, signal
     [...groupVersions].map(async (groupVersion) => {
       try {
         const path = groupVersion === 'v1' ? '/api/v1' : `/apis/${groupVersion}`;
-        const list = await client.request<APIResourceList>('GET', path, undefined, signal);
+        const list = await client.request('GET', path, undefined, signal);
         return resourcesOf(list, groupVersion);
       } catch (error) {
         failures.push({ groupVersion, message: messageOf(error) });
@@ -89,9 +90,9 @@ async function discoverEach(client: KubeClient, { groups }: APIGroupList, signal
   return { resources: found.flat(), failures };
 }
 
-function resourcesOf(list: APIResourceList, groupVersion: string): DiscoveredResource[] {
+function resourcesOf(list: unknown, groupVersion: string): DiscoveredResource[] {
   const [group = '', version = ''] = groupVersion.includes('/') ? groupVersion.split('/') : ['', groupVersion];
-  return list.resources
+  return decodeResourceList(list)
     .filter((resource) => !resource.name.includes('/'))
     .map(({ name, kind, namespaced, verbs, singularName, shortNames }) => ({
       group,
@@ -99,7 +100,7 @@ function resourcesOf(list: APIResourceList, groupVersion: string): DiscoveredRes
       resource: name,
       kind,
       namespaced,
-      verbs: verbs ?? [],
+      verbs,
       aliases: aliasesOf(singularName, shortNames),
     }));
 }

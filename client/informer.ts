@@ -1,4 +1,4 @@
-import type { APIResourceList } from '../api/types/meta-v1.ts';
+import { decodeResourceList } from './resource-list.ts';
 import { silentLog } from '../base/log.ts';
 import type { Log } from '../base/log.ts';
 import { isExpired, isForbidden, isPathNotFound, messageOf } from './api-errors.ts';
@@ -67,7 +67,7 @@ const idOf = (ref: ResourceRef, options: InformerFilter & ResourceOptions): stri
 
 async function isServed(client: KubeClient, ref: ResourceRef): Promise<boolean> {
   try {
-    const { resources } = await client.request<APIResourceList>('GET', groupPath(ref));
+    const resources = decodeResourceList(await client.request('GET', groupPath(ref)));
     return resources.some(({ name }) => name === ref.resource);
   } catch (error) {
     return !isPathNotFound(error);

@@ -1,5 +1,5 @@
+import { decodeResourceList } from '../client/resource-list.ts';
 import { isObject } from '../base/json-object.ts';
-import type { APIResourceList } from '../api/types/meta-v1.ts';
 import { sleep, systemClock } from '../base/clock.ts';
 import { UserError } from '../base/user-error.ts';
 import { ifFound, isNotFound } from '../client/api-errors.ts';
@@ -31,8 +31,8 @@ export async function findResource(
   kind: string,
 ): Promise<ResourceRef | undefined> {
   const [group = '', version = ''] = apiVersion.includes('/') ? apiVersion.split('/') : ['', apiVersion];
-  const list = await ifFound(client.request<APIResourceList>('GET', groupPath({ group, version })));
-  const found = list?.resources.find((resource) => resource.kind === kind && !resource.name.includes('/'));
+  const list = await ifFound(client.request('GET', groupPath({ group, version })));
+  const found = decodeResourceList(list).find((resource) => resource.kind === kind && !resource.name.includes('/'));
   return found && { group, version, resource: found.name, kind, namespaced: found.namespaced };
 }
 

@@ -1,10 +1,10 @@
+import { decodeMetricsList, quantityIn } from '../../client/usage/resource-metrics.ts';
 import { print } from '../../base/print.ts';
-import { parseQuantity } from '../../api/meta/quantity.ts';
 import { usageRanges } from '../../api/pods/usage-ranges.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { isForbidden } from '../../client/api-errors.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
-import type { KubeClient, KubeObject } from '../../client/types.ts';
+import type { KubeClient } from '../../client/types.ts';
 import { usageHistory } from '../../client/usage/usage-history.ts';
 import { clusterOf, refusedAdvice } from '../choice/kube-access.ts';
 import type { KubeAccess } from '../choice/kube-access.ts';
@@ -20,26 +20,17 @@ export interface TopFlags extends KubeAccess {
   readonly output?: string;
 }
 
-interface Usage {
-  readonly cpu?: string;
-  readonly memory?: string;
-}
-interface Metrics extends KubeObject {
-  readonly usage?: Usage;
-  readonly containers?: readonly { readonly usage: Usage }[];
-}
-
 const graphWidth = 30;
-const quantity = (text: string | undefined): number => Number(parseQuantity(text ?? '0').nano) / 1e9;
+const quantity = (value: unknown): number => Number(quantityIn(value ?? 0).nano) / 1e9;
 
 /** Queries metrics.k8s.io, which works with any cluster but has only the current usage, no history. */
 async function currentUsage(client: KubeClient, of: 'nodes' | 'pods', namespace?: string): Promise<CurrentUsage[]> {
   const place = namespace === undefined ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
   const path = `/apis/metrics.k8s.io/v1beta1${of === 'pods' ? place : ''}/${of}`;
-  const answer = await client.request<{ items?: Metrics[] }>('GET', path);
-  return (answer.items ?? []).map(({ metadata, usage, containers = [] }) => {
+  const answer = await client.request('GET', path);
+  return decodeMetricsList(answer).map(({ metadata, usage, containers = [] }) => {
     const parts = usage ? [usage] : containers.map((container) => container.usage);
-    const sum = (field: keyof Usage): number => parts.reduce((total, part) => total + quantity(part[field]), 0);
+    const sum = (field: string): number => parts.reduce((total, part) => total + quantity(part?.[field]), 0);
     return {
       namespace: metadata?.namespace ?? '',
       name: metadata?.name ?? '',

@@ -1,4 +1,4 @@
-import { parseQuantity } from '../../api/meta/quantity.ts';
+import { decodeMetrics, decodeMetricsList, quantityIn } from '../../client/usage/resource-metrics.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { Slices } from '../../base/time/slices.ts';
@@ -18,27 +18,22 @@ const root = '/apis/metrics.k8s.io/v1beta1';
 const periodMs = 15_000;
 const samplesMax = 240;
 
-type Usage = Readonly<Record<string, string>>;
-interface PodMetrics {
-  readonly metadata: { readonly name: string };
-  readonly containers: readonly { readonly usage: Usage }[];
-}
+type Usage = Readonly<Record<string, unknown>>;
 
-const numberOf = (quantity: string): number => Number(parseQuantity(quantity).nano) / 1e9;
+const numberOf = (quantity: unknown): number => Number(quantityIn(quantity).nano) / 1e9;
 const sum = (usages: readonly Usage[], resource: string): number =>
   usages.reduce((total, usage) => total + numberOf(usage[resource] ?? '0'), 0);
 
 async function usagesNow(api: ApiAccess, record: ClusterRecord, of: ObjectRef): Promise<readonly Usage[]> {
   if (of.kind === 'nodes') {
     const path = `${root}/nodes/${encodeURIComponent(of.name)}`;
-    return [(await api.client.request<{ usage: Usage }>('GET', path)).usage];
+    return [decodeMetrics(await api.client.request('GET', path)).usage ?? {}];
   }
   const names = new Set(podsOwnedBy(record, of).map(({ link }) => link.name));
   const path = `${root}/namespaces/${encodeURIComponent(of.namespace)}/pods`;
-  const { items } = await api.client.request<{ items: readonly PodMetrics[] }>('GET', path);
-  return items
-    .filter(({ metadata }) => names.has(metadata.name))
-    .flatMap(({ containers }) => containers.map(({ usage }) => usage));
+  return decodeMetricsList(await api.client.request('GET', path))
+    .filter(({ metadata }) => names.has(metadata?.name ?? ''))
+    .flatMap(({ containers = [] }) => containers.map(({ usage = {} }) => usage));
 }
 
 /** Returns the current usage; an empty list if the metrics API is missing, forbidden or unavailable. */

@@ -3,7 +3,9 @@ import type { MetricSpec } from '../../../api/types/autoscaling-v2.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { ApiError } from '../../../client/types.ts';
 import type { KubeClient } from '../../../client/types.ts';
+import { wrongTypeFaults } from '../../../testing/wrong-types.ts';
 import { MetricsClient } from './metrics-client.ts';
+import { readScale } from './scale-client.ts';
 import { ServedKinds } from './served-kinds.ts';
 import { cpuShare } from './testing/target.ts';
 
@@ -106,4 +108,41 @@ void t.test('the client’s errors have the texts of kube-controller-manager', a
     ],
   ];
   for (const [spec, error] of cases) t.strictSame(await fetchOne(metrics, spec), { error });
+});
+
+void t.test('in a list of metrics, a wrong type fails the call and null counts as absent', async (t) => {
+  const custom = '/apis/custom.metrics.k8s.io';
+  const check = async (spec: MetricSpec, path: string, valid: object): Promise<void> => {
+    const use = async (answer: unknown) => {
+      const { metrics } = clientWith({
+        [custom]: groupOf('custom.metrics.k8s.io', 'v1beta2'),
+        [`${custom}/v1beta2`]: { resources: null },
+        [path]: Promise.resolve(answer),
+      });
+      const fetched = await fetchOne(metrics, spec);
+      if (fetched && 'error' in fetched) throw new Error(fetched.error);
+      return fetched;
+    };
+    t.strictSame(await wrongTypeFaults({ items: [valid] }, use, { quantities: ['cpu', 'value'] }), []);
+  };
+  const containers = [{ name: 'c', usage: { cpu: '1' } }];
+  const resource = { type: 'Resource', resource: { name: 'cpu', target } };
+  const ofPod = { metadata: { name: 'a' }, timestamp, window: '15s', containers };
+  await check(resource, '/apis/metrics.k8s.io/v1beta1/namespaces/shop/pods', ofPod);
+  const source = { metric: { name: 'm' }, target };
+  const value = { describedObject: { name: 'a' }, timestamp, windowSeconds: 30, value: '2' };
+  await check({ type: 'Pods', pods: source }, `${custom}/v1beta2/namespaces/shop/pods/*/m`, value);
+  await check({ type: 'External', external: source }, '/apis/external.metrics.k8s.io/v1beta1/namespaces/shop/m', value);
+});
+
+void t.test('in a target’s discovery and scale, a wrong type fails the call and null counts as absent', async (t) => {
+  const use = (list: unknown, scale: unknown) => {
+    const request = (_method: string, path: string) => Promise.resolve(path === '/api/v1' ? list : scale);
+    const client = { request } as unknown as KubeClient;
+    return readScale(client, new ServedKinds(client, systemClock), 'shop', { kind: 'Thing', name: 'a' });
+  };
+  const list = { resources: [{ name: 'things', kind: 'Thing', namespaced: true }] };
+  const scale = { spec: { replicas: 2 }, status: { replicas: 2, selector: 'a=b' } };
+  t.strictSame(await wrongTypeFaults(list, (answer) => use(answer, scale)), []);
+  t.strictSame(await wrongTypeFaults(scale, (answer) => use(list, answer)), []);
 });

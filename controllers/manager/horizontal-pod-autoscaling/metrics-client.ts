@@ -1,7 +1,9 @@
 /** Reads metrics.k8s.io, custom.metrics.k8s.io and external.metrics.k8s.io. */
+import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
+import { decodeMetricsList, quantityIn, type ResourceMetrics } from '../../../client/usage/resource-metrics.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
-import { millisOf, parseQuantity } from '../../../api/meta/quantity.ts';
-import { parseTime } from '../../../api/meta/time.ts';
+import { millisOf } from '../../../api/meta/quantity.ts';
+import { parseTime, zeroTimeSeconds } from '../../../api/meta/time.ts';
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { MetricIdentifier, MetricSpec, ObjectMetricSource } from '../../../api/types/autoscaling-v2.ts';
 import { goDurationMs } from '../../../base/time/go-duration.ts';
@@ -12,36 +14,33 @@ import type { FetchedMetric, FetchedMetrics } from './fetched-metric.ts';
 import type { Sample, Samples } from './pod-groups.ts';
 import type { ServedKinds } from './served-kinds.ts';
 
-interface PodMetrics {
-  readonly metadata: { readonly name: string };
-  readonly timestamp: string;
-  readonly window: string;
-  readonly containers: readonly { readonly name: string; readonly usage: Readonly<Record<string, string>> }[];
-}
-
-interface MetricValue {
-  readonly describedObject?: { readonly name?: string };
-  readonly timestamp: string;
+const metricValue = {
+  describedObject: { name: 'string' },
+  timestamp: 'string',
   /** the window's length in custom.metrics.k8s.io/v1beta2 */
-  readonly windowSeconds?: number | null;
+  windowSeconds: 'number',
   /** the window's length in custom.metrics.k8s.io/v1beta1, also in seconds */
-  readonly window?: number | null;
-  readonly value: string;
-}
+  window: 'number',
+  value: true,
+} as const;
+type MetricValue = Decoded<typeof metricValue>;
+const decodeValues = (answer: unknown): MetricValue[] =>
+  decodeShape(answer, { items: { '[]': metricValue } }).items ?? [];
 
 const customGroup = 'custom.metrics.k8s.io';
 const externalGroup = 'external.metrics.k8s.io';
 const windowMsDefault = 60_000;
-const msOf = (time: string): number => parseTime(time).seconds * 1000;
-const milliOf = (quantity: string): bigint => millisOf(parseQuantity(quantity));
+const msOf = (time: string | undefined): number =>
+  (time === undefined ? zeroTimeSeconds : parseTime(time).seconds) * 1000;
+const milliOf = (quantity: unknown): bigint => millisOf(quantityIn(quantity));
 
 /** Returns the summed usage of all containers, or that of the named one. Undefined if any of them has no metrics. */
-export function sampleOf(pod: PodMetrics, resource: string, container: string | undefined): Sample | undefined {
-  const counted = pod.containers.filter(({ name }) => container === undefined || name === container);
-  const amounts = counted.flatMap(({ usage }) => usage[resource] ?? []);
-  if (counted.length === 0 || amounts.length < counted.length) return undefined;
-  const value = amounts.reduce((sum, amount) => sum + milliOf(amount), 0n);
-  return { value, atMs: msOf(pod.timestamp), windowMs: goDurationMs(pod.window) ?? 0 };
+function sampleOf(pod: ResourceMetrics, resource: string, container: string | undefined): Sample | undefined {
+  const counted = (pod.containers ?? []).filter(({ name }) => container === undefined || name === container);
+  const amounts = counted.map(({ usage }) => usage?.[resource]);
+  if (counted.length === 0 || amounts.includes(undefined)) return undefined;
+  const value = amounts.reduce<bigint>((sum, amount) => sum + milliOf(amount), 0n);
+  return { value, atMs: msOf(pod.timestamp), windowMs: goDurationMs(pod.window ?? '0s') ?? 0 };
 }
 
 /** Formats a request error as client-go does, if the server sent no message of its own. */
@@ -94,7 +93,8 @@ export class MetricsClient {
 
   async #resource(resource: string, container: string | undefined, query: MetricsQuery): Promise<Samples> {
     const path = `/apis/metrics.k8s.io/v1beta1/namespaces/${query.namespace}/pods`;
-    const items = await this.#items<PodMetrics>(
+    const items = await this.#items(
+      decodeMetricsList,
       `${path}?${new URLSearchParams({ labelSelector: query.selector }).toString()}`,
       'pods.metrics.k8s.io',
       'resource',
@@ -102,7 +102,7 @@ export class MetricsClient {
     return new Map(
       items.flatMap((pod): [string, Sample][] => {
         const sample = sampleOf(pod, resource, container);
-        return sample === undefined ? [] : [[pod.metadata.name, sample]];
+        return sample === undefined ? [] : [[pod.metadata?.name ?? '', sample]];
       }),
     );
   }
@@ -158,21 +158,27 @@ export class MetricsClient {
     const path = `/apis/${customGroup}/${version}/${at}/${encodeURIComponent(name)}?${query.toString()}`;
     const isForPods = pods !== '';
     const resource = `${at.split('/')[2]}.${customGroup}`;
-    return this.#items<MetricValue>(path, resource, 'custom', isForPods);
+    return this.#items(decodeValues, path, resource, 'custom', isForPods);
   }
 
   async #external({ name, selector }: MetricIdentifier, { namespace }: MetricsQuery): Promise<bigint[]> {
     const query = new URLSearchParams(selector && { labelSelector: matcherOfSelector(selector).toString() });
     const path = `/apis/${externalGroup}/v1beta1/namespaces/${namespace}/${encodeURIComponent(name)}?${query.toString()}`;
-    const items = await this.#items<MetricValue>(path, `${name}.${externalGroup}`, 'external');
+    const items = await this.#items(decodeValues, path, `${name}.${externalGroup}`, 'external');
     return items.map(({ value }) => milliOf(value));
   }
 
   /** Fetches a list of metrics. Errors have Kubernetes' wording, with `which` as the name of the metrics API. */
-  async #items<T>(path: string, resource: string, which: string, needsSome = true): Promise<readonly T[]> {
+  async #items<T>(
+    decode: (answer: unknown) => T[],
+    path: string,
+    resource: string,
+    which: string,
+    needsSome = true,
+  ): Promise<readonly T[]> {
     let items: readonly T[];
     try {
-      ({ items = [] } = await this.#client.request<{ readonly items?: readonly T[] }>('GET', path));
+      items = decode(await this.#client.request('GET', path));
     } catch (error) {
       const why = `unable to fetch metrics from ${which} metrics API: ${clientGoMessageOf(error, resource)}`;
       throw new Error(why, { cause: error });

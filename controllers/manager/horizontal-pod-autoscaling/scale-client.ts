@@ -1,3 +1,4 @@
+import { normalizeObject } from '../../../api/codec/body.ts';
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { Scale } from '../../../api/types/autoscaling-v1.ts';
 import type { CrossVersionObjectReference } from '../../../api/types/autoscaling-v2.ts';
@@ -14,6 +15,11 @@ export interface TargetScale {
   readonly scale: Scale;
 }
 
+/** Throws if a field has the wrong type. An extension API server may serve the scale. */
+async function getScale(client: KubeClient, path: string): Promise<Scale> {
+  return normalizeObject(await client.request('GET', path), { group: 'autoscaling', version: 'v1', kind: 'Scale' });
+}
+
 export async function readScale(
   client: KubeClient,
   kinds: ServedKinds,
@@ -22,7 +28,7 @@ export async function readScale(
 ): Promise<TargetScale> {
   const { group } = parseGroupVersion(target.apiVersion ?? '');
   const path = resourcePath(await kinds.resourceOf(group, target.kind), namespace, target.name, 'scale');
-  return { path, scale: await client.request<Scale>('GET', path) };
+  return { path, scale: await getScale(client, path) };
 }
 
 /** Writes the number of replicas, and retries on a conflict. */
@@ -34,7 +40,7 @@ export async function writeScale(client: KubeClient, { path, scale }: TargetScal
       return;
     } catch (error) {
       if (!isConflict(error) || tries === triesMax) throw error;
-      latest = await client.request<Scale>('GET', path);
+      latest = await getScale(client, path);
     }
   }
 }

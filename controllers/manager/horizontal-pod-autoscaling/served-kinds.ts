@@ -1,4 +1,5 @@
-import type { APIGroup, APIResourceList } from '../../../api/types/meta-v1.ts';
+import { decodeResourceList } from '../../../client/resource-list.ts';
+import type { APIGroup, APIResource } from '../../../api/types/meta-v1.ts';
 import type { Clock } from '../../../base/clock.ts';
 import { isNotFound } from '../../../client/api-errors.ts';
 import { groupPath } from '../../../client/resources.ts';
@@ -10,10 +11,15 @@ const missingKeptMs = 5_000;
 /** The cache needs a limit, because users' autoscalers can name any API group. */
 const groupsMax = 1_000;
 
+interface Version {
+  readonly version: string;
+  readonly resources: readonly APIResource[];
+}
+
 interface Group {
   readonly readMs: number;
   /** the resources of each version, the preferred version first; empty if the server does not have the group */
-  readonly versions: readonly APIResourceList[];
+  readonly versions: readonly Version[];
 }
 
 /** Finds the resource of a kind, and caches the discovery results for a while. */
@@ -39,7 +45,7 @@ export class ServedKinds {
   /** Returns the preferred version of a group; undefined if the server does not have it. */
   async versionOf(group: string): Promise<string | undefined> {
     const { versions } = await this.#group(group, missingKeptMs);
-    return versions[0]?.groupVersion.split('/').at(-1);
+    return versions[0]?.version;
   }
 
   async #group(group: string, maxAgeMs: number): Promise<Group> {
@@ -55,8 +61,8 @@ export class ServedKinds {
     return read;
   }
 
-  #resources(group: string, version: string): Promise<APIResourceList> {
-    return this.#client.request('GET', groupPath({ group, version }));
+  async #resources(group: string, version: string): Promise<Version> {
+    return { version, resources: decodeResourceList(await this.#client.request('GET', groupPath({ group, version }))) };
   }
 
   async #versionsOf(group: string): Promise<string[]> {
@@ -74,9 +80,8 @@ export class ServedKinds {
 }
 
 function refIn({ versions }: Group, group: string, kind: string): ResourceRef | undefined {
-  for (const { groupVersion, resources } of versions) {
+  for (const { version, resources } of versions) {
     const found = resources.find((resource) => resource.kind === kind && !resource.name.includes('/'));
-    const version = groupVersion.split('/').at(-1) ?? '';
     if (found) return { group, version, resource: found.name, kind, namespaced: found.namespaced };
   }
   return undefined;
