@@ -3,7 +3,7 @@ import type { ArchiveFiles } from './archive-files.ts';
 import { digestOf, hexOf } from './digest.ts';
 import type { ImageContent } from './image-content.ts';
 import { ImageError } from './image-error.ts';
-import { choosePlatform, parseDocument, parseManifest } from './manifest.ts';
+import { choosePlatform, decodeDocument, parseDocument, parseManifest } from './manifest.ts';
 import type { Descriptor, Manifest, Platform } from './manifest.ts';
 import { nameOf, parseReference } from './reference.ts';
 
@@ -67,7 +67,7 @@ const withDigest = (name: string, digest: string): string =>
 
 interface DockerImage {
   readonly Config: string;
-  readonly RepoTags?: readonly string[] | null;
+  readonly RepoTags?: readonly string[];
   readonly Layers: readonly string[];
 }
 
@@ -75,14 +75,12 @@ interface DockerImage {
 async function dockerImages(files: ArchiveFiles): Promise<readonly DockerImage[] | undefined> {
   const bytes = await files.read('manifest.json');
   if (bytes === undefined) return undefined;
-  const images = parseDocument(bytes, 'manifest.json');
-  const isImage = (image: Partial<DockerImage> | null): boolean =>
-    typeof image?.Config === 'string' &&
-    Array.isArray(image.Layers) &&
-    image.Layers.every((path) => typeof path === 'string');
-  if (!Array.isArray(images) || !images.every(isImage))
-    throw new ImageError('invalid', 'malformed manifest.json in the archive');
-  return images as DockerImage[];
+  const shape = { '[]': { Config: 'string', RepoTags: { '[]': 'string' }, Layers: { '[]': 'string' } } } as const;
+  const images = decodeDocument(parseDocument(bytes, 'manifest.json'), shape, 'manifest.json in the archive');
+  const isImage = <T extends Partial<DockerImage>>(image: T): image is T & DockerImage =>
+    image.Config !== undefined && image.Layers !== undefined;
+  if (images.every(isImage)) return images;
+  throw new ImageError('invalid', 'malformed manifest.json in the archive');
 }
 
 const tagsOf = ({ RepoTags }: DockerImage): string[] => (RepoTags ?? []).map((tag) => nameOf(parseReference(tag)));

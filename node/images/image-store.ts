@@ -290,7 +290,7 @@ export class ImageStore {
   ): Promise<StoredImage | undefined> {
     const bytes = await readFile(this.#blob(id)).catch(() => undefined);
     if (bytes === undefined) return undefined;
-    const { diffIds, config } = parseDescription(bytes);
+    const { diffIds, config } = parseDescription(bytes, { isStored: true });
     const stack = await this.#layers.stackOf(diffIds);
     if (stack === undefined) return undefined;
     const names = records.filter(({ image, name }) => image === id && !isDigest(name)).map(({ name }) => name);
@@ -364,7 +364,7 @@ export class ImageStore {
     const diffIds = new Set<string>();
     for (const id of ids) {
       const bytes = await readFile(this.#blob(id)).catch(() => undefined);
-      const own = bytes === undefined ? [] : parseDescription(bytes).diffIds;
+      const own = bytes === undefined ? [] : parseDescription(bytes, { isStored: true }).diffIds;
       for (const diffId of [...own, ...copiesIdsOf(own)]) diffIds.add(diffId);
     }
     return diffIds;

@@ -1,3 +1,5 @@
+import { decodeShape, mistypedFields, type Decoded, type Shape } from '../../base/json-shape.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { isObject } from '../../base/json-object.ts';
 import { isDigest } from './digest.ts';
 import { ImageError } from './image-error.ts';
@@ -49,6 +51,31 @@ const layersMax = 500;
 
 const invalid = (message: string): ImageError => new ImageError('invalid', message);
 
+const strings = { '[]': 'string' } as const;
+const platformShape = { os: 'string', architecture: 'string', variant: 'string' } as const;
+const descriptorShape = { mediaType: 'string', platform: platformShape, annotations: { '*': 'string' } } as const;
+const configShape = {
+  User: 'string',
+  Env: strings,
+  Entrypoint: strings,
+  Cmd: strings,
+  WorkingDir: 'string',
+  StopSignal: 'string',
+  Volumes: { '*': {} },
+  ExposedPorts: { '*': {} },
+  Labels: { '*': 'string' },
+} as const;
+const descriptionShape = { ...platformShape, config: configShape };
+
+/** Like `decodeShape`, but throws an ImageError. */
+export function decodeDocument<const S extends Shape>(value: unknown, shape: S, what: string): Decoded<S> {
+  try {
+    return decodeShape(value, shape);
+  } catch (error) {
+    throw new ImageError('invalid', `malformed ${what}: ${messageOf(error)}`, { cause: error });
+  }
+}
+
 export function parseDocument(bytes: Buffer, what: string): unknown {
   try {
     return JSON.parse(bytes.toString('utf8'));
@@ -63,7 +90,8 @@ function descriptor(value: unknown): Descriptor {
     throw invalid('the manifest has a descriptor without a sha256 digest');
   if (typeof size !== 'number' || !Number.isSafeInteger(size) || size < 0)
     throw invalid(`the manifest gives no size for ${digest}`);
-  return value as Descriptor;
+  const { platform, ...rest } = decodeDocument(value, descriptorShape, `descriptor of ${digest}`);
+  return { ...rest, digest, size, ...(platform && { platform: { os: '', architecture: '', ...platform } }) };
 }
 
 /** An index or manifest list has `manifests`; an image has `config` and `layers`. */
@@ -122,14 +150,21 @@ export function choosePlatform(manifests: readonly Descriptor[], wanted: Platfor
   throw new ImageError('no-platform', `${image} has no image for ${platformText(wanted)}: ${others}`);
 }
 
-export function parseDescription(bytes: Buffer): ImageDescription {
+/**
+ * Throws if a field has the wrong type, except for a stored image. Earlier releases stored such images, and the store
+ * must still list and remove them.
+ */
+export function parseDescription(bytes: Buffer, { isStored = false } = {}): ImageDescription {
   const value = parseDocument(bytes, 'the image config');
   const rootfs = isObject(value) ? value['rootfs'] : undefined;
   const diffIds = isObject(rootfs) ? rootfs['diff_ids'] : undefined;
   if (!isObject(value) || !Array.isArray(diffIds) || !diffIds.every((id) => typeof id === 'string' && isDigest(id))) {
     throw invalid('not a container image: its config lists no layers');
   }
-  const { os, architecture, variant, config } = value;
+  const isTolerated = isStored && mistypedFields(value, descriptionShape).length > 0;
+  const { os, architecture, variant, config } = isTolerated
+    ? value
+    : decodeDocument(value, descriptionShape, 'image config');
   const text = (field: unknown, otherwise: string): string =>
     typeof field === 'string' && field !== '' ? field : otherwise;
   return {

@@ -4,23 +4,19 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
 import type { PullAuth } from './settings.ts';
 
-interface StoredLogin {
-  readonly auth?: string;
-  readonly identitytoken?: string;
-  readonly registrytoken?: string;
-}
-
 /** The credentials in Docker's configuration. Podman uses the same format. */
-interface DockerConfig {
-  readonly auths?: Readonly<Record<string, StoredLogin>>;
+const dockerConfig = {
+  auths: { '*': { auth: 'string', identitytoken: 'string', registrytoken: 'string' } },
   /** the helper program for each registry */
-  readonly credHelpers?: Readonly<Record<string, string>>;
+  credHelpers: { '*': 'string' },
   /** the helper program for registries that are not in `credHelpers` */
-  readonly credsStore?: string;
-}
+  credsStore: 'string',
+} as const;
+type DockerConfig = Decoded<typeof dockerConfig>;
 
 export interface UserLogin {
   /** the file or environment variable that has the login, for messages */
@@ -36,7 +32,7 @@ const helperTimeoutMs = 60_000;
 /** Reads the configuration. Errors are ignored, because a pull may succeed without a login. */
 function parsed(text: string): DockerConfig {
   try {
-    return (JSON.parse(text) as DockerConfig | null) ?? {};
+    return decodeShape(JSON.parse(text), dockerConfig);
   } catch {
     return {};
   }
@@ -78,7 +74,7 @@ async function askHelper(name: string, key: string): Promise<PullAuth | undefine
   try {
     const [output, [code]] = await Promise.all([text(child.stdout), once(child, 'close')]);
     if (code !== 0) return undefined;
-    const { Username = '', Secret = '' } = JSON.parse(output) as { Username?: string; Secret?: string };
+    const { Username = '', Secret = '' } = decodeShape(JSON.parse(output), { Username: 'string', Secret: 'string' });
     return Username === '<token>' ? { identityToken: Secret } : { username: Username, password: Secret };
   } catch {
     return undefined;

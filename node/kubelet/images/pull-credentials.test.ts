@@ -1,4 +1,5 @@
 import t from 'tap';
+import { wrongTypeFaults } from '../../../testing/wrong-types.ts';
 import type { Secret } from '../../../api/types/core-v1.ts';
 import { credentialsFor, matchesWildcards, repositoryOf } from './pull-credentials.ts';
 
@@ -82,4 +83,11 @@ void t.test('matchesWildcards handles * and ?, and does not hang on a pattern wi
   t.notOk(matchesWildcards('a*c', 'abcd'));
   t.notOk(matchesWildcards(`${'*a'.repeat(1000)}b`, 'a'.repeat(5000)));
   t.end();
+});
+
+void t.test('in a pull secret, a wrong type is an error and null counts as absent', async (t) => {
+  const use = (config: unknown) =>
+    credentialsFor('a.test/b', [{ data: { '.dockerconfigjson': btoa(JSON.stringify(config)) } }]);
+  const auths = { 'a.test': { username: 'a', password: 'b', auth: btoa('a:b') } };
+  t.strictSame(await wrongTypeFaults({ auths }, use, { maps: ['auths'] }), []);
 });

@@ -1,14 +1,12 @@
 /** Finds the credentials for an image in a pod's pull secrets, by the rules of Docker's configuration file. */
+import { decodeShape, type Decoded, type Shape } from '../../../base/json-shape.ts';
 import type { Secret } from '../../../api/types/core-v1.ts';
 import type { AuthConfig } from '../../cri/types.ts';
 import { secretData } from '../sources/pod-sources.ts';
 
-interface Login {
-  readonly username?: string;
-  readonly password?: string;
-  /** `username:password` in base64, which overrides `username` and `password` */
-  readonly auth?: string;
-}
+/** `auth` is `username:password` in base64, and overrides the other two. */
+const loginShape = { username: 'string', password: 'string', auth: 'string' } as const;
+type Login = Decoded<typeof loginShape>;
 type Logins = Readonly<Record<string, Login>>;
 
 /** Returns the full name without a tag: `docker.io/library/nginx` for `nginx:1`. */
@@ -25,15 +23,17 @@ export function repositoryOf(image: string): string {
 /** Reads the logins from `.dockerconfigjson` or the legacy `.dockercfg`. Errors never include the secret's data. */
 function loginsOf(secret: Secret): Logins {
   const data = secretData(secret);
-  const parse = (key: string): unknown => {
+  const parse = <const S extends Shape>(key: string, shape: S): Decoded<S> => {
     try {
-      return JSON.parse(data.get(key)?.toString() || '{}');
-    } catch {
-      throw new Error(`pull secret "${secret.metadata?.name}": ${key} is not valid JSON`);
+      return decodeShape(JSON.parse(data.get(key)?.toString() || '{}'), shape);
+    } catch (error) {
+      const problem = error instanceof SyntaxError ? 'is not valid JSON' : 'has a value of the wrong type';
+      // oxlint-disable-next-line preserve-caught-error -- the cause may quote the secret
+      throw new Error(`pull secret "${secret.metadata?.name}": ${key} ${problem}`);
     }
   };
-  const { auths } = parse('.dockerconfigjson') as { auths?: Logins };
-  return auths ?? (parse('.dockercfg') as Logins);
+  const logins = { '*': loginShape };
+  return parse('.dockerconfigjson', { auths: logins }).auths ?? parse('.dockercfg', logins);
 }
 
 interface Server {
