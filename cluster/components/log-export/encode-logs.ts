@@ -1,3 +1,4 @@
+import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { version } from '../../../base/version.ts';
 import { loadProto } from '../../../wire/proto/load.ts';
 import { otlpLogsProto } from '../../../wire/proto/otlp-logs.ts';
@@ -9,9 +10,9 @@ export const mediaTypes: Readonly<Record<Encoding, string>> = {
   json: 'application/json',
 };
 
-interface Answer {
-  readonly partialSuccess?: { readonly rejectedLogRecords?: number | string; readonly errorMessage?: string };
-}
+/** OTLP's JSON has the count as a string or as a number. */
+const answerShape = { partialSuccess: { rejectedLogRecords: true, errorMessage: 'string' } } as const;
+type Answer = Decoded<typeof answerShape>;
 
 const proto = loadProto(otlpLogsProto);
 const request = proto.codec('opentelemetry.ExportLogsServiceRequest');
@@ -62,13 +63,15 @@ export function encodeLogs(groups: readonly LogGroup[], encoding: Encoding, nowM
 
 /** Returns how many records the collector rejected, and why. An empty response body means that it rejected none. */
 export function rejectedIn(body: Buffer, contentType: string): { readonly records: number; readonly why: string } {
-  let found: Answer | null = {};
   try {
     const isJson = contentType.startsWith(mediaTypes.json);
-    found = isJson ? (JSON.parse(body.toString() || '{}') as Answer | null) : answer.decode(body);
+    const found = isJson ? decodeShape(JSON.parse(body.toString() || '{}'), answerShape) : answer.decode(body);
+    const { rejectedLogRecords = 0, errorMessage = '' } = found.partialSuccess ?? {};
+    const isScalar = ['string', 'number', 'bigint'].includes(typeof rejectedLogRecords);
+    const records = isScalar ? Number(rejectedLogRecords) : 0;
+    return { records: Number.isSafeInteger(records) && records > 0 ? records : 0, why: errorMessage };
   } catch {
     // ignore an unreadable body: the status code says that the records were accepted
+    return { records: 0, why: '' };
   }
-  const { rejectedLogRecords = 0, errorMessage = '' } = found?.partialSuccess ?? {};
-  return { records: Number(rejectedLogRecords), why: errorMessage };
 }

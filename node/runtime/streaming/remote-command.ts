@@ -1,5 +1,6 @@
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { decodeShape } from '../../../base/json-shape.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { ExecProcess } from '../container/exec-process.ts';
 import type { TerminalSize } from '../container/terminal.ts';
@@ -21,7 +22,8 @@ export async function followSizes(stream: Readable, resize: (size: TerminalSize)
     text += chunk.toString('latin1');
     for (let end = text.indexOf('}'); end !== -1; end = text.indexOf('}')) {
       // kubectl sends `Width`, and the JavaScript client `width`
-      const { width = 0, height = 0 } = JSON.parse(text.slice(0, end + 1).toLowerCase()) as Record<string, number>;
+      const size: unknown = JSON.parse(text.slice(0, end + 1).toLowerCase());
+      const { width = 0, height = 0 } = decodeShape(size, { width: 'number', height: 'number' });
       text = text.slice(end + 1);
       await resize({ width, height });
     }
