@@ -1,7 +1,8 @@
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { isNamespaceTerminating } from '../../client/api-errors.ts';
 import { endpointSlices } from '../../client/resources.ts';
-import type { Informer, ResourceClient } from '../../client/types.ts';
+import { controllerOf } from '../../client/types.ts';
+import type { Informer, KubeObject, ResourceClient } from '../../client/types.ts';
 import { splitKey } from './controller-context.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { deleteByUid } from './delete-exactly.ts';
@@ -9,6 +10,8 @@ import { managedByLabel, serviceNameLabel } from './endpointslice/plan.ts';
 import type { SlicePlan } from './endpointslice/plan.ts';
 import { Expectations } from './expectations.ts';
 import type { Enqueue, Source } from './watch.ts';
+
+const isLeaving = (object?: KubeObject): boolean => object?.metadata?.deletionTimestamp !== undefined;
 
 /**
  * One controller's EndpointSlices, indexed by Service key (`namespace/name`). Enqueues that key when a slice changes.
@@ -52,8 +55,11 @@ export class ManagedSlices implements Source {
       : [];
   }
 
-  of(key: string): EndpointSlice[] {
-    return this.#informer.lister.byIndex(this.#managedBy, key).filter((slice) => !slice.metadata?.deletionTimestamp);
+  /** Leaves out the orphans of an owner that is being deleted, because an update would adopt them again. */
+  of(key: string, owner?: KubeObject): EndpointSlice[] {
+    return this.#informer.lister
+      .byIndex(this.#managedBy, key)
+      .filter((slice) => !isLeaving(slice) && (!isLeaving(owner) || controllerOf(slice)));
   }
 
   /** True if the informer's cache reflects all our writes. If not, the key is enqueued when their events arrive. */
@@ -61,20 +67,25 @@ export class ManagedSlices implements Source {
     return this.#expectations.satisfied(key);
   }
 
-  async removeAll(key: string): Promise<void> {
+  async removeAll(key: string, isRemoved: (slice: EndpointSlice) => unknown = () => true): Promise<void> {
     this.#expectations.forget(key);
-    for (const slice of this.of(key)) await deleteByUid(this.#client, slice);
+    for (const slice of this.of(key).filter(isRemoved)) await deleteByUid(this.#client, slice);
   }
 
-  async apply(key: string, plan: SlicePlan): Promise<void> {
+  /**
+   * A finalizer can keep a deleted owner for long, so its slices are still updated. It gets no new ones, because the
+   * garbage collector may be deleting them.
+   */
+  async apply(key: string, owner: KubeObject, plan: SlicePlan): Promise<void> {
+    const create = isLeaving(owner) ? [] : plan.create;
     this.#expectations.expect(
       key,
-      plan.create.length,
+      create.length,
       plan.remove.map((slice) => slice.metadata?.uid ?? ''),
     );
     try {
       for (const slice of plan.update) await this.#client.update(slice);
-      for (const slice of plan.create) await this.#client.create(slice, splitKey(key).namespace);
+      for (const slice of create) await this.#client.create(slice, splitKey(key).namespace);
       for (const slice of plan.remove) await deleteByUid(this.#client, slice);
     } catch (error) {
       this.#expectations.forget(key);

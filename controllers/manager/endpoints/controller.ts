@@ -18,6 +18,9 @@ export function endpointsController(context: ControllerContext): Controller {
   const podLister = informers.informer(pods).lister;
   const resource = client.resource(endpoints);
   const triggerTimes = new TriggerTimes();
+  /** for each deleted Service, the uid of the Endpoints that it had at that moment */
+  const abandoned = new Map<string, string | undefined>();
+  const endpointsOf = (key: string) => known.get(splitKey(key).name, splitKey(key).namespace);
   return reconciler(context, {
     name: 'endpoints',
     for: services,
@@ -25,9 +28,9 @@ export function endpointsController(context: ControllerContext): Controller {
     // Also check all existing Endpoints, because their Service may have been deleted while no controller was running.
     listKeys: () => known.list().map(keyOf),
     async reconcile(service, key) {
-      if (!hasManagedEndpoints(service) || service.metadata?.deletionTimestamp) return;
-      const { namespace, name } = splitKey(key);
-      const current = known.get(name, namespace);
+      abandoned.delete(key);
+      if (!hasManagedEndpoints(service)) return;
+      const current = endpointsOf(key);
       const own = podsOf(service, podLister);
       const triggerTime = triggerTimes.next(service, own);
       const desired = desiredEndpoints(service, own, current);
@@ -37,20 +40,25 @@ export function endpointsController(context: ControllerContext): Controller {
         await resource.update(object);
         return;
       }
+      if (service.metadata?.deletionTimestamp) return;
       try {
-        await resource.create(object, namespace);
+        await resource.create(object, service.metadata?.namespace);
       } catch (error) {
         // ignore the error if the namespace is being deleted, because the Service will be deleted too
         if (!isNamespaceTerminating(error)) throw error;
       }
     },
-    forget: (key) => triggerTimes.forget(key),
+    forget(key) {
+      triggerTimes.forget(key);
+      abandoned.set(key, endpointsOf(key)?.metadata?.uid);
+    },
     async gone(key) {
-      const { namespace, name } = splitKey(key);
-      const left = known.get(name, namespace);
-      // Delete only Endpoints that we manage. Other programs use Endpoints without a Service, for example as locks.
-      if (left?.metadata?.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller')
-        await deleteByUid(resource, left);
+      const left = endpointsOf(key);
+      // Keep other programs' Endpoints that never had a Service: they may be locks, or their Service may come later.
+      const isOurs = left?.metadata?.labels?.['endpoints.kubernetes.io/managed-by'] === 'endpoint-controller';
+      const wasAbandoned = abandoned.has(key) && abandoned.get(key) === left?.metadata?.uid;
+      if (left && (isOurs || wasAbandoned)) await deleteByUid(resource, left);
+      abandoned.delete(key);
     },
   });
 }

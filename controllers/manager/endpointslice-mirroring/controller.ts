@@ -23,7 +23,7 @@ export function endpointSliceMirroringController(context: ControllerContext): Co
         await slices.removeAll(key);
         return;
       }
-      if (original.metadata?.deletionTimestamp || !slices.isCurrent(key)) return;
+      if (!slices.isCurrent(key)) return;
       const skipped = countSkipped(original);
       if (skipped > 0) {
         const message =
@@ -36,7 +36,7 @@ export function endpointSliceMirroringController(context: ControllerContext): Co
         const message = `Skipped ${invalid} invalid IP addresses when mirroring to EndpointSlices`;
         recorder.event(endpoints, original, 'Warning', 'InvalidIPAddress', message);
       }
-      await slices.apply(key, planMirror(original, slices.of(key)));
+      await slices.apply(key, original, planMirror(original, slices.of(key, original)));
     },
     gone: (key) => slices.removeAll(key),
   });

@@ -3,7 +3,7 @@ import type { Node, Pod, Service } from '../../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { nodes, pods, services } from '../../../client/resources.ts';
-import { keyOf } from '../../../client/types.ts';
+import { controllerOf, keyOf } from '../../../client/types.ts';
 import type { Lister } from '../../../client/types.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { ManagedSlices } from '../managed-slices.ts';
@@ -34,7 +34,8 @@ export function endpointSliceController(context: ControllerContext): Controller 
     ],
     reconcile: (service, key) => endpoints.sync(service, key),
     forget: (key) => endpoints.forget(key),
-    gone: (key) => endpoints.slices.removeAll(key),
+    // A slice without an owner stays, because the Service was deleted with the policy Orphan.
+    gone: (key) => endpoints.slices.removeAll(key, controllerOf),
   });
 }
 
@@ -76,16 +77,15 @@ class ServiceEndpoints {
   }
 
   async sync(service: Service, key: string): Promise<void> {
-    if (!hasManagedEndpoints(service) || service.metadata?.deletionTimestamp) return;
-    if (!this.slices.isCurrent(key)) return;
+    if (!hasManagedEndpoints(service) || !this.slices.isCurrent(key)) return;
     const nodeOf = (node: string): Node | undefined => this.#nodes.get(node);
     const shares = isSpread(service) ? zoneSharesOf(this.#nodes.list()) : undefined;
     const pods = podsOf(service, this.#pods);
-    const { spreadProblem, ...plan } = planSlices(service, pods, this.slices.of(key), { nodeOf, shares });
+    const { spreadProblem, ...plan } = planSlices(service, pods, this.slices.of(key, service), { nodeOf, shares });
     this.#reportSpread(key, service, spreadProblem);
     const triggerTime = this.#triggerTimes.next(service, pods);
     const timed = (slices: EndpointSlice[]): EndpointSlice[] =>
       slices.map((slice) => withTriggerTime(slice, triggerTime));
-    await this.slices.apply(key, { ...plan, create: timed(plan.create), update: timed(plan.update) });
+    await this.slices.apply(key, service, { ...plan, create: timed(plan.create), update: timed(plan.update) });
   }
 }
