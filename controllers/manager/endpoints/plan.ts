@@ -8,6 +8,7 @@ import type {
   Pod,
   Service,
 } from '../../../api/types/core-v1.ts';
+import { grouped } from '../../../base/grouped.ts';
 import { isPodFinished, isPodReady } from '../pod-state.ts';
 import { podIpOf, resolvePorts } from '../service-ports.ts';
 
@@ -34,20 +35,20 @@ interface Group {
 export function desiredEndpoints(service: Service, pods: readonly Pod[], current: Endpoints | undefined): Endpoints {
   const family = service.spec?.ipFamilies?.[0] ?? 'IPv4';
   const publishAll = service.spec?.publishNotReadyAddresses === true;
-  const groups = new Map<string, Group>();
+  const byPort = new Map<string, Group>();
   for (const pod of pods) {
     const ip = podIpOf(pod, family);
     if (!ip || isPodFinished(pod) || (pod.metadata?.deletionTimestamp && !publishAll)) continue;
-    const ports = resolvePorts(service, pod);
-    if (ports.length === 0 && (service.spec?.ports ?? []).length > 0) continue;
-    const key = JSON.stringify(ports);
-    const group: Group = groups.get(key) ?? { ports, placed: [] };
-    group.placed.push({ address: addressOf(service, pod, ip), ready: publishAll || isPodReady(pod) });
-    groups.set(key, group);
+    const entry = { address: addressOf(service, pod, ip), ready: publishAll || isPodReady(pod) };
+    const hasPorts = (service.spec?.ports ?? []).length > 0;
+    for (const ports of hasPorts ? resolvePorts(service, pod).map((port) => [port]) : [[]]) {
+      const key = JSON.stringify(ports);
+      const group: Group = byPort.get(key) ?? { ports, placed: [] };
+      group.placed.push(entry);
+      byPort.set(key, group);
+    }
   }
-  const { subsets, isOver } = capped(
-    [...groups.entries()].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, group]) => group),
-  );
+  const { subsets, isOver } = capped(merged(service, [...byPort.values()]));
   return {
     ...current,
     metadata: {
@@ -61,8 +62,21 @@ export function desiredEndpoints(service: Service, pods: readonly Pod[], current
   };
 }
 
+/** Ports that the same pods serve share a subset, as in Kubernetes. The result does not depend on the pods' order. */
+function merged(service: Service, byPort: Group[]): Group[] {
+  const names = (service.spec?.ports ?? []).map(({ name }) => name || undefined);
+  const placeOf = ({ ports }: Group): number => names.indexOf(ports[0]?.name);
+  byPort.sort((a, b) => placeOf(a) - placeOf(b) || (a.ports[0]?.port ?? 0) - (b.ports[0]?.port ?? 0));
+  const byPods = grouped(byPort, ({ placed }) => placed.map(({ address }) => address.targetRef?.name).join());
+  return [...byPods.values()].map((same) => ({
+    ports: same.flatMap(({ ports }) => ports),
+    placed: same[0]?.placed ?? [],
+  }));
+}
+
 function labelsOf(service: Service): Record<string, string> {
-  const labels = { ...service.metadata?.labels, [managedByLabel]: 'endpoint-controller' };
+  const { [headlessLabel]: _, ...own } = service.metadata?.labels ?? {};
+  const labels = { ...own, [managedByLabel]: 'endpoint-controller' };
   return service.spec?.clusterIP === 'None' ? { ...labels, [headlessLabel]: '' } : labels;
 }
 

@@ -204,3 +204,28 @@ void t.test('desiredEndpoints separates ready from unready pods, in one subset f
   );
   test.end();
 });
+
+void t.test('in Endpoints, ports share a subset if the same pods serve them', (test) => {
+  const ports = [
+    { name: 'web', port: 80, targetPort: 'http' },
+    { name: 'metrics', port: 90 },
+    { name: 'admin', port: 70 },
+  ];
+  const pods = [pod(1, { port: 81 }), pod(2, { port: 82 })];
+  for (const order of [pods, pods.toReversed()]) {
+    const { subsets = [] } = desiredEndpoints(service({ ports }), order, undefined);
+    test.strictSame(
+      subsets.map((s) => `${s.ports?.map(({ port }) => port).join()} at ${s.addresses?.map(({ ip }) => ip).join()}`),
+      ['81 at 10.0.0.1', '82 at 10.0.0.2', '90,70 at 10.0.0.1,10.0.0.2'],
+    );
+  }
+  test.end();
+});
+
+void t.test('Endpoints do not copy the headless label from a Service with a cluster IP', (test) => {
+  const labelled = { ...service(), metadata: { labels: { 'service.kubernetes.io/headless': '' } } };
+  test.strictSame(desiredEndpoints(labelled, [], undefined).metadata?.labels, {
+    'endpoints.kubernetes.io/managed-by': 'endpoint-controller',
+  });
+  test.end();
+});
