@@ -111,3 +111,13 @@ void t.test('planMirror copies up to a thousand addresses of a subset, ready one
   t.equal(countSkipped(many), 200);
   t.end();
 });
+
+void t.test('planMirror lists a repeated address once, as its last entry says', (t) => {
+  const subset = { addresses: addresses(2), ports: sql };
+  const { create } = planMirror(endpoints([subset, { ...subset, notReadyAddresses: addresses(1) }]), []);
+  t.strictSame(
+    create[0]?.endpoints?.map(({ conditions }) => conditions?.ready),
+    [false, true],
+  );
+  t.end();
+});

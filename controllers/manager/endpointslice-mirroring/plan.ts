@@ -52,7 +52,10 @@ const addressTypeOf = ({ addresses: [ip = ''] }: Endpoint): string => (ip.includ
 
 type MutableSlice = EndpointSlice & { endpoints: Endpoint[] };
 
-/** Creates one slice for each combination of ports and address type. */
+const identityOf = ({ addresses, hostname, targetRef }: Endpoint): string =>
+  [addresses[0], hostname, targetRef?.namespace, targetRef?.name].join('|');
+
+/** Creates one slice for each combination of ports and address type. Of a repeated address, the last entry counts. */
 function wantedSlices(endpoints: Endpoints): Map<string, EndpointSlice> {
   const { name = '', namespace, labels, annotations = {} } = endpoints.metadata ?? {};
   const metadata = {
@@ -70,9 +73,13 @@ function wantedSlices(endpoints: Endpoints): Map<string, EndpointSlice> {
       const addressType = addressTypeOf(endpoint);
       const key = groupKey(addressType, ports);
       const slice: MutableSlice = slices.get(key) ?? { ...type, metadata, addressType, ports, endpoints: [] };
-      if (slice.endpoints.length < addressesPerSubsetMax) slice.endpoints.push(endpoint);
+      slice.endpoints.push(endpoint);
       slices.set(key, slice);
     }
+  }
+  for (const slice of slices.values()) {
+    const distinct = new Map(slice.endpoints.map((endpoint) => [identityOf(endpoint), endpoint]));
+    slice.endpoints = [...distinct.values()].slice(0, addressesPerSubsetMax);
   }
   return slices;
 }
