@@ -6,7 +6,7 @@ import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { isPodActive, isPodReady } from '../pod-state.ts';
 import { startCluster, template, web } from '../testing/cluster.ts';
-import { newReplicaSet } from './revisions.ts';
+import { newReplicaSet, revisionOf } from './revisions.ts';
 
 async function start(test: Test) {
   const controllers = ['deployment-controller', 'replicaset-controller'];
@@ -122,4 +122,16 @@ void t.test('scaling down a stuck rollout keeps the working pods', async (test) 
     return availableReplicas === 3 && updatedReplicas === 1 && replicas === 4;
   });
   test.equal(fewest, 3);
+});
+
+void t.test('with Recreate, a rollback gets its revision while the old pods still run', async (test) => {
+  const { create, patch, available, images, list, deployment } = await start(test);
+  create(deployments, withSpec({ strategy: { type: 'Recreate' } }));
+  await eventually('available', available(2));
+  patch(deployments, 'web', { spec: { template: template('web:2') } });
+  await eventually('recreated', () => available(2)() && images().has('web:2'));
+  patch(pods, list(pods)[0]?.metadata?.name ?? '', { metadata: { finalizers: ['example.com/slow'] } });
+  patch(deployments, 'web', { spec: { template: template('web:1') } });
+  await eventually('revision 3', () => revisionOf(deployment()) === 3n);
+  test.strictSame([...images()], ['web:2']);
 });

@@ -166,11 +166,13 @@ class Rollouts {
     return this.#finish(rollout);
   }
 
-  async #recreate(observed: Rollout): Promise<Requeue> {
+  async #recreate(found: Rollout): Promise<Requeue> {
+    // A rollback gets its revision at once. A missing ReplicaSet is created only after the old pods have ended.
+    const observed = found.newSet ? await this.#currentSet(found) : found;
     const shrink = observed.old.filter((set) => replicasOf(set) > 0).map((set) => ({ set, replicas: 0 }));
     if (shrink.length > 0) return this.#writeRollout(await this.#resize(observed, shrink));
     if (this.#oldPodsRun(observed.old)) return this.#writeRollout(observed);
-    const rollout = await this.#currentSet(observed);
+    const rollout = observed.newSet ? observed : await this.#currentSet(observed);
     const grow = rollout.newSet && planNewSet(rollout.deployment, rollout.newSet, rollout.old);
     return this.#finish(grow ? await this.#resize(rollout, [grow]) : rollout);
   }

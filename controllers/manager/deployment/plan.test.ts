@@ -242,6 +242,9 @@ void t.test('newSetAnnotations sets a ReplicaSet’s revision, and records its e
   test.equal(again['deployment.kubernetes.io/revision'], '3');
   test.equal(again['deployment.kubernetes.io/revision-history'], '1');
   test.equal(newSetAnnotations(d, again, 5n, false)['deployment.kubernetes.io/revision-history'], '1,3');
+  const history = 'deployment.kubernetes.io/revision-history';
+  const long = newSetAnnotations(d, { ...again, [history]: `1,22${',2'.repeat(998)}` }, 5n, false);
+  test.equal(long[history], `22${',2'.repeat(998)},3`, 'the history keeps the last 2,000 characters');
   test.strictSame(newSetAnnotations(d, again, 2n, false), again, 'a lower revision changes nothing');
   const adopted = { metadata: { annotations: { 'deployment.kubernetes.io/revision': '3546343826724305832' } } };
   test.equal(maxRevision([adopted as ReplicaSet]) + 1n, 3546343826724305833n, 'a huge revision loses no precision');

@@ -21,6 +21,9 @@ const notCopied = new Set([
   'deprecated.deployment.rollback.to',
 ]);
 
+/** The oldest revisions leave the history annotation when it would get more characters than this. */
+const historyLengthMax = 2_000;
+
 type Annotations = Record<string, string>;
 
 /** Parses the revision annotation, a 64-bit integer. Returns 0 if it is missing or invalid. */
@@ -59,8 +62,9 @@ export function newSetAnnotations(
   if (previous < revision) {
     annotations[revisionAnnotation] = String(revision);
     if (previous > 0n) {
-      const history = before[revisionHistoryAnnotation];
-      annotations[revisionHistoryAnnotation] = history ? `${history},${previous}` : String(previous);
+      const history = [before[revisionHistoryAnnotation], previous].filter(Boolean).join();
+      const excess = history.length - historyLengthMax;
+      annotations[revisionHistoryAnnotation] = history.slice(excess > 0 ? history.indexOf(',', excess - 1) + 1 : 0);
     }
   }
   return isNew ? { ...annotations, ...sizeAnnotations(deployment) } : annotations;
