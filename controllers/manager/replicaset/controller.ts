@@ -73,7 +73,7 @@ class Replicas {
     let failure: SyncFailure | undefined;
     let error: unknown;
     if (mayManage && !set.metadata?.deletionTimestamp) {
-      const plan = planReplicas(set, active, () => this.#related(set, active), this.#clock.nowMs());
+      const plan = planReplicas(set, active, () => this.#related(set), this.#clock.nowMs());
       const outcome = await this.#execute(set, plan);
       ({ deleted = [], failure, error } = outcome);
       // Leave the pods that we just deleted out of the status. Otherwise a Deployment would count them as available and
@@ -98,9 +98,9 @@ class Replicas {
     return own.filter((pod) => !isPodFinished(pod) && isLeaving(pod)).length;
   }
 
-  #related(set: ReplicaOwner, active: Pod[]): Pod[] {
+  #related(set: ReplicaOwner): Pod[] {
     const owner = controllerOf(set);
-    if (!owner) return active;
+    if (!owner) return [];
     const siblings = this.#sets.ownedBy(owner.uid);
     return siblings.flatMap((sibling) => this.#pods.ownedBy(sibling.metadata?.uid ?? '')).filter(isPodActive);
   }

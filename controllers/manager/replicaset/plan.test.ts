@@ -39,6 +39,12 @@ function pod(
   };
 }
 
+const withSidecar = ({ metadata, spec, status }: Pod, restartCount: number): Pod => ({
+  metadata,
+  spec: { ...spec, containers: [], initContainers: [{ name: 's', restartPolicy: 'Always' }] },
+  status: { ...status, initContainerStatuses: [{ name: 's', image: '', imageID: '', ready: true, restartCount }] },
+});
+
 void t.test('podsToDelete picks pods in the same order as Kubernetes', (test) => {
   // each case: the pod to delete, and a pod to keep that differs in one respect
   const cases: [string, Pod, Pod][] = [
@@ -51,6 +57,7 @@ void t.test('podsToDelete picks pods in the same order as Kubernetes', (test) =>
     ['cost outranks time since ready', pod('x', { cost: 1, readyFor: 9999 }), pod('a', { cost: 2, readyFor: 1 })],
     ['ready for less time', pod('x', { readyFor: 10 }), pod('a', { readyFor: 10_000 })],
     ['more restarts', pod('x', { restarts: 3 }), pod('a', { restarts: 1 })],
+    ['more restarts of a sidecar', withSidecar(pod('x'), 3), withSidecar(pod('a'), 1)],
     ['younger', pod('x', { age: 10 }), pod('a', { age: 10_000 })],
     ['the uid decides between pods of similar age', pod('a', { age: 2000 }), pod('x', { age: 1999 })],
   ];

@@ -15,6 +15,11 @@ type Comparison = (a: Ranked, b: Ranked, nowMs: number) => number;
 
 const restartsOf = (pod: Pod): number =>
   Math.max(0, ...(pod.status?.containerStatuses ?? []).map((c) => c.restartCount));
+const sidecarRestartsOf = ({ spec, status }: Pod): number => {
+  const sidecars = (spec?.initContainers ?? []).filter((c) => c.restartPolicy === 'Always').map((c) => c.name);
+  const statuses = (status?.initContainerStatuses ?? []).filter((c) => sidecars.includes(c.name));
+  return Math.max(0, ...statuses.map((c) => c.restartCount));
+};
 const deletionCost = (pod: Pod): number => {
   const text = pod.metadata?.annotations?.[deletionCostAnnotation] ?? '';
   return /^-?(0|[1-9]\d*)$/.test(text) ? Number(text) : 0;
@@ -58,13 +63,14 @@ const comparisons: readonly Comparison[] = [
       : 0,
   // more restarts
   (a, b) => restartsOf(b.pod) - restartsOf(a.pod),
+  (a, b) => sidecarRestartsOf(b.pod) - sidecarRestartsOf(a.pod),
   // younger
   (a, b, nowMs) => youngerFirst(createdMs(a.pod), createdMs(b.pod), a.pod, b.pod, nowMs),
 ];
 
 /**
  * Chooses `count` pods to delete. `related` holds the active pods of all ReplicaSets that share this ReplicaSet's
- * owner, or only this ReplicaSet's pods if it has no owner.
+ * owner; it is empty if there is no owner.
  */
 export function podsToDelete(active: readonly Pod[], related: readonly Pod[], count: number, nowMs: number): Pod[] {
   if (count >= active.length) return [...active];
