@@ -111,6 +111,8 @@ export async function signCertificate(authority: SigningAuthority, order: Signin
   // copy the CA's key identifier instead of computing it: CAs compute it in different ways, and OpenSSL needs a match
   const keyId = issuer.getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
   const names = request.getExtension(san);
+  // RFC 5280, 4.2.1.6: the alternative names of a certificate without a subject must be critical
+  const isCritical = request.subject === '';
   const certificate = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: request.subjectName,
@@ -123,7 +125,9 @@ export async function signCertificate(authority: SigningAuthority, order: Signin
       ...usageExtensions(usages),
       new x509.BasicConstraintsExtension(false, undefined, true),
       ...(keyId === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(keyId)]),
-      ...(names instanceof x509.SubjectAlternativeNameExtension ? [names] : []),
+      ...(names instanceof x509.SubjectAlternativeNameExtension
+        ? [new x509.Extension(san, isCritical, names.value)]
+        : []),
     ],
   });
   return `${certificate.toString('pem')}\n`;
