@@ -1,5 +1,6 @@
 import t from 'tap';
 import { sleep, systemClock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/log.ts';
 import { clusterRoles, configMaps, events, namespaces, secrets } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
@@ -66,9 +67,11 @@ void t.test('a failing list request blocks foreground deletion, and delays other
   await eventually('the owner is deleted', () => !store.find(secrets, 'default', 'foreground'));
 });
 
-void t.test('an unknown owner kind triggers discovery at once', async (test) => {
+void t.test('an unknown owner kind triggers discovery at once, and the new kind causes no warning', async (test) => {
   const settings = { discoveryPeriodMs: 3_600_000 };
-  const { server, store, create } = await startCluster(test, { ...options, settings });
+  const warnings: string[] = [];
+  const log: Log = { debug() {}, info() {}, error() {}, warn: (_, text) => warnings.push(text), child: () => log };
+  const { server, store, create } = await startCluster(test, { ...options, settings, log });
   const batch = '/apis/batch/v1';
   server.intercept = (_, path) => (path === batch ? new FakeStatus(503, 'ServiceUnavailable', 'not now') : undefined);
   await eventually('discovery of batch/v1 is requested', () => server.requests.includes(`GET ${batch}`));
@@ -76,6 +79,7 @@ void t.test('an unknown owner kind triggers discovery at once', async (test) => 
   create(secrets, { metadata: { name: 'lost', ownerReferences } });
   server.intercept = () => undefined;
   await eventually('the Secret "lost" is deleted', () => !store.find(secrets, 'default', 'lost'));
+  test.notMatch(warnings.join(), /cannot be listed/);
 });
 
 void t.test('an owner reference with a wrong namespace (which causes an event), name or kind dangles', async (test) => {

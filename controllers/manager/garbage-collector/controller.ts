@@ -81,12 +81,13 @@ class GarbageCollector {
   }
 
   async #discover(signal: AbortSignal): Promise<void> {
-    const isFirst = this.#startedMs === undefined;
+    // A monitor that this discovery starts has had no time to list, so it is no reason to warn.
+    const earlier = new Set(this.#monitors.unsynced());
     this.#startedMs ??= this.#context.clock.monotonicMs();
     await this.#monitors.refresh(signal);
     this.#discoveredMs = this.#context.clock.monotonicMs();
-    const unsynced = this.#monitors.unsynced();
-    if (!isFirst && unsynced.length > 0)
+    const unsynced = this.#monitors.unsynced().filter((id) => earlier.has(id));
+    if (unsynced.length > 0)
       this.#context.log.warn(
         { unsynced },
         'foreground deletion and orphaning are waiting, because some resources cannot be listed',
