@@ -1,7 +1,7 @@
 import type { SchemaNode } from '../../../api/cel/schema-shape.ts';
 import { parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { ValidatingAdmissionPolicy } from '../../../api/types/admissionregistration-v1.ts';
-import type { APIResourceList } from '../../../api/types/meta-v1.ts';
+import { decodeResourceList } from '../../../client/resource-list.ts';
 import { ifFound } from '../../../client/api-errors.ts';
 import { validatingAdmissionPolicies } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -23,8 +23,8 @@ class ServedTypes {
   }
 
   async kindOf(group: string, version: string, resource: string): Promise<string | undefined> {
-    const list = await this.#get<APIResourceList>('', group, version);
-    return list?.resources.find(({ name }) => name === resource)?.kind;
+    const resources = decodeResourceList(await this.#get('', group, version));
+    return resources.find(({ name }) => name === resource)?.kind;
   }
 
   async schemaOf(kind: { group: string; version: string; kind: string }): Promise<SchemaNode | undefined> {
