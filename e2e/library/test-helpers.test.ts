@@ -70,7 +70,7 @@ void t.test('the helpers read, change and wait for objects', async (t) => {
     const file = join(t.testdir(), 'failed.tgz');
     await cluster.record(file);
     t.equal(readFileSync(file).readUInt16BE(), 0x1f8b, 'the recording is gzipped');
-    await t.rejects(cluster.record('/none/failed.tgz'), { message: /\/none/ });
+    await t.rejects(cluster.record(join(file, 'below-a-file.tgz')), { message: /failed\.tgz/ });
     t.match(error, /\nevents:\n(.*\n)* {2}\d+[sm] ago {2}Warning {2}FailedScheduling {2}Pod stuck-\w+-\w+: /);
   });
 
