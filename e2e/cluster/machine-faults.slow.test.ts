@@ -108,8 +108,11 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
   await step('one command reconnects the machines after all addresses have changed', async (t) => {
     const move = async (first: number): Promise<void> => {
       for (const [i, machine] of [c, a, b, d].entries()) machine.changeAddress(`198.51.100.${first + i}`);
-      for (const machine of [a, b, c]) await machine.until('ss -Hlun', /:6446/);
-      await a.until('kuorum status', /no answer comes from b/);
+      // `find` skips machines that still seem connected, and each connection times out at its own moment
+      for (const machine of [a, b, c]) {
+        await machine.until('kuorum status', /^(?![^]*\n\w +connected)[^]*no answer comes from/);
+        await machine.until('ss -Hlun', /:6446/);
+      }
     };
     await move(31);
     t.match(
