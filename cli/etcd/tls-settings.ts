@@ -95,11 +95,14 @@ export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise
   const paths = await pathsFrom(values, port);
   const protocol = protocolFrom(values);
   const allowed = allowedFrom(values, port.prefix);
-  warnOfPlainUrls(values, port, log);
-  if (paths === undefined) return undefined;
+  if (paths === undefined) {
+    warnOfPlainUrls(values, port, log);
+    return undefined;
+  }
   const { isSelfSigned, ...files } = paths;
   try {
     const tls = await tlsFromFiles(files, log, allowed);
+    warnOfPlainUrls(values, port, log); // not earlier, so that an error is the only output
     const requireClientCert = files.ca !== undefined || values.boolean(`${port.prefix}client-cert-auth`);
     return { ...tls, ...protocol, requireClientCert, ...(isSelfSigned && { trustsAnybody: true }) };
   } catch (error) {
