@@ -28,6 +28,16 @@ void t.test('LineWriter writes all lines in order', async (t) => {
   closeSync(fd);
 });
 
+void t.test('LineWriter.flush resolves after the last line is written', async (t) => {
+  const file = join(folder, 'flushed');
+  const fd = openSync(file, 'a');
+  t.teardown(() => closeSync(fd));
+  const writer = new LineWriter(fd);
+  for (const line of ['a\n', 'b\n', 'c\n']) writer.write(line);
+  await writer.flush(60_000);
+  t.equal(readFileSync(file, 'utf8'), 'a\nb\nc\n');
+});
+
 void t.test(
   'LineWriter on a full disk: nothing is thrown, the buffer stays bounded, and flushSync returns',
   { skip },

@@ -1,5 +1,5 @@
 import { write, writeSync } from 'node:fs';
-import { systemClock } from './clock.ts';
+import { sleep, systemClock } from './clock.ts';
 
 /** the maximum number of buffered characters; further lines are dropped */
 export const waitingCharsMax = 4 * 1024 * 1024;
@@ -34,6 +34,12 @@ export class LineWriter {
       this.#chars += line.length;
     }
     if (!this.#isWriting) this.#writeNext();
+  }
+
+  /** Resolves once the lines are written, or writing has failed, or `timeoutMs` has passed. */
+  async flush(timeoutMs: number): Promise<void> {
+    const deadlineMs = systemClock.monotonicMs() + timeoutMs;
+    while (this.#isWriting && systemClock.monotonicMs() < deadlineMs) await sleep(1);
   }
 
   /**

@@ -30,6 +30,11 @@ function writerTo(name: string): LineWriter {
   return writer;
 }
 
+/** Waits up to a second for buffered log lines, so that what the caller prints next comes after them. */
+export async function flushLogs(): Promise<void> {
+  await Promise.all([...writers.values()].map((writer) => writer.flush(1000)));
+}
+
 interface Target {
   write(line: string): void;
 }

@@ -8,6 +8,8 @@ export async function main(argv: readonly string[]): Promise<void> {
     await createProgram().parseAsync([...argv]);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EPIPE') process.exit(0); // `kuorum logs front | head`
+    const { flushLogs } = await import('../base/log.ts'); // loaded late, because many commands never log
+    await flushLogs();
     process.stderr.write(`kuorum: ${readableErrorText(error)}\n`);
     // exit explicitly: servers or timers that started before the failure would keep the process alive
     process.exit(error instanceof UserError ? error.exitCode : 1);
