@@ -42,6 +42,20 @@ echo '{"ServerURL":"helped.test","Username":"<token>","Secret":"s3"}'
   }
   const variable = JSON.stringify({ auths: { 'quay.io': { auth: 'dmFy' } } });
   const found = await userLogin('quay.io', 'app', { HOME: root, DOCKER_AUTH_CONFIG: variable });
-  t.strictSame(found, { source: 'DOCKER_AUTH_CONFIG', auth: { auth: 'dmFy' } });
-  t.equal(await userLogin('other.test', 'app', { HOME: root, DOCKER_AUTH_CONFIG: 'no JSON' }), undefined);
+  t.strictSame(found, { note: 'with the login in DOCKER_AUTH_CONFIG', auth: { auth: 'dmFy' } });
+});
+
+void t.test('userLogin accepts a byte order mark, and names an invalid file without quoting it', async (t) => {
+  const login = async (text: string) => {
+    const root = t.testdir({ 'config.json': text });
+    const found = await userLogin('quay.io', 'app', { HOME: root, DOCKER_CONFIG: root });
+    return found && { ...found, note: found.note.replace(`${root}/`, '') };
+  };
+  t.match(await login('\uFEFF{"auths":{"quay.io":{"auth":"c2VjcmV0"}}}\r\n'), { auth: { auth: 'c2VjcmV0' } });
+  t.equal(await login('\n'), undefined);
+  t.strictSame(await login('{"auths": c2VjcmV0}'), { note: 'config.json is ignored: it is not JSON', auth: undefined });
+  t.strictSame(await login('{"auths":{"ghcr.io":"c2VjcmV0"}}'), {
+    note: 'config.json is ignored: auths.ghcr.io must be a map',
+    auth: undefined,
+  });
 });

@@ -4,6 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { messageOf } from '../../../base/message-of.ts';
 import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
 import type { PullAuth } from './settings.ts';
@@ -19,9 +20,9 @@ const dockerConfig = {
 type DockerConfig = Decoded<typeof dockerConfig>;
 
 export interface UserLogin {
-  /** the file or environment variable that has the login, for messages */
-  readonly source: string;
-  readonly auth: PullAuth;
+  /** for the message of a refused pull: where the login is from, or which saved logins are unreadable */
+  readonly note: string;
+  readonly auth: PullAuth | undefined;
 }
 
 /** The key under which Docker stores the login for Docker Hub, whichever host name an image uses. */
@@ -29,13 +30,15 @@ const dockerHubKey = 'https://index.docker.io/v1/';
 /** Long enough for helpers that ask the user for a password. */
 const helperTimeoutMs = 60_000;
 
-/** Reads the configuration. Errors are ignored, because a pull may succeed without a login. */
+/** Throws if the configuration is invalid. The error does not quote the text, which has passwords. */
 function parsed(text: string): DockerConfig {
+  let json: unknown;
   try {
-    return decodeShape(JSON.parse(text), dockerConfig);
+    json = JSON.parse(text.trim() || '{}'); // `trim` also removes a byte order mark
   } catch {
-    return {};
+    throw new Error('it is not JSON');
   }
+  return decodeShape(json, dockerConfig);
 }
 
 /** Turns a key of `auths` into a prefix of image names: `https://ghcr.io/v2/` → `ghcr.io`. */
@@ -88,24 +91,35 @@ async function loginFrom(config: DockerConfig, registry: string, repository: str
   return login ?? loginIn(config, `${registry}/${repository}`);
 }
 
-/** Returns the credentials that `docker login` or `podman login` has stored for a repository. */
+/**
+ * Returns the credentials that `docker login` or `podman login` has stored for a repository. An invalid file is no
+ * error, because the pull may succeed without a login.
+ */
 export async function userLogin(
   registry: string,
   repository: string,
   environment: NodeJS.ProcessEnv = process.env,
 ): Promise<UserLogin | undefined> {
-  const { DOCKER_AUTH_CONFIG, DOCKER_CONFIG, REGISTRY_AUTH_FILE, XDG_RUNTIME_DIR, HOME = homedir() } = environment;
-  const fromVariable = loginIn(parsed(DOCKER_AUTH_CONFIG || '{}'), `${registry}/${repository}`);
-  if (fromVariable !== undefined) return { source: 'DOCKER_AUTH_CONFIG', auth: fromVariable };
+  const variable = 'DOCKER_AUTH_CONFIG';
+  const { DOCKER_CONFIG, REGISTRY_AUTH_FILE, XDG_RUNTIME_DIR, HOME = homedir() } = environment;
   const files = [
     join(DOCKER_CONFIG || join(HOME, '.docker'), 'config.json'),
     REGISTRY_AUTH_FILE || (XDG_RUNTIME_DIR ? join(XDG_RUNTIME_DIR, 'containers/auth.json') : ''),
     join(HOME, '.config/containers/auth.json'),
   ];
-  for (const source of files) {
-    const text = source === '' ? undefined : await readFile(source, 'utf8').catch(() => undefined);
-    const auth = text === undefined ? undefined : await loginFrom(parsed(text), registry, repository);
-    if (auth !== undefined) return { source, auth };
+  const unreadable: string[] = [];
+  for (const source of [variable, ...files]) {
+    const text = source === variable ? environment[variable] : await readFile(source, 'utf8').catch(() => undefined);
+    try {
+      const config = parsed(text ?? '');
+      const auth =
+        source === variable
+          ? loginIn(config, `${registry}/${repository}`)
+          : await loginFrom(config, registry, repository);
+      if (auth !== undefined) return { note: `with the login in ${source}`, auth };
+    } catch (error) {
+      unreadable.push(`${source} is ignored: ${messageOf(error)}`);
+    }
   }
-  return undefined;
+  return unreadable.length === 0 ? undefined : { note: unreadable.join('; '), auth: undefined };
 }

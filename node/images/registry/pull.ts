@@ -113,8 +113,10 @@ export async function endpointsFor(
     if (endpoint.auth !== undefined) return [endpoint];
     const registry = endpoint.isMirror ? endpoint.base.host : reference.registry;
     const login = await userLogin(registry, reference.repository);
+    if (login === undefined) return [endpoint];
+    if (login.auth === undefined) return [{ ...endpoint, loginNote: login.note }];
     // also try without the login: it may have expired, and public images need none
-    return login === undefined ? [endpoint] : [{ ...endpoint, auth: login.auth, loginSource: login.source }, endpoint];
+    return [{ ...endpoint, auth: login.auth, loginNote: login.note }, endpoint];
   });
   return (await Promise.all(found)).flat();
 }
@@ -136,8 +138,8 @@ export async function tryEndpoints<T>(
       const { code, message } = error;
       if (code === 'unavailable') unavailable.add(endpoint.base.href);
       if (endpoint.isMirror) continue;
-      if (code === 'unauthorized' && endpoint.loginSource !== undefined) {
-        refusal = new ImageError(code, `${message} (with the login in ${endpoint.loginSource})`, { cause: error });
+      if (code === 'unauthorized' && endpoint.loginNote !== undefined) {
+        refusal = new ImageError(code, `${message} (${endpoint.loginNote})`, { cause: error });
         continue;
       }
       // go on only if this endpoint is unavailable: the next one may be the same registry over HTTPS instead of HTTP

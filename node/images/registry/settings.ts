@@ -17,8 +17,8 @@ export interface Endpoint {
   /** the root URL of the registry's API; it ends with a slash, usually with `/v2/` */
   readonly base: URL;
   readonly auth: PullAuth | undefined;
-  /** If `auth` is the user's saved registry login: where it was found, for error messages. */
-  readonly loginSource?: string;
+  /** the `note` of the user's saved login, for error messages */
+  readonly loginNote?: string;
   readonly allowsPlainHttp: boolean;
   readonly connection: Omit<HostSettings, 'base' | 'resolvesTags'>;
   readonly isMirror: boolean;
