@@ -1,3 +1,4 @@
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { readYamlFile } from '../../api/codec/yaml.ts';
@@ -29,11 +30,7 @@ interface PluginConfiguration {
 
 function parsed(path: string): unknown {
   const text = readPem(fileFlag, path);
-  try {
-    return readYamlFile(text);
-  } catch (error) {
-    throw new UserError(`--${fileFlag}: ${path}: ${messageOf(error)}`);
-  }
+  return withErrorPrefix(`--${fileFlag}: ${path}`, () => readYamlFile(text));
 }
 
 type AdmissionOptions = NonNullable<ApiServerOptions['admission']>;
@@ -97,11 +94,7 @@ function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podS
       if (found !== undefined) manifests[name] = found;
       continue;
     }
-    try {
-      podSecurity = readPodSecurityConfiguration(given);
-    } catch (error) {
-      throw new UserError(`--${fileFlag}: ${messageOf(error)}`);
-    }
+    podSecurity = withErrorPrefix(`--${fileFlag}`, () => readPodSecurityConfiguration(given));
   }
   return { manifests, ...(podSecurity && { podSecurity }) };
 }

@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { readEgressConfiguration } from '../../apiserver/egress/egress-configuration.ts';
 import { Egress } from '../../apiserver/egress/egress.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 
 const flag = 'egress-selector-config-file';
@@ -25,9 +26,5 @@ function textAt(path: string): string {
 export function egressFrom(values: FlagValues): Egress {
   const path = values.optional(flag);
   if (path === undefined) return new Egress();
-  try {
-    return new Egress(readEgressConfiguration(readYamlFile(textAt(path))));
-  } catch (error) {
-    throw new UserError(`--${flag}: ${messageOf(error)}`);
-  }
+  return withErrorPrefix(`--${flag}`, () => new Egress(readEgressConfiguration(readYamlFile(textAt(path)))));
 }

@@ -1,12 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { parseCidr } from '../../api/meta/ip.ts';
 import { isObject } from '../../base/json-object.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import type { ProxyMode } from '../../node/proxy/choose-backend.ts';
 import type { FlagValues } from '../flags/flags.ts';
 
@@ -71,12 +72,7 @@ function modeOf(name: string, mode: string): ProxyMode | undefined {
 }
 
 function fromFile(path: string, nodeName: string): ProxySettings {
-  let config: unknown;
-  try {
-    config = readYamlFile(yamlText(readFileSync(path)));
-  } catch (error) {
-    throw new UserError(`--config ${path}: ${messageOf(error)}`);
-  }
+  const config = withErrorPrefix(`--config ${path}`, () => readYamlFile(yamlText(readFileSync(path))));
   if (!isObject(config) || config['kind'] !== kind || config['apiVersion'] !== apiVersion) {
     throw new UserError(`--config ${path}: a ${kind} of ${apiVersion} is expected`);
   }

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { isObject } from '../../base/json-object.ts';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { yamlText } from '../../base/text/yaml-text.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import type { GivenFlag } from './go-flags.ts';
 
 /** Maps each key of the file's TLS sections to its flag. `*` becomes 'peer-' in the peer section, and '' otherwise. */
@@ -56,12 +57,7 @@ function textOf(key: string, value: unknown, type: string | undefined): string |
  * Throws a UserError that names the file and the key. Unlike etcd, it also refuses unknown keys.
  */
 export function readConfigFile(path: string, typeOf: (name: string) => string | undefined): GivenFlag[] {
-  let content: unknown;
-  try {
-    content = readYamlFile(yamlText(readFileSync(path)));
-  } catch (error) {
-    throw new UserError(`--config-file ${path}: ${messageOf(error)}`);
-  }
+  const content = withErrorPrefix(`--config-file ${path}`, () => readYamlFile(yamlText(readFileSync(path))));
   if (content === null) return [];
   if (!isObject(content)) throw new UserError(`--config-file ${path}: keys with values are expected`);
   const given: GivenFlag[] = [];

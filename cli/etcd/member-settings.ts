@@ -1,10 +1,11 @@
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { addressOf } from '../../base/net/host-port.ts';
 import type { GrpcServerName } from '../../store/etcd/options/grpc-server-choice.ts';
 import { isIP } from 'node:net';
 import type { EtcdMemberOptions } from '../../store/etcd/member/member.ts';
 import { unixPathOf } from '../../wire/grpc/unix-path.ts';
 import { readUrls } from '../../store/etcd/services/urls.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import { readDuration } from '../flags/flags.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { readFeatureGates } from './feature-gates.ts';
@@ -12,11 +13,7 @@ import type { Settings } from './read-settings.ts';
 
 /** Returns the URLs of a flag in etcd's canonical form, without duplicates. */
 export function urlsOf(flag: string, texts: readonly string[]): string[] {
-  try {
-    return readUrls(texts);
-  } catch (error) {
-    throw new UserError(`--${flag}: ${messageOf(error)}`);
-  }
+  return withErrorPrefix(`--${flag}`, () => readUrls(texts));
 }
 
 /** `a=http://h:1,a=http://h:2,b=http://h:3` → a: two URLs, b: one */

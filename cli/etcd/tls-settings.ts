@@ -5,7 +5,7 @@ import type { Log } from '../../base/log.ts';
 import { tlsFromFiles } from '../../wire/grpc/tls-files.ts';
 import type { TlsAllowed, TlsPaths } from '../../wire/grpc/tls-files.ts';
 import type { TlsSettings, TlsVersion } from '../../wire/grpc/tls.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ciphersOf } from './cipher-suites.ts';
 import { selfSigned } from './self-signed.ts';
@@ -95,17 +95,10 @@ export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise
   const paths = await pathsFrom(values, port);
   const protocol = protocolFrom(values);
   const allowed = allowedFrom(values, port.prefix);
-  if (paths === undefined) {
-    warnOfPlainUrls(values, port, log);
-    return undefined;
-  }
+  warnOfPlainUrls(values, port, log);
+  if (paths === undefined) return undefined;
   const { isSelfSigned, ...files } = paths;
-  try {
-    const tls = await tlsFromFiles(files, log, allowed);
-    warnOfPlainUrls(values, port, log); // not earlier, so that an error is the only output
-    const requireClientCert = files.ca !== undefined || values.boolean(`${port.prefix}client-cert-auth`);
-    return { ...tls, ...protocol, requireClientCert, ...(isSelfSigned && { trustsAnybody: true }) };
-  } catch (error) {
-    throw new UserError(messageOf(error));
-  }
+  const tls = await tlsFromFiles(files, log, allowed);
+  const requireClientCert = files.ca !== undefined || values.boolean(`${port.prefix}client-cert-auth`);
+  return { ...tls, ...protocol, requireClientCert, ...(isSelfSigned && { trustsAnybody: true }) };
 }

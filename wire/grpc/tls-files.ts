@@ -1,3 +1,4 @@
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { stampOf } from '../../base/files/file-stamp.ts';
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -37,17 +38,8 @@ export function checkPair(cert: string, key: string): X509Certificate {
   return certificate;
 }
 
-/** Runs `read`, and adds `subject` to its error, because OpenSSL's messages name no file. */
-function naming<T>(subject: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw new Error(`cannot use ${subject}: ${messageOf(error)}`, { cause: error });
-  }
-}
-
 function readPair(paths: Pair): Pair {
-  return naming(`the certificate ${paths.cert} with the key ${paths.key}`, () => {
+  return withErrorPrefix(`cannot use the certificate ${paths.cert} with the key ${paths.key}`, () => {
     const cert = readFileSync(paths.cert, 'utf8');
     const key = readFileSync(paths.key, 'utf8');
     checkPair(cert, key);
@@ -56,7 +48,7 @@ function readPair(paths: Pair): Pair {
 }
 
 function readCa(path: string): string {
-  return naming(`the CA file ${path}`, () => {
+  return withErrorPrefix(`cannot use the CA file ${path}`, () => {
     const pem = readFileSync(path, 'utf8');
     void new X509Certificate(pem);
     return pem;
@@ -96,7 +88,7 @@ export async function tlsFromFiles(
     const revoked =
       crl === undefined
         ? new Set<string>()
-        : naming(`the revocation list ${crl}`, () => lists!.revokedSerials(readFileSync(crl)));
+        : withErrorPrefix(`cannot use the revocation list ${crl}`, () => lists!.revokedSerials(readFileSync(crl)));
     const { subject, validTo } = new X509Certificate(pem.cert);
     log.info({ cert, subject: subject.replaceAll('\n', ','), validTo }, 'using certificate');
     return { pem, revoked };

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { withErrorPrefix } from '../../../base/with-error-prefix.ts';
 import { readYamlFile } from '../../../api/codec/yaml.ts';
 import { yamlText } from '../../../base/text/yaml-text.ts';
 import { localSettings } from '../../../node/kubelet/configuration/fields.ts';
@@ -7,7 +8,6 @@ import type { KubeletSettings } from '../../../node/kubelet/configuration/fields
 import { readConfiguration } from '../../../node/kubelet/configuration/read-configuration.ts';
 import { thresholdsOf } from '../../../node/kubelet/eviction/thresholds.ts';
 import { shutdownMs } from '../../../node/kubelet/shutdown/plan-shutdown.ts';
-import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { ClusterConfig } from '../config/config-schema.ts';
 import { fieldsOfFlags } from './kubelet-flags.ts';
@@ -35,15 +35,6 @@ interface CheckedConfiguration {
   readonly ignored: readonly string[];
 }
 const head = { apiVersion: 'kubelet.config.k8s.io/v1beta1', kind: 'KubeletConfiguration' };
-
-/** Puts `source` before the message of an error. */
-function withErrorPrefix<T>(source: string, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw new UserError(`${source}: ${messageOf(error)}`, 1, { cause: error });
-  }
-}
 
 function settingsIn(text: string, fieldsOfCluster: readonly string[]) {
   const { settings, given, ignored } = readConfiguration(text);

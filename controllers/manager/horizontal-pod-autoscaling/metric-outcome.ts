@@ -2,6 +2,7 @@
  * Computes the replica count that each metric of an autoscaler proposes, and the metric's status.
  * The messages are those of kube-controller-manager.
  */
+import { withErrorPrefix } from '../../../base/with-error-prefix.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
 import { formatQuantity, millisOf, parseQuantity } from '../../../api/meta/quantity.ts';
 import type {
@@ -50,15 +51,6 @@ const milliOf = (text: string): bigint => millisOf(parseQuantity(text));
 const amount = (milli: bigint, resource?: string): string =>
   formatQuantity({ nano: milli * 1_000_000n, format: resource === 'memory' ? 'BinarySI' : 'DecimalSI' });
 
-/** Runs a calculation, and prefixes its error message with `before`. */
-function withErrorPrefix<T>(before: string, calculate: () => T): T {
-  try {
-    return calculate();
-  } catch (error) {
-    throw new Error(`${before}${messageOf(error)}`, { cause: error });
-  }
-}
-
 function samplesOf(fetched: FetchedMetric, before: string): Samples {
   if ('samples' in fetched) return fetched.samples;
   throw new Error(`${before}: ${'error' in fetched ? fetched.error : 'no metrics returned'}`);
@@ -85,7 +77,7 @@ function forResource(
   const { averageValue, averageUtilization } = target;
   const unable = `unable to get metrics for resource ${resource}`;
   if (averageValue !== undefined) {
-    const proposal = withErrorPrefix(`failed to get ${resource} usage: `, () =>
+    const proposal = withErrorPrefix(`failed to get ${resource} usage`, () =>
       proposeForAverage(view, samplesOf(fetched, unable), milliOf(averageValue), resource === 'cpu'),
     );
     return { proposal, name: `${resource} resource`, current: { averageValue: amount(proposal.usage, resource) } };
@@ -94,7 +86,7 @@ function forResource(
     const which = 'neither an average utilization target nor an average value (usage) target was set';
     throw new Error(`invalid resource metric source: ${which}`);
   }
-  const proposal = withErrorPrefix(`failed to get ${resource} utilization: `, () =>
+  const proposal = withErrorPrefix(`failed to get ${resource} utilization`, () =>
     proposeForUtilization(view, samplesOf(fetched, unable), of, averageUtilization),
   );
   const name = `${resource}${container === undefined ? '' : ' container'} resource utilization (percentage of request)`;
@@ -147,7 +139,7 @@ function ofObject(
   }
   const { averageValue } = target;
   if (target.type !== 'AverageValue' || averageValue === undefined) throw new Error(noTarget('object'));
-  const { replicas, usage } = withErrorPrefix(`failed to get ${metric.name} object metric: `, () =>
+  const { replicas, usage } = withErrorPrefix(`failed to get ${metric.name} object metric`, () =>
     proposeForShare(view, totalIn(fetched, unable), milliOf(averageValue)),
   );
   return { replicas, name: withSelector(metric), status: statusWith({ averageValue: amount(usage) }) };
@@ -166,13 +158,13 @@ function ofExternal(
     external: { metric, current },
   });
   if (averageValue !== undefined) {
-    const { replicas, usage } = withErrorPrefix(`failed to get ${metric.name} external metric: `, () =>
+    const { replicas, usage } = withErrorPrefix(`failed to get ${metric.name} external metric`, () =>
       proposeForShare(view, totalIn(fetched, unable), milliOf(averageValue)),
     );
     return { replicas, name: withSelector(metric), status: statusWith({ averageValue: amount(usage) }) };
   }
   if (value === undefined) throw new Error(noTarget('external'));
-  const { replicas, usage } = withErrorPrefix(`failed to get external metric ${metric.name}: `, () =>
+  const { replicas, usage } = withErrorPrefix(`failed to get external metric ${metric.name}`, () =>
     proposeForValue(view, totalIn(fetched, unable), milliOf(value)),
   );
   return { replicas, name: withSelector(metric), status: statusWith({ value: amount(usage) }) };

@@ -71,11 +71,12 @@ export const jwtOptionNames: readonly string[] = ['sign-method', 'ttl', 'priv-ke
 
 /** Reads the options after `jwt,`. */
 export async function readJwtOptions(given: ReadonlyMap<string, string>, clock: Clock): Promise<JwtOptions> {
-  const [method = '', ttl = '', privateFile, publicFile] = jwtOptionNames.map((name) => given.get(name));
+  const method = given.get('sign-method') ?? '';
+  const ttl = given.get('ttl') ?? '';
   if (!signMethods.test(method)) throw new Error('--auth-token: auth: invalid auth signature method');
   const base = { method, clock, ttlMs: ttl === '' ? ttlMsDefault : durationMs(ttl) };
-  const privatePem = await fileOf('priv-key', privateFile);
-  const publicPem = await fileOf('pub-key', publicFile);
+  const privatePem = await fileOf('priv-key', given.get('priv-key'));
+  const publicPem = await fileOf('pub-key', given.get('pub-key'));
   if (method.startsWith('HS')) {
     if (privatePem === undefined || privatePem.length === 0) throw missingKey();
     const secret = new Uint8Array(privatePem);
