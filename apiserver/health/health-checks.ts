@@ -4,14 +4,14 @@ import type { EtcdClient } from '../storage/etcd-client.ts';
 import type { Storages } from '../objects/storages.ts';
 
 /**
- * How long the health check reuses a successful read of the store. A long time is safe, because each check still tests
- * that the connected store member has a leader.
+ * How long the health check relies on a successful quorum read. A long time is safe, because each check still tests that
+ * the connected store member has a leader, and lets this server read.
  */
 const resultValidMs = 30_000;
 
 /**
- * Checks the store with a quorum read. A success is reused for `resultValidMs`, while the connected store member has a
- * leader. Without a quorum, the member loses its leader within an election timeout.
+ * Checks the store with a quorum read. After a success, a local read suffices for `resultValidMs`, while the connected
+ * store member has a leader. Without a quorum, the member loses its leader within an election timeout.
  */
 function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
   let provenAtMs = -Infinity;
@@ -22,9 +22,9 @@ function storeCheck(client: EtcdClient, key: string): () => Promise<void> {
     );
   return async () => {
     const startedMs = systemClock.monotonicMs();
-    if (startedMs - provenAtMs < resultValidMs && (await hasLeader())) return;
-    await client.range({ key, limit: 1 });
-    provenAtMs = startedMs;
+    const serializable = startedMs - provenAtMs < resultValidMs && (await hasLeader());
+    await client.range({ key, limit: 1, serializable });
+    if (!serializable) provenAtMs = startedMs;
   };
 }
 
