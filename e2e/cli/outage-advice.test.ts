@@ -55,6 +55,7 @@ void t.test('commands say what to do while components are down', { skip }, async
     code: 2,
     stderr: /too few replicas are running\n.*`kuorum start replica-1`.*\n.*`kuorum resume replica-2`/,
   });
+  t.match(await run('doctor'), { code: 1, stdout: /✗ processes +only 1 of 3 replicas are running/ });
   t.match(await run('url', 'web'), { code: 1, stderr: /only 1 of 3 replicas are running.*`kuorum resume replica-2`/ });
 
   await run('down');

@@ -10,22 +10,28 @@ import { checkProcesses } from './findings.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux has a router';
 
-void t.test('checkProcesses reports a stopped balancer and router by their plain names', { skip }, async (t) => {
-  const config = parseClusterConfig('{replicas: 1, nodes: {count: 1, runtime: oci}}', 'c.yaml');
-  const layout = layoutOf({ ...config, dataDir: t.testdir(), port: await freePortBlock(1) });
-  const nodeDir = layout.nodes[0]!.dir;
-  for (const dir of [layout.runDir, nodeDir]) mkdirSync(dir, { recursive: true });
-  await ensurePki(layout, true);
-  writeFileSync(join(nodeDir, 'runtime-choice.json'), JSON.stringify({ endpoint: 'oci' }));
-  const killed = { pid: process.pid, started: 'earlier', killed: true };
-  const runs = {
-    'node-1': { pid: process.pid, started: processStartOf(process.pid) },
-    front: killed,
-    boundary: killed,
-  };
-  for (const [name, run] of Object.entries(runs))
-    writeFileSync(join(layout.runDir, `${name}.json`), JSON.stringify(run));
-  const findings = JSON.stringify(await checkProcesses(layout));
-  t.match(findings, /balancer is not running: killed.*kuorum start balancer/);
-  t.match(findings, /router is not running: killed.*kuorum start router/);
-});
+void t.test(
+  'checkProcesses reports stopped components by their plain names, and outages as faults',
+  { skip },
+  async (t) => {
+    const config = parseClusterConfig('{replicas: 1, nodes: {count: 1, runtime: oci}}', 'c.yaml');
+    const layout = layoutOf({ ...config, dataDir: t.testdir(), port: await freePortBlock(1) });
+    const nodeDir = layout.nodes[0]!.dir;
+    for (const dir of [layout.runDir, nodeDir]) mkdirSync(dir, { recursive: true });
+    await ensurePki(layout, true);
+    writeFileSync(join(nodeDir, 'runtime-choice.json'), JSON.stringify({ endpoint: 'oci' }));
+    const killed = { pid: process.pid, started: 'earlier', killed: true };
+    const runs = {
+      'node-1': { pid: process.pid, started: processStartOf(process.pid) },
+      front: killed,
+      boundary: killed,
+    };
+    for (const [name, run] of Object.entries(runs))
+      writeFileSync(join(layout.runDir, `${name}.json`), JSON.stringify(run));
+    const findings = JSON.stringify(await checkProcesses(layout));
+    t.match(findings, /balancer is not running: killed.*kuorum start balancer/);
+    t.match(findings, /router is not running: killed.*kuorum start router/);
+    t.match(findings, /"fault","text":"balancer is not running/, 'clients cannot reach the API');
+    t.match(findings, /"fault","text":"only 0 of 1 replicas are running[^"]*","mend":"Start replica-1"/);
+  },
+);

@@ -1,6 +1,7 @@
 import { checkDataVersion } from '../../../store/etcd/state-machine/data-version.ts';
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
+import type { ReplicaStatus } from './cluster-status.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { plainName, resumeCommand } from '../../state/layout/component-names.ts';
 import type { Layout } from '../../state/layout/layout.ts';
@@ -12,6 +13,7 @@ import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
 import { checkNetworks, missingDnsService } from '../../state/config/check-networks.ts';
 import { damagesOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
+import { missingMajority } from '../majority.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
 import { missingNetworkFeature } from '../../processes/runtime/network-note.ts';
@@ -91,6 +93,20 @@ export function checkData(layout: Layout): Finding[] {
     : [ok('data', 'every replica has its data, in a format that this version reads')];
 }
 
+/** Returns a fault if the replicas of a started cluster cannot serve the API. */
+function outageOf(layout: Layout, replicas: readonly ReplicaStatus[]): Finding[] {
+  const isAlone = layout.config.machines === undefined;
+  // only the link process knows which machines answer
+  if (!isAlone && stateOf(layout, linkName).state !== 'running') return [];
+  const awaited = awaitedMachines(layout);
+  if (awaited.length > 0) return [fault('machines', awaitedText(awaited), 'Check that they are running and reachable')];
+  const [missing, ...advice] = missingMajority(layout)?.split('. ') ?? [];
+  if (missing !== undefined) return [fault('processes', missing, advice.join('. '))];
+  const running = replicas.find(({ state }) => state === 'running');
+  if (!isAlone || running === undefined || replicas.some(({ apiReady }) => apiReady)) return [];
+  return [fault('processes', 'no API server is ready', `kuorum logs ${running.name} --tail 50`)];
+}
+
 /** Reports components that are crashed, stopped, paused or unhealthy, and unreachable machines that a quorum needs. */
 export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const components = everyComponent(layout);
@@ -99,23 +115,24 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   const damages = damagesOf(layout);
   const roles = replicaRoles(layout);
   const running = states.filter(({ state }) => state === 'running').length;
+  const isStarted = states.some(({ state }) => state !== 'stopped');
   for (const { component, state } of states) {
     const name = plainName(component);
-    if (state === 'paused') findings.push(warning('processes', `${name} is paused`, resumeCommand(component)));
+    // clients reach the API only through the balancer
+    const halted = component === 'front' ? fault : warning;
+    if (state === 'paused') findings.push(halted('processes', `${name} is paused`, resumeCommand(component)));
     const isRemoved = state === 'stopped' && roles[component] === 'removed';
     const reason = isRemoved ? removedReason : stopReasonOf(layout, component);
     const start =
       (component in damages && repairOf(layout, component)) || `kuorum ${isRemoved ? 'member add' : 'start'} ${name}`;
     if (reason?.startsWith('ended by itself')) findings.push(fault('processes', `${name} ${reason}`, start));
-    else if (reason !== undefined && running > 0 && ownComponents(layout).includes(component)) {
-      findings.push(warning('processes', `${name} is not running: ${reason}`, start));
+    else if (reason !== undefined && isStarted && ownComponents(layout).includes(component)) {
+      findings.push(halted('processes', `${name} is not running: ${reason}`, start));
     }
   }
-  if (running > 0) {
-    const awaited = stateOf(layout, linkName).state === 'running' ? awaitedMachines(layout) : [];
-    if (awaited.length > 0)
-      findings.push(fault('machines', awaitedText(awaited), 'Check that they are running and reachable'));
+  if (isStarted) {
     const { replicas } = await clusterStatus(layout);
+    findings.push(...outageOf(layout, replicas));
     for (const { name, problems } of replicas)
       for (const problem of problems)
         findings.push(warning('processes', `${name}: ${problem}`, `kuorum logs ${name} --tail 50`));
