@@ -73,3 +73,16 @@ void t.test('waitFor refuses a condition that no object can meet', async (t) => 
   await t.rejects(wait({ status: { conditions: [{ message: /pods/ }] } }), /plain values, but "message" is \/pods\//);
   await t.rejects(wait({ spec: { replicas: (count: number) => count > 2 } }), /but "replicas" is \[Function/);
 });
+
+void t.test('missing() hides the values of a Secret, but not its other fields', async (t) => {
+  const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{"stringData":{"tls.key":"key"}}' };
+  const secret = { kind: 'Secret', metadata: { annotations }, type: 'Opaque', data: { 'tls.key': 'a2V5' } };
+  const wanted = { type: 'tls', data: { 'tls.key': 'bmV3', user: 'bWU=' }, metadata: { annotations: null } };
+  t.strictSame((await missing(secret, wanted))?.split('\n'), [
+    'type is "Opaque", expected "tls"',
+    'data["tls.key"] is (hidden), expected (hidden)',
+    'data.user is absent, expected (hidden)',
+    'metadata.annotations is (hidden), expected none',
+  ]);
+  t.equal(await missing(secret, { data: null }), 'data is (hidden), expected none');
+});

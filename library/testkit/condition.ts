@@ -1,7 +1,7 @@
 import { inspect, types } from 'node:util';
 import { messageOf } from '../../base/message-of.ts';
 import { differences } from './differences.ts';
-import type { Condition } from './types.ts';
+import type { Condition, KubernetesObject } from './types.ts';
 
 interface StatusCondition {
   readonly type: string;
@@ -70,6 +70,6 @@ export function checkCondition(condition: unknown): void {
 export async function missing(object: unknown, condition: Condition<never>): Promise<string | undefined> {
   if (typeof condition === 'string') return missesCondition(object as Conditioned, condition);
   if (typeof condition === 'function') return missesFunction(object, condition as (object: never) => unknown);
-  const lines = differences(object, condition);
+  const lines = differences(object, condition, '', (object as KubernetesObject).kind === 'Secret');
   return lines.length === 0 ? undefined : lines.join('\n');
 }

@@ -6,6 +6,10 @@ function textOf(value: unknown): string {
   return text.length > textMax ? `${text.slice(0, textMax)}…` : text;
 }
 
+/** The fields of a Secret that can contain its values. `kubectl apply` copies them into an annotation. */
+const secretPaths = /^(data|stringData|metadata$|metadata\.annotations($|.*last-applied-configuration))/;
+const hiddenText = (value: unknown): string => (value === undefined ? 'absent' : '(hidden)');
+
 const nameOf = (path: string, field: string): string => {
   if (!/^[\w-]+$/.test(field)) return `${path}[${JSON.stringify(field)}]`;
   return path === '' ? field : `${path}.${field}`;
@@ -19,19 +23,23 @@ const nameOf = (path: string, field: string): string => {
  *     result    status.readyReplicas is 1, expected 2
  *
  * The order of list elements is ignored, because conditions, containers and ports have no fixed order.
+ * With `isSecret`, the lines hide the values of the Secret, also the expected ones.
  */
-export function differences(actual: unknown, expected: unknown, path = ''): string[] {
+export function differences(actual: unknown, expected: unknown, path = '', isSecret = false): string[] {
+  const shown = isSecret && secretPaths.test(path) ? hiddenText : textOf;
   if (expected === undefined || expected === null) {
-    return actual === undefined || actual === null ? [] : [`${path} is ${textOf(actual)}, expected none`];
+    return actual === undefined || actual === null ? [] : [`${path} is ${shown(actual)}, expected none`];
   }
   if (expected instanceof Date && typeof actual === 'string' && Date.parse(actual) === expected.getTime()) return [];
   if (isObject(expected) && isObject(actual)) {
-    return Object.entries(expected).flatMap(([field, value]) => differences(actual[field], value, nameOf(path, field)));
+    return Object.entries(expected).flatMap(([field, value]) =>
+      differences(actual[field], value, nameOf(path, field), isSecret),
+    );
   }
   if (Array.isArray(expected) && Array.isArray(actual)) {
     const absent = expected.filter((one) => !actual.some((other) => differences(other, one).length === 0));
-    return absent.map((one) => `${path} is ${textOf(actual)}, expected it to contain ${textOf(one)}`);
+    return absent.map((one) => `${path} is ${shown(actual)}, expected it to contain ${shown(one)}`);
   }
   if (Object.is(actual, expected)) return [];
-  return [`${path} is ${textOf(actual)}, expected ${textOf(expected)}`];
+  return [`${path} is ${shown(actual)}, expected ${shown(expected)}`];
 }
