@@ -11,6 +11,8 @@ import { excerptOfLog, readLinesMax } from './model/mistakes/log-excerpt.ts';
 import type { ObjectLink } from './model/object.ts';
 import { isFault } from './model/problems.ts';
 import type { Problem } from './model/problems.ts';
+import { haltedNodeProblems } from './model/replica-problems.ts';
+import type { HaltedNodes } from './model/replicas.ts';
 import { inspectContainer } from './inspect-container.ts';
 import { ProblemFinder } from './problem-finder.ts';
 import type { ClusterRecord } from './record/cluster-record.ts';
@@ -69,6 +71,8 @@ export interface Scope {
   readonly uid?: string;
   /** additional problems that the API does not show, such as those of control plane replicas */
   readonly more?: readonly Problem[];
+  /** nodes whose process does not run */
+  readonly halted?: readonly HaltedNodes[];
 }
 
 /** Returns the last lines of a container's log; none if it cannot be read. */
@@ -158,9 +162,9 @@ export async function diagnose(
   scope: Scope,
   nowMs: number,
 ): Promise<Diagnosis> {
-  const { namespace, uid, more = [] } = scope;
+  const { namespace, uid, more = [], halted = [] } = scope;
   const { problems, objects } = await new ProblemFinder(record, knows).find(namespace, nowMs);
-  const here = [...more, ...problems];
+  const here = [...more, ...haltedNodeProblems(halted, record, problems), ...problems];
   const chosen =
     uid === undefined ? here : here.filter(({ broken }) => broken.some((link) => concerns(record, uid, link)));
   const findings = await pLimit(logsAtOnceMax).map(chosen, (problem) =>

@@ -89,21 +89,22 @@ function summary(
   return `${problems.length > 0 ? counted(problems.length, 'problem') : healthyText} with ${target}.${others}`;
 }
 
-/** Returns the problems of the replicas and the router if `kuorum up` runs this cluster locally; otherwise none. */
-async function ownProblems(flags: WhyFlags, server: string | undefined): Promise<Scope['more']> {
+/** Returns the problems of the replicas, nodes and router if `kuorum up` runs this cluster locally; otherwise none. */
+async function ownProblems(flags: WhyFlags, server: string | undefined): Promise<Pick<Scope, 'more' | 'halted'>> {
   const own = folderCluster(flags);
-  if (own === undefined || own.balancerUrl !== server) return [];
+  if (own === undefined || own.balancerUrl !== server) return {};
   const awaited = awaitedMachines(own);
   if (awaited.length > 0) throw new UserError(`${awaitedText(awaited)}. See \`kuorum status\``);
   const balancer = stateOf(own, 'front').state;
   const outage = balancerOutage(own, balancer);
   if (outage !== undefined) throw new UserError(failureText(outage));
-  const problems = replicaProblems((await clusterReplicas(own.dataDir, false).read()).replicas);
+  const { replicas, halted } = await clusterReplicas(own.dataDir, false).read();
+  const problems = replicaProblems(replicas);
   // without a majority, the remaining API servers let the list of each kind wait until it times out
   if (balancer === 'running' && missingMajority(own) !== undefined)
     throw new UserError(failureText('too few replicas are running', problems));
   const needsRouter = balancer === 'running' && ownComponents(own).includes(routerName);
-  return needsRouter ? [...problems, ...routerProblems(stateOf(own, routerName).state)] : problems;
+  return { more: needsRouter ? [...problems, ...routerProblems(stateOf(own, routerName).state)] : problems, halted };
 }
 
 /** Returns the error's message, with the replicas' problems as hints unless authentication or authorization failed. */
@@ -141,13 +142,15 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
   const namespace = flags.namespace ?? defaultNamespace;
   const client = createKubeClient(config);
   try {
-    const more = await ownProblems(flags, config.servers[0]);
+    const { more, halted } = await ownProblems(flags, config.servers[0]);
     const reading = await readCluster(client, namespace).catch((error: unknown) => {
       throw new UserError(failureText(error, more));
     });
     const { knows, unread } = reading;
-    if (!knows('pods', namespace))
-      throw new UserError(unread.find(({ kind }) => kind === 'pods')?.reason ?? 'the cluster has no pods API');
+    if (!knows('pods', namespace)) {
+      const reason = unread.find(({ kind }) => kind === 'pods')?.reason ?? 'the cluster has no pods API';
+      throw new UserError(more?.length ? failureText(reason, more) : reason);
+    }
     if (flags.namespace !== undefined && knows('namespaces', ''))
       await targetOf(client, reading, `namespace/${namespace}`, '', true);
     const link =
@@ -156,10 +159,10 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
         : await targetOf(client, reading, target, namespace, flags.namespace !== undefined);
     const scope: Scope =
       link === undefined
-        ? { namespace: flags.namespace ?? (knows('pods', '') ? '' : namespace), more }
+        ? { namespace: flags.namespace ?? (knows('pods', '') ? '' : namespace), more, halted }
         : link.kind === 'namespaces'
           ? { namespace: link.name }
-          : { namespace: link.namespace, uid: link.uid };
+          : { namespace: link.namespace, uid: link.uid, halted };
     const nowMs = systemClock.nowMs();
     const diagnosis = await diagnose(client, reading, scope, nowMs);
     const texts = [...diagnosis.problems, ...diagnosis.notes].map((finding) =>

@@ -2,7 +2,13 @@ import { UserError } from '../../base/user-error.ts';
 import { Cluster, removedReason } from '../../cluster/cluster.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { replicaActions } from '../../diagnosis/model/replicas.ts';
-import type { Election, ReplicaAction, ReplicasView, ReplicaView } from '../../diagnosis/model/replicas.ts';
+import type {
+  Election,
+  HaltedNodes,
+  ReplicaAction,
+  ReplicasView,
+  ReplicaView,
+} from '../../diagnosis/model/replicas.ts';
 import type { ReplicaSource } from '../../dashboard/proxy/show-replicas.ts';
 
 const electionsMax = 20;
@@ -37,6 +43,17 @@ function electionsOf({ replicas }: ClusterStatus): Election[] {
   return [...byTerm.values()].sort((a, b) => b.at.localeCompare(a.at) || b.term - a.term).slice(0, electionsMax);
 }
 
+function haltedOf({ nodes, fleet, machines = [] }: ClusterStatus): HaltedNodes[] {
+  if (fleet?.state === 'stopped' || fleet?.state === 'paused')
+    return [{ component: fleet.name, state: fleet.state, nodes: nodes.map(({ name }) => name) }];
+  const elsewhere = machines.flatMap((machine) => (machine.state === 'this machine' ? [] : machine.nodes));
+  return nodes.flatMap(({ name, state }) =>
+    (state === 'stopped' || state === 'paused') && !elsewhere.includes(name)
+      ? [{ component: name, state, nodes: [name] }]
+      : [],
+  );
+}
+
 /** Returns what the dashboard shows of the cluster's replicas, from the same source as `kuorum status`. */
 export function replicasOf(
   status: ClusterStatus,
@@ -53,6 +70,7 @@ export function replicasOf(
       );
       return { ...viewOf(replica, newest, isCutOff(replica.name)), ...(other && { machine: other.name }) };
     }),
+    halted: haltedOf(status),
     elections: electionsOf(status),
     holders: status.leaders ?? {},
     actions,

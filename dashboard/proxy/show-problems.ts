@@ -1,6 +1,6 @@
 import { systemClock } from '../../base/clock.ts';
-import type { Problem } from '../../diagnosis/model/problems.ts';
-import { replicaProblems } from '../../diagnosis/model/replica-problems.ts';
+import { haltedNodeProblems, replicaProblems } from '../../diagnosis/model/replica-problems.ts';
+import type { ReplicasView } from '../../diagnosis/model/replicas.ts';
 import type { Handler } from './exchange.ts';
 import { ProblemFinder } from '../../diagnosis/problem-finder.ts';
 import type { ClusterRecord } from '../../diagnosis/record/cluster-record.ts';
@@ -16,11 +16,11 @@ const recheckMs = 5000;
 const momentOf = (at: string): number => (at === '' ? Infinity : Date.parse(at));
 
 /**
- * Returns a getter for the last known problems of the cluster's replicas. A call also starts a refresh in the
+ * Returns a getter for the last known state of the replicas and nodes. A call also starts a refresh in the
  * background, at most once per `recheckMs`.
  */
-function replicaWatch(source: ReplicaSource | undefined): () => readonly Problem[] {
-  let found: readonly Problem[] = [];
+function replicaWatch(source: ReplicaSource | undefined): () => ReplicasView | undefined {
+  let found: ReplicasView | undefined;
   let readMs: number = -Infinity;
   return () => {
     const nowMs = systemClock.monotonicMs();
@@ -28,7 +28,7 @@ function replicaWatch(source: ReplicaSource | undefined): () => readonly Problem
       readMs = nowMs;
       // do not await: a replica that does not answer must not delay the first list of problems
       source.read().then(
-        ({ replicas }) => (found = replicaProblems(replicas)),
+        (view) => (found = view),
         () => {},
       );
     }
@@ -42,13 +42,15 @@ export function showProblems(
   feed: FeedState,
   replicas: ReplicaSource | undefined,
 ): Handler<'problems'> {
-  const ofReplicas = replicaWatch(replicas);
+  const ownState = replicaWatch(replicas);
   const finder = new ProblemFinder(record, feed.knows);
   return sendChanges(record, {
     read: async ({ namespace, at }) => {
       const isWhole = at === '' && namespace === '';
       const { problems: found, objects } = await finder.find(namespace, systemClock.nowMs(), momentOf(at));
-      const problems = [...(isWhole ? ofReplicas() : []), ...found];
+      const own = isWhole ? ownState() : undefined;
+      const more = own ? [...replicaProblems(own.replicas), ...haltedNodeProblems(own.halted, record, found)] : [];
+      const problems = [...more, ...found];
       return {
         problems: problems.slice(0, problemsMax).map((each) => ({ ...each, broken: each.broken.slice(0, brokenMax) })),
         more: Math.max(0, problems.length - problemsMax),

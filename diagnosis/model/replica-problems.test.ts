@@ -1,5 +1,6 @@
 import t from 'tap';
-import { replicaProblems } from './replica-problems.ts';
+import { haltedNodeProblems, replicaProblems } from './replica-problems.ts';
+import type { ObjectLink } from './object.ts';
 import type { ReplicaView } from './replicas.ts';
 
 const replica = (name: string, health: string, notes: readonly string[] = []): ReplicaView => ({
@@ -31,5 +32,21 @@ void t.test('a stopped replica is reported as a problem, with its effect on the 
     replicaProblems([replica('a', 'paused'), stopped, replica('b', 'healthy')])[0]?.cause.why,
     /cannot write until/,
   );
+  t.end();
+});
+
+void t.test('a halted node is a problem, unless it has no Node object or the API already shows it', (t) => {
+  const record = {
+    named: (link: Omit<ObjectLink, 'uid'>) =>
+      link.name === 'gone'
+        ? undefined
+        : { link: { ...link, uid: `uid of ${link.name}` }, isDeleted: link.name === 'deleted' },
+  };
+  const halted = [{ component: 'nodes', state: 'paused', nodes: ['gone', 'deleted', 'a', 'b'] }] as const;
+  const problems = haltedNodeProblems(halted, record, []);
+  t.hasStrict(problems, [
+    { subject: { uid: 'uid of a' }, count: 2, cause: { what: 'is paused', advice: 'Run `kuorum resume nodes`.' } },
+  ]);
+  t.hasStrict(haltedNodeProblems(halted, record, problems), [{ subject: { name: 'b' }, count: 1 }]);
   t.end();
 });

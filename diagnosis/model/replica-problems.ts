@@ -1,7 +1,9 @@
 import type { Cause } from './causes/cause.ts';
+import type { ObjectLink } from './object.ts';
+import { isFault } from './problems.ts';
 import type { Problem } from './problems.ts';
 import { failuresLeft } from './replicas.ts';
-import type { ReplicaView } from './replicas.ts';
+import type { HaltedNodes, ReplicaView } from './replicas.ts';
 
 /** The `kind` of an ObjectLink that points to a replica. Replicas are not API objects, so they have no real kind. */
 export const replicaKind = 'replicas';
@@ -56,11 +58,36 @@ export const replicaProblems = (replicas: readonly ReplicaView[]): Problem[] =>
     return [problemOf(replicaKind, replica.name, { ...cause, why })];
   });
 
+function haltCause(component: string, state: 'paused' | 'stopped', why: string): Cause {
+  const what = state === 'paused' ? 'is paused' : 'does not run';
+  const advice = `Run \`kuorum ${state === 'paused' ? 'resume' : 'start'} ${component}\`.`;
+  return { id: state, level: 'bad', what, why, advice };
+}
+
+/**
+ * Returns problems for stopped and paused nodes, which the API shows as ready until their Leases expire.
+ * Skips nodes without a Node object, and those that already belong to one of the `known` problems.
+ */
+export function haltedNodeProblems(
+  halted: readonly HaltedNodes[],
+  record: { named(link: Omit<ObjectLink, 'uid'>): { link: ObjectLink; isDeleted: boolean } | undefined },
+  known: readonly Problem[],
+): Problem[] {
+  const reported = new Set(known.filter(isFault).map(({ subject }) => subject.uid));
+  return halted.flatMap(({ component, state, nodes }) => {
+    const broken = nodes
+      .flatMap((name) => record.named({ kind: 'nodes', namespace: '', name }) ?? [])
+      .flatMap(({ link, isDeleted }) => (isDeleted || reported.has(link.uid) ? [] : link));
+    const [subject] = broken;
+    if (subject === undefined) return [];
+    const cause = haltCause(component, state, 'It starts no pods, and does not report the state of its pods.');
+    return [{ ...problemOf(subject.kind, subject.name, cause), subject, broken, count: broken.length }];
+  });
+}
+
 /** Returns a problem if the router is stopped or paused. The API does not show that: nodes and pods stay ready. */
 export function routerProblems(state: 'running' | 'paused' | 'stopped'): Problem[] {
   if (state === 'running') return [];
-  const what = state === 'paused' ? 'is paused' : 'does not run';
   const why = 'Pods cannot reach the API, DNS or outside networks.';
-  const advice = `Run \`kuorum ${state === 'paused' ? 'resume' : 'start'} router\`.`;
-  return [problemOf('components', 'router', { id: state, level: 'bad', what, why, advice })];
+  return [problemOf('components', 'router', haltCause('router', state, why))];
 }

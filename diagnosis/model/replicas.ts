@@ -29,8 +29,17 @@ export interface Election {
 export const replicaActions = ['kill', 'pause', 'resume', 'start', 'cut', 'join'] as const;
 export type ReplicaAction = (typeof replicaActions)[number];
 
+/** A stopped or paused process of this machine, with the nodes that it runs. */
+export interface HaltedNodes {
+  /** the name that `kuorum start` and `kuorum resume` take */
+  readonly component: string;
+  readonly state: 'paused' | 'stopped';
+  readonly nodes: readonly string[];
+}
+
 export interface ReplicasView {
   readonly replicas: readonly ReplicaView[];
+  readonly halted: readonly HaltedNodes[];
   /** the newest first */
   readonly elections: readonly Election[];
   /** the current leader (Lease holder) of the controllers and of the scheduler, keyed by component */
