@@ -76,3 +76,8 @@ void t.test('a time of day selects the last change up to that time, even across 
   );
   t.strictSame([at('23:57:59', 3), at('23:59:59', 3), at('23:59:59', 0)], [undefined, 2, undefined]);
 });
+
+void t.test('a history escapes control characters in names and fields', async (t) => {
+  const role = (value: number) => ({ kind: 'Role', metadata: { name: 'a\u001b[2J' }, 'b\n': value });
+  t.equal(linesOf(role(1), role(2))[1], String.raw`Role a\u001b[2J changed: b\u000a`);
+});

@@ -2,6 +2,7 @@ import { dayMs } from '../../base/clock.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
 import type { KubeObject } from '../../client/types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
+import { printable } from '../../base/readable-log.ts';
 import { fieldChanges } from './field-changes.ts';
 
 /** One write to an object. */
@@ -125,9 +126,9 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
   // the write that removes the last finalizer is stored as a deletion
   const finalizers = (verb === 'deleted' && metadata?.finalizers?.join(', ')) || '';
   const what = `${kind} ${name} ${verb}${actor}${finalizers && `, on the removal of ${finalizers} from its finalizers`}`;
-  const line = `${time.slice(11, 19).padEnd(8)}  ${String(revision).padStart(6)}  ${what}`;
+  const line = `${time.slice(11, 19).padEnd(8)}  ${String(revision).padStart(6)}  ${printable(what)}`;
   if (verb !== 'changed' || before === undefined) return line;
-  const fields = shownChanges(before, object);
+  const fields = shownChanges(before, object).map(printable);
   if (!isDetailed) {
     const relevant = fields.filter((field) => !newTimeInAnnotation.test(field));
     const paths = relevant.slice(0, pathsMax).map((field) => field.slice(0, field.indexOf(': ')));
