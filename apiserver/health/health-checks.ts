@@ -4,8 +4,8 @@ import type { EtcdClient } from '../storage/etcd-client.ts';
 import type { Storages } from '../objects/storages.ts';
 
 /**
- * How long the health check relies on a successful quorum read. A long time is safe, because each check still tests that
- * the connected store member has a leader, and lets this server read.
+ * How long the health check relies on a successful quorum read. A long time is safe, because each check still tests
+ * that the connected store member has a leader, and lets this server read.
  */
 const resultValidMs = 30_000;
 
