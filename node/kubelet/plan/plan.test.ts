@@ -165,6 +165,18 @@ void t.test('a container that was stopped because its spec changed is replaced, 
   t.end();
 });
 
+void t.test('an init container that was stopped for a new image runs again, even after exit code 0', (t) => {
+  const next = plan({
+    pod: pod({ initContainers: [container('i', { image: 'app:2' })] }),
+    observed: observed([found('i', exited)]),
+    record: record({ replaced: new Set(['i-0']) }),
+    probes: () => passingProbes,
+    nowMs,
+  });
+  t.strictSame(next.actions.map(text), ['start i/1']);
+  t.end();
+});
+
 void t.test('plan waits for the end of a back-off', (t) => {
   const restarts = new Map([['c', { delayMs: 20_000, updatedMs: nowMs - 5000, maxMs: 300_000 }]]);
   const input = {

@@ -52,6 +52,10 @@ export function restartsAfter(
   return restartsOnExit(container, pod.spec, exitCode);
 }
 
+/** Returns true if an init container has done its work. One that the kubelet stopped may also exit with code 0. */
+export const hasCompleted = ({ replaced }: Pick<PodRecord, 'replaced'>, found: ObservedContainer): boolean =>
+  isExited(found) && found.exitCode === 0 && !replaced.has(found.id);
+
 interface Fault {
   readonly why: string;
   readonly graceMs: number;
@@ -194,7 +198,7 @@ function runInitContainers(planner: Planner, input: PlanInput, containersStarted
     }
     if (containersStarted) continue; // the init containers are done, even if the runtime no longer has them
     const found = planner.here(container);
-    if (found && isExited(found) && found.exitCode === 0) continue;
+    if (found && hasCompleted(input.record, found)) continue;
     planner.keepRunning(container);
     return false;
   }

@@ -14,7 +14,7 @@ import { rfc3339 } from '../../../base/clock.ts';
 import { containerState } from '../../cri/types.ts';
 import { finishedMsOf, isExited, isRunning, newestOf, readySandbox } from '../plan/observed-pod.ts';
 import type { ObservedContainer, ObservedPod } from '../plan/observed-pod.ts';
-import { restartsAfter } from '../plan/plan.ts';
+import { hasCompleted, restartsAfter } from '../plan/plan.ts';
 import type { PodRecord, ProbeResults } from '../plan/pod-record.ts';
 import { resourcesNow } from '../plan/resize.ts';
 import { backoffLeftMs, durationText } from '../plan/restart-backoff.ts';
@@ -100,18 +100,6 @@ function stateOf(
     (c) => c.metadata.name === container.name && (isNew || c.id !== found.id) && isExited(c),
   );
   const failed = ending ? undefined : record.waiting.get(container.name);
-  const latest = isNew ? before : found;
-  // While a container is being replaced, report it as running until its successor runs.
-  // Otherwise a pod with restartPolicy Never would count as ended
-  if (
-    latest &&
-    record.replaced.has(latest.id) &&
-    !ending &&
-    !(isExited(latest) && crashLoop(input, container, latest))
-  ) {
-    const state = failed ? waitingState(input, container) : { running: { startedAt: timeOf(latest.startedAt) } };
-    return { state, lastState: {} };
-  }
   const lastState: ContainerState = before ? { terminated: terminated(before, input) } : {};
   if (isNew) {
     if (ending && before) return { state: lastState, lastState: {} };
@@ -127,9 +115,11 @@ function stateOf(
   }
   // a container that could not start counts as crashed, and gets the same back-off
   const hasCrashed = failed === undefined || failed.reason === 'RunContainerError';
-  const why =
-    failed && restartsAfter(input, container, found) ? { reason: failed.reason, message: failed.message } : undefined;
-  const waiting = (hasCrashed ? crashLoop(input, container, found) : undefined) ?? (why && { waiting: why });
+  // A container that the kubelet replaces is waiting. Otherwise a pod with restartPolicy Never would count as ended.
+  const isReplaced = !ending && record.replaced.has(found.id);
+  const waits = isReplaced || (failed !== undefined && restartsAfter(input, container, found));
+  const backoff = hasCrashed ? crashLoop(input, container, found) : undefined;
+  const waiting = backoff ?? (waits ? waitingState(input, container) : undefined);
   return waiting ? { state: waiting, lastState: ended } : { state: ended, lastState };
 }
 
@@ -192,7 +182,7 @@ export function isInitialized(input: StatusInput): boolean {
     if (found === undefined) return false;
     return isSidecar(container)
       ? found.state === containerState.running && input.probes(found.id).started
-      : isExited(found) && found.exitCode === 0;
+      : hasCompleted(input.record, found);
   });
 }
 

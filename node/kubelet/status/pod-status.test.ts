@@ -78,6 +78,25 @@ void t.test('a pod with restartPolicy Never stays Running while its container is
   t.end();
 });
 
+void t.test('a pod stays Running and shows the last run while a new image cannot be pulled', (t) => {
+  const waiting = new Map([['c', { reason: 'ErrImagePull', message: 'not found', retryAtMs: 0 }]]);
+  const status = podStatus({
+    pod: pod(),
+    observed: observed([found('c', exited)]),
+    record: record({ replaced: new Set(['c-0']), waiting }),
+    probes: () => passingProbes,
+    runtimeName: 'test',
+    hostIps: ['127.0.0.1'],
+    nowMs,
+    ending: false,
+  });
+  t.equal(status.phase, 'Running');
+  t.hasStrict(status.containerStatuses, [
+    { state: { waiting: { reason: 'ErrImagePull' } }, lastState: { terminated: { containerID: 'test://c-0' } } },
+  ]);
+  t.end();
+});
+
 void t.test('an ephemeral container has a status, but does not affect the pod’s phase or readiness', (t) => {
   const containers = [found('c', running), found('debug', exited, { exitCode: 2 })];
   const status = podStatus({
