@@ -332,3 +332,11 @@ void t.test('a container that cannot start is treated like one that crashed', as
   await eventually('the other one backs off', () => status()?.state?.waiting?.reason === 'CrashLoopBackOff');
   t.equal(status()?.restartCount, 1);
 });
+
+void t.test('a container whose postStart hook failed is not ready while it is being stopped', async (t) => {
+  const { create, condition, reasons } = await startNode(t);
+  const lifecycle = { postStart: { tcpSocket: { port: 1 } } }; // this kind of hook always fails
+  create('a', { containers: [container([], { lifecycle })] }, { 'kuorum.dev/simulate': 'term=ignore' });
+  await eventually('the kubelet stops the container', () => reasons().includes('Killing'));
+  t.equal(condition('a', 'Ready'), 'False');
+});

@@ -74,7 +74,7 @@ export interface PodRecord {
   readonly stopping: Map<string, number>;
   /** the error messages of failed postStart hooks, by container id */
   readonly hookFailures: Map<string, string>;
-  /** the ids of containers whose postStart hook still runs */
+  /** the ids of containers whose postStart hook still runs or has failed. They are neither probed nor ready */
   readonly startHooks: Set<string>;
   /** the ids of containers that the kubelet stopped and must restart, whatever their exit code */
   readonly replaced: Set<string>;

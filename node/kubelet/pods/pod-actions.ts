@@ -336,7 +336,7 @@ export class PodActions {
     this.#run(async () => {
       const failure = await runHook(hook, { pod, container, containerId, podIp }, this.#options, controller.signal);
       unlink();
-      startHooks.delete(containerId);
+      if (failure === undefined) startHooks.delete(containerId);
       if (failure === undefined || this.#closing.signal.aborted) return;
       this.#options.log.debug({ pod: keyOf(pod), container: container.name, failure }, 'a postStart hook failed');
       // The event omits the hook's output, which may be secret, because more people can read events than logs.

@@ -105,7 +105,7 @@ function stateOf(
     if (ending && before) return { state: lastState, lastState: {} };
     return { state: waitingState(input, container), lastState };
   }
-  // A container is reported as waiting until its postStart hook has ended.
+  // A container is reported as waiting until its postStart hook has succeeded.
   if (isRunning(found) && record.startHooks.has(found.id) && !ending)
     return { state: waitingState(input, container), lastState };
   if (!isExited(found)) return { state: { running: { startedAt: timeOf(found.startedAt) } }, lastState };
