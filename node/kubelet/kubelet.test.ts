@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises';
+import { readFile, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import t from 'tap';
 import type { Node, Pod, PodSpec } from '../../api/types/core-v1.ts';
@@ -339,4 +339,21 @@ void t.test('a container whose postStart hook failed is not ready while it is be
   create('a', { containers: [container([], { lifecycle })] }, { 'kuorum.dev/simulate': 'term=ignore' });
   await eventually('the kubelet stops the container', () => reasons().includes('Killing'));
   t.equal(condition('a', 'Ready'), 'False');
+});
+
+void t.test('only the last two runs of a container keep their logs and termination messages', async (t) => {
+  const { create, get, client, dataDir } = await startNode(t);
+  const uid = create('a', {}, { 'kuorum.dev/simulate': 'term=0' }).metadata?.uid ?? '';
+  const logs = join(dataDir, 'logs/pods', `default_a_${uid}`, 'c');
+  const messages = join(dataDir, 'pods', uid, 'containers/c');
+  const holds = async (folder: string, names: string) => (await readdir(folder)).sort().join(' ') === names;
+  await eventually('the first run has a log', () => holds(logs, '0.log').catch(() => false));
+  await writeFile(join(logs, '0.log.20260102-150405.gz'), '');
+  for (const run of [1, 2]) {
+    const spec = { containers: [{ name: 'c', image: `app:${run}` }] };
+    await client.resource(pods).patch('a', 'merge', { spec }, 'default');
+    await eventually('the container restarts', () => get('a')?.status?.containerStatuses?.[0]?.restartCount === run);
+  }
+  await eventually('the oldest logs are gone', () => holds(logs, '1.log 2.log'));
+  await eventually('the oldest message is gone', () => holds(messages, '1 2'));
 });

@@ -1,5 +1,5 @@
 import { access, chmod, constants, mkdir, open, readdir, rm, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { allContainers } from '../../api/pods/containers.ts';
 import type { Container, Pod } from '../../api/types/core-v1.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -47,6 +47,16 @@ export class PodFiles {
 
   async removeLogs(pod: Pod): Promise<void> {
     await rm(this.logDir(pod), { recursive: true, force: true });
+  }
+
+  /** Removes the termination message and the log of one run of a container, including its rotated files. */
+  async removeRun(pod: Pod, container: string, attempt: number): Promise<void> {
+    const log = join(this.logDir(pod), logPathOf(container, attempt));
+    const names = await readdir(dirname(log)).catch(() => []);
+    const logs = names.map((name) => join(dirname(log), name)).filter((path) => path.startsWith(log));
+    const message = this.#messagePath(pod.metadata?.uid ?? '', container, attempt);
+    for (const path of [...logs, message]) await rm(path, { force: true });
+    await this.logLinks?.prune();
   }
 
   #messagePath(uid: string, container: string, attempt: number): string {

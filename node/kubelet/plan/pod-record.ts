@@ -150,3 +150,9 @@ export function noteEdits(record: PodRecord, pod: Pod): void {
     for (const known of [record.waiting, record.pulls, record.restarts]) known.delete(name);
   }
 }
+
+/** Drops the entries of a removed container, which would otherwise pile up in a crash loop. */
+export function forgetContainer(record: PodRecord, id: string): void {
+  const { stopping, hookFailures, startHooks, replaced, resources, podResources } = record;
+  for (const known of [stopping, hookFailures, startHooks, replaced, resources, podResources]) known.delete(id);
+}

@@ -30,7 +30,7 @@ import { newestOf } from '../plan/observed-pod.ts';
 import type { ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, StopAction } from '../plan/actions.ts';
 import { podIpsOf, reportedIps } from '../status/pod-ips.ts';
-import type { PodRecord } from '../plan/pod-record.ts';
+import { forgetContainer, type PodRecord } from '../plan/pod-record.ts';
 import { allocatedPod, noteResources } from '../plan/resize.ts';
 import { nextBackoff } from '../plan/restart-backoff.ts';
 import { handlerFeatures } from '../runtime/runtime-features.ts';
@@ -109,7 +109,7 @@ export class PodActions {
     else if (action.type === 'create-sandbox') await this.#createSandbox(record, observed, action.attempt);
     else if (action.type === 'start-container') await this.#start(record, observed, action);
     else if (action.type === 'resize-container') await this.#resize(record, action);
-    else if (action.type === 'remove-container') await cri.call('RemoveContainer', { containerId: action.id });
+    else if (action.type === 'remove-container') await this.#remove(record, observed, action.id);
     else if (action.type === 'stop-sandbox') {
       await cri.call('StopPodSandbox', { podSandboxId: action.id });
       record.stoppedSandboxes.add(action.id);
@@ -311,6 +311,13 @@ export class PodActions {
       if (error.reason === 'RunContainerError') countRestart();
       startFailed(record, container, error, event, elapsedMs(clock));
     }
+  }
+
+  async #remove(record: PodRecord, observed: ObservedPod, id: string): Promise<void> {
+    await this.#options.cri.call('RemoveContainer', { containerId: id });
+    forgetContainer(record, id);
+    const run = observed.containers.find((each) => each.id === id)?.metadata;
+    if (record.pod && run) await this.#options.files.removeRun(record.pod, run.name, run.attempt);
   }
 
   async #resize(record: PodRecord, { id, container }: Resize): Promise<void> {
