@@ -2,7 +2,7 @@ import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { Cluster, runningComponents, withChoices } from '../../cluster/cluster.ts';
 import type { Plan } from '../../cluster/cluster.ts';
-import { loadState } from '../../cluster/files.ts';
+import { loadState, refuseOnMachines } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
 import { printProgress, printSteps, sizeText } from './plan-text.ts';
@@ -19,8 +19,12 @@ export interface ScaleOptions {
 export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dryRun }: ScaleOptions): Promise<void> {
   if (replicas === undefined && nodes === undefined)
     throw new UserError('name the new size: --replicas, --nodes or both');
-  const planFor = ({ config }: Layout): Promise<Plan> =>
-    Cluster.plan({ config: withChoices(config, { replicas, nodes }, 'flags', false) }, print);
+  const planFor = ({ config, replicas: own }: Layout): Promise<Plan> => {
+    // on several machines, `config.replicas` keeps the number that the cluster began with, so the plan sees no change
+    if (replicas !== undefined && replicas !== own.length)
+      refuseOnMachines(config, 'a change of replicas', 'Use `kuorum invite --replica` and `kuorum machine remove`');
+    return Cluster.plan({ config: withChoices(config, { replicas, nodes }, 'flags', false) }, print);
+  };
   if (dryRun === true) return printSteps(await planFor(loadState(dataDir)));
   await changeCluster(dataDir, async (layout) => {
     const plan = await planFor(layout);

@@ -81,7 +81,8 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.match((await d.run('kuorum invite')).stderr, /only a machine with a replica can invite/);
     t.match((await d.run(await a.ok('kuorum invite --replica'))).stderr, /without a replica. Run `kuorum leave`/);
     t.match((await d.run('kuorum logs replica-1')).stderr, /replica-1 is on the machine a/);
-    t.match((await a.run('kuorum scale --replicas 5')).stderr, /does not work on a cluster of several machines/);
+    for (const size of ['--replicas 5', '--replicas 3', '--nodes 2'])
+      t.match((await a.run(`kuorum scale ${size}`)).stderr, /does not work on a cluster of several machines/, size);
   });
 
   await step('each machine upgrades while the others keep the majority', async (t) => {
