@@ -6,7 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import { otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
 import type { Machine } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
-import { askLink } from '../link/ask-link.ts';
+import { askLink, noLinkText } from '../link/ask-link.ts';
 import { removerOf } from '../plan/plan-members.ts';
 import { changeMembers, planMemberRequest } from '../plan/run.ts';
 import type { RunOptions } from '../plan/steps/step-kind.ts';
@@ -43,7 +43,9 @@ export const describeRemoval = async (host: Host, key: string): Promise<string[]
   (await planMemberRequest(host.layout(), { do: 'remove-machine', key }, removalOptions(host, key))).map(stepText);
 
 async function askingStep(layout: Layout, gone: Machine): Promise<Step> {
-  const remover = removerOf(layout.config.machines!, gone, answeringMachines(layout));
+  const answering = answeringMachines(layout);
+  if (answering.length === 0) throw new UserError(noLinkText);
+  const remover = removerOf(layout.config.machines!, gone, answering);
   const request = { service: 'plan-removal', key: gone.key };
   const steps = await askLink<string[]>(layout, remover, request, planMs).catch((error: unknown) => {
     if (error instanceof UserError) throw error;

@@ -130,6 +130,7 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.match(await c.until('kuorum status', survives), survives);
   });
 
+    t.match((await c.run('kuorum leave --yes')).stderr, /link to the other machines is not running.*`kuorum up`/);
   await step('commands that would break the quorum are refused, and dry runs change nothing', async (t) => {
     t.match(await d.ok('kuorum machine remove b --dry-run'), /remove the member of replica-4[^]*nothing was changed$/);
     await c.ok('kuorum down');
