@@ -23,6 +23,6 @@ void t.test('a machine answers only searches for its own key', async (t) => {
   await once(free.close(), 'close');
   const socket = answerSearches('own', linkPort, '127.0.0.1');
   t.teardown(() => void socket.close());
-  const found = await Promise.all(['own', 'other'].map((key) => searchFor(key, linkPort, ['127.0.0.1'])));
+  const found = await Promise.all(['own', 'other'].map((key) => searchFor(key, linkPort, 4000, ['127.0.0.1'])));
   t.strictSame(found, [['127.0.0.1'], []]);
 });

@@ -9,7 +9,6 @@ import { networkInterfaces } from 'node:os';
 import { sleep } from '../../base/clock.ts';
 
 /** Broadcasts repeat, because the other machine opens its search port only after it notices an unreachable peer. */
-const rounds = 8;
 const roundMs = 500;
 const echoesMax = 8;
 /** Queries and echoes differ, so that two machines never answer each other's echoes in a loop. */
@@ -44,8 +43,13 @@ export function broadcastAddresses(interfaces = networkInterfaces()): string[] {
     });
 }
 
-/** Resolves with the addresses from which an echo of this key came. */
-export async function searchFor(key: string, linkPort: number, targets = broadcastAddresses()): Promise<string[]> {
+/** Resolves with the addresses from which an echo of this key came, or with none after `timeoutMs`. */
+export async function searchFor(
+  key: string,
+  linkPort: number,
+  timeoutMs: number,
+  targets = broadcastAddresses(),
+): Promise<string[]> {
   const hosts = new Set<string>();
   const socket = createSocket('udp4');
   socket.on('error', () => {}); // a network may be down, or forbid broadcasts
@@ -54,7 +58,7 @@ export async function searchFor(key: string, linkPort: number, targets = broadca
   });
   await once(socket.bind(), 'listening');
   socket.setBroadcast(true);
-  for (let round = 0; round < rounds && hosts.size === 0; round++) {
+  for (let round = 0; round * roundMs < timeoutMs && hosts.size === 0; round++) {
     for (const target of targets) socket.send(queryOf(key), searchPortOf(linkPort), target);
     await sleep(roundMs);
   }

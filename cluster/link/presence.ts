@@ -8,6 +8,8 @@ export const silentTicks = 5;
  * further messages. So `Presence.silentTicks` doubles after each short silence, up to this maximum.
  */
 const silentTicksMax = 4 * silentTicks;
+/** The longest time until a link notices a silent machine, if it usually takes `silentMs`. */
+export const silentMsMax = (silentMs: number): number => (silentMs * silentTicksMax) / silentTicks;
 const pauseTicksMax = 10;
 
 /** `silent`: the channels to the machine are open, but no messages arrive. `closed`: no channel to it is open. */

@@ -3,9 +3,10 @@
  * The link process then announces them to the rest of the cluster, as it does for any address change.
  */
 import { join } from 'node:path';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { hostPort } from '../../base/net/host-port.ts';
 import { UserError } from '../../base/user-error.ts';
-import { linkName, otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
+import { type Machine, linkName, otherMachines, ownMachine, refuseRemoved } from '../state/config/machine-table.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { type Address, readAddressFile, writeAddressFile } from '../link/addresses.ts';
 import { askLink } from '../link/ask-link.ts';
@@ -13,11 +14,14 @@ import { ensureIdentity } from '../link/identity.ts';
 import { addressFileOf } from '../link/link.ts';
 import { searchFor } from '../link/local-search.ts';
 import { dialMachine } from '../link/port.ts';
+import { silentMsMax } from '../link/presence.ts';
 import { hostsMax, isHost, isPort } from '../link/shapes.ts';
+import { askMachines } from '../members/status/machine-report.ts';
 import { answeringMachines } from '../processes/other-machines.ts';
 import { stateOf } from '../processes/processes.ts';
 
 const dialMs = 4000;
+const retryMs = 200;
 
 /** Reads `host`, `host:port`, `[::1]:port` or `::1`. */
 export function parseAddress(text: string): { readonly host: string; readonly port: number | undefined } {
@@ -31,6 +35,22 @@ export function parseAddress(text: string): { readonly host: string; readonly po
 export interface FoundMachine {
   readonly name: string;
   readonly host: string;
+}
+
+/** Returns how long the link of any machine may take to notice that an address has changed, and to act on it. */
+const noticeMsOf = ({ config }: Layout): number => silentMsMax(config.timeouts.election) + dialMs;
+
+/**
+ * True if the machine answers through the link. After an address change, the link counts a machine as connected until
+ * its pings time out. So this function waits until the machine answers, or the link gives up on it.
+ */
+async function isConnected(layout: Layout, machine: Machine): Promise<boolean> {
+  const endMs = systemClock.monotonicMs() + noticeMsOf(layout);
+  while (answeringMachines(layout).includes(machine.key) && systemClock.monotonicMs() < endMs) {
+    if ((await askMachines(layout, [machine])).get(machine.key)?.state === 'answered') return true;
+    await sleep(retryMs);
+  }
+  return false;
 }
 
 /**
@@ -55,7 +75,7 @@ export async function findMachines(layout: Layout, texts: readonly string[]): Pr
     return { ...known, hosts: [...new Set([host, ...known.hosts])].slice(0, hostsMax), port, stamp: known.stamp + 1 };
   };
   const search = async (known: Address): Promise<Address[]> => {
-    const hosts = await searchFor(known.key, known.port);
+    const hosts = await searchFor(known.key, known.port, noticeMsOf(layout));
     return Promise.any(hosts.map(async (host) => [await confirm(known, host)])).catch(() => []);
   };
   const find = async ({ host, port: given }: (typeof places)[number]): Promise<Address> => {
@@ -68,8 +88,8 @@ export async function findMachines(layout: Layout, texts: readonly string[]): Pr
     });
   };
   const named = await Promise.all(places.map(find));
-  const settled = [...answeringMachines(layout), ...named.map(({ key }) => key)];
-  const missing = others.filter(({ key }) => !settled.includes(key));
+  const connected = await Promise.all(others.map((machine) => isConnected(layout, machine)));
+  const missing = others.filter(({ key }, i) => !connected[i] && !named.some((found) => found.key === key));
   const addresses = [...named, ...(await Promise.all(missing.map(({ key }) => search(knownOf(key))))).flat()];
   if (stateOf(layout, linkName).pid === undefined) {
     const kept = file.addresses.filter(({ key }) => !addresses.some((found) => found.key === key));

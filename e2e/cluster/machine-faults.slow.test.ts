@@ -107,22 +107,17 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
   });
 
   await step('one command reconnects the machines after all addresses have changed', async (t) => {
-    const move = async (first: number): Promise<void> => {
+    const move = (first: number): void => {
       for (const [i, machine] of [c, a, b, d].entries()) machine.changeAddress(`198.51.100.${first + i}`);
-      // `find` skips machines that still seem connected, and each connection times out at its own moment
-      for (const machine of [a, b, c]) {
-        await machine.until('kuorum status', /^(?![^]*\n\w +connected)[^]*no answer comes from/);
-        await machine.until('ss -Hlun', /:6446/);
-      }
     };
-    await move(31);
+    move(31);
     t.match(
       await a.ok(`kuorum machine find ${b.address}`),
       /^Found b at 198.51.100.33\nFound c at 198.51.100.31\nNo answer yet from d\./,
     );
     t.match(await d.ok('kuorum machine find'), /All machines are connected$/, 'works although the port of d is closed');
     for (const machine of [a, b, c]) machine.firewall('udp dport 6446 drop');
-    await move(41);
+    move(41);
     t.match(await a.ok(`kuorum machine find ${b.address}`), /^Found b at \S+\nNo answer yet from c, d\./);
     await c.ok(`kuorum machine find ${b.address}`);
     t.match(await d.ok(`kuorum machine find ${a.address}`), /All machines are connected$/, 'd learns the rest from a');
@@ -130,12 +125,12 @@ void t.test('a cluster of several machines handles faults', { skip: machinesSkip
     t.match(await c.until('kuorum status', survives), survives);
   });
 
-    t.match((await c.run('kuorum leave --yes')).stderr, /link to the other machines is not running.*`kuorum up`/);
   await step('commands that would break the quorum are refused, and dry runs change nothing', async (t) => {
     t.match(await d.ok('kuorum machine remove b --dry-run'), /remove the member of replica-4[^]*nothing was changed$/);
     await c.ok('kuorum down');
     await write(a);
     t.match(await c.ok('kuorum status'), /^a +connected[^]*Bring back the replicas of c /m);
+    t.match((await c.run('kuorum leave --yes')).stderr, /link to the other machines is not running.*`kuorum up`/);
     t.match((await c.run('kuorum recover --yes')).stderr, /the cluster still has a majority and is serving on a/);
     t.match(
       (await b.run('kuorum leave --yes')).stderr,
