@@ -24,7 +24,7 @@ export { callMember, refuseWorker } from './members/call-member.ts';
 export { healingText, healingsOf, isRejoining } from './members/damage.ts';
 export { everStarted, lostReplicas, noteStarted } from './members/lost-replicas.ts';
 export { missingMajority } from './members/majority.ts';
-export { removedReason, replicaRoles } from './members/replica-roles.ts';
+export { replicaRoles } from './members/replica-roles.ts';
 export { keepCopy } from './members/set-aside.ts';
 export { StoreAdmin, hexId, memberOf } from './members/store-admin.ts';
 export { ensureWantedNodes } from './plan/objects/wanted-nodes.ts';

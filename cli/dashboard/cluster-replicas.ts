@@ -1,5 +1,5 @@
 import { UserError } from '../../base/user-error.ts';
-import { Cluster, removedReason } from '../../cluster/cluster.ts';
+import { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { replicaActions } from '../../diagnosis/model/replicas.ts';
 import type {
@@ -62,7 +62,7 @@ export function replicasOf(
 ): ReplicasView {
   const newest = Math.max(0, ...status.replicas.map(({ revision }) => revision ?? 0));
   // a removed replica has not failed, and does not count for the majority
-  const members = status.replicas.filter(({ stopReason }) => stopReason !== removedReason);
+  const members = status.replicas.filter(({ isRemoved }) => !isRemoved);
   return {
     replicas: members.map((replica) => {
       const other = status.machines?.find(

@@ -1,6 +1,6 @@
 import { alignColumns } from '../../base/text/align-columns.ts';
 import { grouped } from '../../base/grouped.ts';
-import { healingText, nodeNotes, removedReason } from '../../cluster/cluster.ts';
+import { healingText, nodeNotes } from '../../cluster/cluster.ts';
 import type { ClusterStatus, LeaderChange, NodeStatus, ProcessStatus, ReplicaStatus } from '../../cluster/cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { plainName } from '../../cluster/state/layout/component-names.ts';
@@ -38,9 +38,8 @@ function changeText({ at, leader, term, reason, withoutLeaderMs }: LeaderChange)
   return `${at}, ${leader} leads term ${term}${gap}: ${reason}`;
 }
 
-function healingLines({ name, healing, change, stopReason }: ReplicaStatus): string[] {
-  if (stopReason === removedReason)
-    return [pc.yellow(`  ${name} was removed. To add it again: \`kuorum member add ${name}\``)];
+function healingLines({ name, healing, change, isRemoved }: ReplicaStatus): string[] {
+  if (isRemoved) return [pc.yellow(`  ${name} was removed. To add it again: \`kuorum member add ${name}\``)];
   if (change !== undefined && healing?.state !== 'joining') {
     const doing = change === 'joins' ? 'joining' : 'leaving';
     return [
@@ -71,8 +70,9 @@ function stopLines({ front, boundary, link, replicas, nodes, fleet, machines = [
   const elsewhere = machines.flatMap((each) =>
     each.state === 'this machine' ? [] : [...each.replicas, ...each.nodes],
   );
-  const all = [front, ...replicas, ...(fleet ? [fleet] : nodes), ...[boundary ?? [], link ?? []].flat()].filter(
-    ({ name, stopReason }) => !elsewhere.includes(name) && stopReason !== removedReason,
+  const members = replicas.filter(({ isRemoved }) => !isRemoved);
+  const all = [front, ...members, ...(fleet ? [fleet] : nodes), ...[boundary ?? [], link ?? []].flat()].filter(
+    ({ name }) => !elsewhere.includes(name),
   );
   const stopped = all.filter(({ stopReason }) => stopReason !== null);
   const isRemoved = losses?.startsWith('This machine') === true;

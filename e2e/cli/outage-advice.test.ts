@@ -41,6 +41,7 @@ void t.test('commands say what to do while components are down', { skip }, async
     t.match(stdout, /kuorum member add replica-3/, command);
     t.notMatch(stdout, /kuorum start/, command);
   }
+  t.match((await run('status', '-o', 'json')).stdout, /"name": "replica-3",[^}]*"isRemoved": true/);
   for (const command of ['why', 'upgrade']) t.notMatch((await run(command)).stdout, /replica-3/, command);
   t.hasStrict(await run('member', 'add', 'replica-3'), { code: 0 });
 

@@ -117,6 +117,8 @@ export interface ReplicaStatus extends ProcessStatus {
   readonly damage: { readonly cause: string; readonly repair: string | null } | null;
   /** its membership change, if one is under way or was interrupted; absent otherwise */
   readonly change?: 'joins' | 'leaves';
+  /** true if it is stopped because `kuorum member remove` has removed it; absent otherwise */
+  readonly isRemoved?: true;
   /** true if its member has no vote yet; absent if the member does not answer */
   readonly isLearner?: boolean;
   /** this and the following fields are null if the member does not answer */
@@ -198,7 +200,7 @@ export async function replicaStatus(layout: Layout, replica: ReplicaPlace): Prom
   const role = replicaRoles(layout)[replica.name];
   return {
     ...process,
-    ...(role === 'removed' && process.state === 'stopped' && { stopReason: removedReason }),
+    ...(role === 'removed' && process.state === 'stopped' && { stopReason: removedReason, isRemoved: true }),
     health: healthOf(process.state, member !== undefined || !isOwn, problems),
     problems,
     apiReady: process.state === 'running' && !problems.some((p) => p.startsWith('API server')),
