@@ -1,3 +1,4 @@
+import { lookupTable } from '../../../base/lookup-table.ts';
 import { formatQuantity, parseQuantity } from '../../../api/meta/quantity.ts';
 import type { Container, Pod, ResourceFieldSelector } from '../../../api/types/core-v1.ts';
 
@@ -19,7 +20,7 @@ export function fieldValue(fieldPath: string, pod: Pod, node: NodeFacts, podIps:
   const subscript = /^metadata\.(annotations|labels)\['(.+)'\]$/.exec(fieldPath);
   if (subscript) {
     const map = subscript[1] === 'labels' ? metadata?.labels : metadata?.annotations;
-    return map?.[subscript[2] ?? ''] ?? '';
+    return lookupTable(map ?? {})[subscript[2] ?? ''] ?? '';
   }
   const values: Record<string, () => string> = {
     'metadata.name': () => metadata?.name ?? '',
