@@ -43,8 +43,8 @@ void t.test('in Docker’s configuration, a wrong type gives no login and null c
   const HOME = t.testdir();
   const use = async (config: unknown) => {
     const login = await userLogin('a.test', 'b', { HOME, DOCKER_AUTH_CONFIG: JSON.stringify(config) });
-    if (login === undefined) throw new Error('no login');
-    return login;
+    if (login?.auth === undefined) throw new Error('no login');
+    return login.auth;
   };
   const auths = { 'a.test': { auth: 'YTpi', identitytoken: 'i', registrytoken: 'r' } };
   t.strictSame(await wrongTypeFaults({ auths }, use, { maps: ['auths'] }), []);
