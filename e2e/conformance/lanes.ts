@@ -12,12 +12,15 @@ export interface Lanes {
 }
 
 async function runBatches(names: readonly string[], { count, run, isStopped }: Lanes): Promise<void> {
-  const waiting = [...names];
+  let waiting = names;
   const lane = async (): Promise<void> => {
     while (waiting.length > 0 && !isStopped()) {
       // batches get smaller towards the end, so that the lanes finish at about the same time
       const size = count === 1 ? batchTestsMax : Math.ceil(waiting.length / count / 2);
-      await run(waiting.splice(0, Math.min(size, batchTestsMax)));
+      // skip neighbors, because slow tests have similar names and would keep one lane busy long after the others
+      const batch = waiting.filter((_, i) => i % count === 0).slice(0, Math.min(size, batchTestsMax));
+      waiting = waiting.filter((name) => !batch.includes(name));
+      await run(batch);
     }
   };
   await Promise.all(Array.from({ length: count }, lane));
