@@ -18,3 +18,11 @@ void t.test('each test runs once, neighbors in different batches, and serial tes
   t.strictSame(batches.flat().sort(), [...serial, ...parallel].sort());
   t.strictSame(batches[0]?.slice(0, 3), ['test 0', 'test 4', 'test 8']);
 });
+
+void t.test('no batch begins after a stop', async (t) => {
+  const names = Array.from({ length: 25 }, (_, i) => `test ${i}`);
+  const done: string[] = [];
+  const run = async (batch: readonly string[]) => void done.push(...batch);
+  await runInLanes(names, { count: 1, run, isStopped: () => done.length > 0 });
+  t.strictSame(done, names.slice(0, 10));
+});

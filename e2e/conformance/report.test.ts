@@ -1,6 +1,5 @@
 import t from 'tap';
 import { obstacleOf } from './obstacles.ts';
-import { runInLanes } from './lanes.ts';
 import { areaOf, countOutcomes, mergeOutcomes, parseReport, summaryOf, tableOf } from './report.ts';
 import { setOf } from './sets.ts';
 
@@ -119,24 +118,6 @@ void t.test('setOf assigns a test to at most one test set, by the tags in its na
     '[sig-node] a [Feature:GPUDevicePlugin]': undefined,
   };
   t.strictSame(Object.keys(cases).map(setOf), Object.values(cases));
-});
-
-void t.test('runInLanes runs each test once, serial ones alone, and can stop between batches', async (t) => {
-  const names = ['a [Serial]', ...Array.from({ length: 60 }, (_, i) => `t${i}`)];
-  const done: string[] = [];
-  let running = 0;
-  const run = async (batch: readonly string[]): Promise<void> => {
-    running++;
-    await Promise.resolve();
-    if (batch.includes('a [Serial]')) t.equal(running, 1);
-    done.push(...batch);
-    running--;
-  };
-  await runInLanes(names, { count: 3, run, isStopped: () => false });
-  t.strictSame(done, [...names.slice(1), names[0]]);
-  done.length = 0;
-  await runInLanes(names, { count: 1, run, isStopped: () => done.length > 0 });
-  t.equal(done.length, 10);
 });
 
 void t.test('summaryOf counts outcomes, lists failures, and counts the reasons why tests did not run', async (t) => {
