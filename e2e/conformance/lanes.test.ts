@@ -16,6 +16,7 @@ void t.test('each test runs once, neighbors in different batches, and serial tes
   };
   await runInLanes([...serial, ...parallel], { count: 4, run, isStopped: () => false });
   t.strictSame(batches.flat().sort(), [...serial, ...parallel].sort());
+  t.strictSame(batches.at(-1), serial);
   t.strictSame(batches[0]?.slice(0, 3), ['test 0', 'test 4', 'test 8']);
 });
 

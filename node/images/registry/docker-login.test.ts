@@ -43,6 +43,10 @@ echo '{"ServerURL":"helped.test","Username":"<token>","Secret":"s3"}'
   const variable = JSON.stringify({ auths: { 'quay.io': { auth: 'dmFy' } } });
   const found = await userLogin('quay.io', 'app', { HOME: root, DOCKER_AUTH_CONFIG: variable });
   t.strictSame(found, { note: 'with the login in DOCKER_AUTH_CONFIG', auth: { auth: 'dmFy' } });
+  t.strictSame(await userLogin('other.test', 'app', { HOME: root, DOCKER_AUTH_CONFIG: 'no JSON' }), {
+    note: 'DOCKER_AUTH_CONFIG is ignored: it is not JSON',
+    auth: undefined,
+  });
 });
 
 void t.test('userLogin accepts a byte order mark, and names an invalid file without quoting it', async (t) => {
