@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from 'node:dgram';
 import { connect, createServer, isIPv6 } from 'node:net';
+import { FlowTable } from '../../base/net/flow-table.ts';
 import { joinSockets } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
 import { searchPath } from '../../base/system/programs.ts';
@@ -74,35 +75,26 @@ function listenTcp(first: ForwardedPort, failed: (error: Error) => void): Listen
 interface Flow {
   readonly socket: UdpSocket;
   readonly target: Target;
-  idle: NodeJS.Timeout;
+  close(): void;
 }
 
 function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listener {
   const type = isIPv6(first.host) ? 'udp6' : 'udp4';
-  const flows = new Map<string, Flow>();
+  const flows = new FlowTable<Flow>({ flowsMax, idleMs: flowIdleMs });
   const server = createSocket(type);
-  const end = (client: string): void => {
-    const flow = flows.get(client);
-    flows.delete(client);
-    clearTimeout(flow?.idle);
-    flow?.socket.close();
-  };
   const begin = (client: string, { address, port }: RemoteInfo): Flow => {
-    if (flows.size >= flowsMax) end(flows.keys().next().value ?? '');
-    const flow: Flow = {
-      socket: createSocket(type),
-      target: pick(listener.wanted, address),
-      idle: setTimeout(() => end(client), flowIdleMs).unref(),
-    };
-    flow.socket.on('message', (answer) => server.send(answer, port, address));
-    flow.socket.on('error', () => end(client));
-    flows.set(client, flow);
+    const socket = createSocket(type);
+    const flow = flows.add(client, { socket, target: pick(listener.wanted, address), close: () => socket.close() });
+    socket.on('message', (answer) => {
+      flows.use(client);
+      server.send(answer, port, address);
+    });
+    socket.on('error', () => flows.end(client, flow));
     return flow;
   };
   server.on('message', (message, from) => {
     const client = `${from.address} ${from.port}`;
-    const flow = flows.get(client) ?? begin(client, from);
-    flow.idle.refresh();
+    const flow = flows.use(client) ?? begin(client, from);
     flow.socket.send(message, flow.target.port, flow.target.host);
   });
   server.on('error', failed);
@@ -114,10 +106,10 @@ function listenUdp(first: ForwardedPort, failed: (error: Error) => void): Listen
     changed: () => {
       const isThere = ({ target }: Flow): boolean =>
         listener.wanted.targets.some(({ host, port }) => host === target.host && port === target.port);
-      for (const [client, flow] of flows) if (!isThere(flow)) end(client);
+      flows.endAll((flow) => !isThere(flow));
     },
     close: () => {
-      for (const client of flows.keys()) end(client);
+      flows.endAll();
       server.close();
     },
   };

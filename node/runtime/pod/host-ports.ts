@@ -1,9 +1,10 @@
 import { createSocket } from 'node:dgram';
-import type { Socket as DatagramSocket } from 'node:dgram';
+import type { RemoteInfo, Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createConnection, createServer, isIPv6 } from 'node:net';
 import type { Server, Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { FlowTable } from '../../../base/net/flow-table.ts';
 import { joinSockets } from '../../../base/net/join-sockets.ts';
 import { protocolNumber } from '../../cri/types.ts';
 import type { PortMapping } from '../../cri/types.ts';
@@ -74,35 +75,27 @@ async function openTcp({ hostPort, containerPort }: PortMapping, { host, podIp }
 /** Forwards UDP with one socket for each client, so that replies return to that client. */
 async function openUdp({ hostPort, containerPort }: PortMapping, { host, podIp }: Route): Promise<Closing> {
   const server = createSocket({ type: datagramType(host), ipv6Only: isIPv6(podIp) });
-  const flows = new Map<string, { readonly pod: DatagramSocket; end: NodeJS.Timeout }>();
-  const drop = (key: string): void => {
-    const flow = flows.get(key);
-    flows.delete(key);
-    if (flow === undefined) return;
-    clearTimeout(flow.end);
-    flow.pod.close();
+  const flows = new FlowTable<DatagramSocket>({ flowsMax, idleMs });
+  const begin = (client: string, { address, port }: RemoteInfo): DatagramSocket => {
+    const pod = flows.add(client, createSocket(datagramType(podIp)));
+    pod.on('error', () => flows.end(client, pod));
+    pod.on('message', (answer) => {
+      flows.use(client);
+      server.send(answer, port, address);
+    });
+    return pod;
   };
-  server.on('message', (message, { address, port }) => {
-    const key = `${address} ${port}`;
-    let flow = flows.get(key);
-    if (flow === undefined) {
-      // DNS clients use a new port for each query, so flows pile up. At the limit, evict the least recently used one
-      if (flows.size >= flowsMax) drop(flows.keys().next().value!);
-      const pod = createSocket(datagramType(podIp));
-      pod.on('error', () => drop(key)).on('message', (answer) => server.send(answer, port, address));
-      flow = { pod, end: setTimeout(() => drop(key), idleMs).unref() };
-    }
-    flows.delete(key);
-    flows.set(key, flow);
-    flow.end.refresh();
-    flow.pod.send(message, containerPort, podIp);
+  server.on('message', (message, from) => {
+    const client = `${from.address} ${from.port}`;
+    const pod = flows.use(client) ?? begin(client, from);
+    pod.send(message, containerPort, podIp);
   });
   server.bind(hostPort, host);
   await once(server, 'listening');
   server.on('error', () => {});
   return () => {
     server.close();
-    for (const key of flows.keys()) drop(key);
+    flows.endAll();
   };
 }
 
