@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rfc3339, systemClock } from '../../base/clock.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { fault, ok, warning } from '../../base/system/finding.ts';
 import type { Finding } from '../../base/system/finding.ts';
@@ -32,13 +33,13 @@ export function checkCertificates({ pkiDir }: Layout, nowMs = systemClock.nowMs(
     }
   });
   if (damaged.length > 0) {
-    const pairs = damaged.map((name) => join(pkiDir, name)).join(' ');
+    const pairs = damaged.map((name) => shellQuote(join(pkiDir, name))).join(' ');
     return fault('certificates', `cannot be read: ${damaged.join(', ')}`, `rm ${pairs} && kuorum up`);
   }
   const expired = ends.filter(({ endMs }) => endMs < nowMs).map(({ name }) => name);
   const authority = expired.find((name) => authorities.includes(name));
   if (authority !== undefined) {
-    const pair = join(pkiDir, authority.replace('.crt', '.*'));
+    const pair = `${shellQuote(pkiDir)}/${authority.replace('.crt', '.*')}`;
     return fault('certificates', `the authority ${authority} has expired`, `kuorum down && rm ${pair} && kuorum up`);
   }
   if (expired.length > 0) return warning('certificates', `expired: ${expired.join(', ')}`, 'kuorum up');

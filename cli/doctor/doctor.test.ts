@@ -1,10 +1,12 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
 import { systemClock } from '../../base/clock.ts';
+import { seededRandom } from '../../base/random.ts';
 import { saveState } from '../../cluster/state/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
@@ -79,6 +81,27 @@ void t.test('doctor finds crashed components, expired certificates and data of a
   t.match(checkCertificates(layout, now + 4000 * dayMs), { state: /^fault$/, text: /authority .*ca\.crt has expired/ });
   t.hasStrict(checkClock(layout, now), { state: 'ok' });
   t.match(checkClock(layout, now - dayMs), { state: /^fault$/, mend: /timedatectl/ });
+});
+
+void t.test('the commands that doctor suggests name the right files, whatever the folder is called', async (t) => {
+  const random = seededRandom(1);
+  const characters = ` '"$*?[]()#~é`;
+  let layout = saveState(
+    { ...parseClusterConfig('replicas: 1\nnodes: {count: 0}', 'c'), dataDir: join(dir, 'odd') },
+    [],
+  );
+  await ensurePki(layout);
+  const removedBy = ({ mend }: Finding) =>
+    execFileSync('sh', ['-c', `kuorum() { :; }; rm() { printf '%s\\n' "$@"; }; ${mend}`], { encoding: 'utf8' });
+  for (let round = 0; round < 10; round++) {
+    const pkiDir = join(dir, Array.from({ length: 6 }, () => characters[random.below(characters.length)]).join(''));
+    renameSync(layout.pkiDir, pkiDir);
+    layout = { ...layout, pkiDir };
+    t.equal(removedBy(checkCertificates(layout, Infinity)), `${pkiDir}/ca.crt\n${pkiDir}/ca.key\n`);
+    writeFileSync(join(pkiDir, 'bad.crt'), '');
+    t.equal(removedBy(checkCertificates(layout)), `${pkiDir}/bad.crt\n`);
+    rmSync(join(pkiDir, 'bad.crt'));
+  }
 });
 
 void t.test('checkFolder accepts a folder with a long path, and leaves no socket behind', async (t) => {

@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process';
 import { freemem } from 'node:os';
 import { promisify } from 'node:util';
 import { serverVersion } from '../../apiserver/discovery/version.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { messageOf } from '../../base/user-error.ts';
 import { machineErrorText } from '../../cluster/process.ts';
 import { openFilesLimit } from '../../base/system/descriptor-reserve.ts';
@@ -73,7 +74,7 @@ export function checkProxy(environment: NodeJS.ProcessEnv = process.env): Findin
   return warning(
     'proxy',
     `${set.join(', ')} makes clients such as curl and Python connect to this cluster (127.0.0.1) through the proxy`,
-    `export NO_PROXY=${wanted} no_proxy=${wanted}`,
+    `export NO_PROXY=${shellQuote(wanted)} no_proxy=${shellQuote(wanted)}`,
   );
 }
 

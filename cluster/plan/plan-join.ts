@@ -1,6 +1,7 @@
 /** Pure functions that plan how a machine joins a cluster, both on the inviting machine and on the newcomer. */
 import { rfc3339 } from '../../base/clock.ts';
 import { IpBlock } from '../../base/net/ip-block.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { version } from '../../base/version.ts';
 import { valuesOf, withValues } from '../state/config/config-keys.ts';
@@ -155,7 +156,7 @@ export function planJoin(observed: ObservedByJoiner): readonly Step[] {
       `each machine needs the cluster's ports on its loopback, and these are in use here: ${takenPorts.map(({ port }) => port).join(', ')}. ` +
         (cluster === undefined
           ? 'Stop the program that uses them'
-          : `Another cluster on this machine uses them. Stop it with \`kuorum down --data-dir ${cluster}\``),
+          : `Another cluster on this machine uses them. Stop it with \`kuorum down --data-dir ${shellQuote(cluster)}\``),
     );
   }
   const conflict = ownKeys && invitersKeys && keyConflict(ownKeys, 'the inviting machine', invitersKeys);

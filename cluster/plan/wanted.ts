@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { missingDnsService } from '../state/config/check-networks.ts';
 import { loadDescription } from '../state/config/cluster-config.ts';
@@ -99,7 +100,7 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
       ? [`Earlier flags still override ${file}: ${kept.join(', ')}. To change them, pass the flags again`]
       : []),
     ...(place.file !== undefined && homePath(place.file) !== homePath(file)
-      ? [`This cluster is configured by ${file}. To use ${place.file} instead, add -f ${place.file}`]
+      ? [`This cluster is configured by ${file}. To use ${place.file} instead, add -f ${shellQuote(place.file)}`]
       : []),
   ];
   return { config, origin: { file: relative(folder, homePath(file)), given: now.given }, notes };

@@ -63,7 +63,7 @@ export function memberFolderFault(folder: string, options: BootstrapOptions): st
     );
   }
   if (content === 'cluster')
-    return `${dir} is the folder of a whole cluster. Start it with \`kuorum up --data-dir ${dir}\``;
+    return `${dir} is the folder of a whole cluster. Start it with \`kuorum up --data-dir ${shellQuote(dir)}\``;
   const above = content === 'part' ? findAncestorWith(dir, 'member') : undefined;
   if (above !== undefined) return `${dir} is part of the data in ${above}. Use that folder`;
   const below = [...findSubfoldersWith(dir, 'member'), ...findSubfoldersWith(dir, 'etcd')];
