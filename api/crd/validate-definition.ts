@@ -192,6 +192,8 @@ const rootKeys: ReadonlySet<string> = new Set([
   validations,
 ]);
 
+const hasStatus = (version: Version | undefined): boolean => version?.subresources?.status !== undefined;
+
 function validateVersionSchema(
   version: Version,
   path: string,
@@ -200,14 +202,14 @@ function validateVersionSchema(
 ): FieldError[] {
   const schema = schemaOfVersion(version);
   if (schema === undefined) return [];
-  // Accept an unchanged schema, even if validation has become stricter since it was stored.
-  const before = old?.spec.versions.find(({ name }) => name === version.name);
-  if (before !== undefined && deepEqual(before.schema, version.schema)) return [];
   const at = `${path}.openAPIV3Schema`;
-  const hasStatus = (path === 'spec.validation' ? versions : [version]).some(
-    ({ subresources }) => subresources?.status !== undefined,
-  );
-  const errors = hasStatus ? validateStatusRoot(schema, at) : [];
+  const before = (name: string): Version | undefined => old?.spec.versions.find((each) => each.name === name);
+  const withStatus = (path === 'spec.validation' ? versions : [version]).filter(hasStatus);
+  const errors = withStatus.length > 0 ? validateStatusRoot(schema, at) : [];
+  // Accept an unchanged schema, even if validation has become stricter since it was stored. It must still suit a status
+  // subresource that this update adds.
+  if (deepEqual(before(version.name)?.schema, version.schema))
+    return withStatus.every(({ name }) => hasStatus(before(name))) ? [] : errors;
   if (schema.nullable) errors.push(forbidden(`${at}.nullable`, 'nullable cannot be true at the root'));
   const obstacle = structuralObstacle(schema);
   let found: FieldError[] = [];

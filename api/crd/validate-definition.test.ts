@@ -1,0 +1,32 @@
+import t from 'tap';
+import type { CustomResourceDefinition } from '../types/apiextensions-v1.ts';
+import { validateDefinition, validateDefinitionUpdate } from './validate-definition.ts';
+
+const definition = (root: object, withStatus: readonly string[]): CustomResourceDefinition => ({
+  metadata: { name: 'foos.example.com' },
+  spec: {
+    group: 'example.com',
+    scope: 'Cluster',
+    names: { plural: 'foos', singular: 'foo', kind: 'Foo', listKind: 'FooList' },
+    versions: ['v1', 'v2'].map((name) => ({
+      name,
+      served: true,
+      storage: name === 'v1',
+      schema: { openAPIV3Schema: { type: 'object', ...root } },
+      ...(withStatus.includes(name) && { subresources: { status: {} } }),
+    })),
+  },
+  status: { storedVersions: ['v1'] },
+});
+
+void t.test('an update that adds a status subresource is validated like a new CRD', async (t) => {
+  for (const root of [{}, { anyOf: [{ required: ['a'] }] }, { maxProperties: 9 }]) {
+    for (const withStatus of [['v1'], ['v2'], ['v1', 'v2']]) {
+      const updated = definition(root, withStatus);
+      const errors = validateDefinition(updated);
+      t.equal(errors.length, Object.keys(root).length);
+      t.strictSame(validateDefinitionUpdate(updated, definition(root, [])), errors);
+      t.strictSame(validateDefinitionUpdate(updated, updated), [], 'a CRD that is already stored stays editable');
+    }
+  }
+});
