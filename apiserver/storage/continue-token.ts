@@ -27,7 +27,8 @@ export function decodeContinue(text: string): ContinueToken {
     throw invalid(`continue key is not valid: invalid character '${first}' looking for beginning of value`);
   }
   if (parsed === null || parsed.v !== version) {
-    throw invalid(`continue key is not valid: server does not recognize this encoded version "${String(parsed?.v)}"`);
+    const found = typeof parsed?.v === 'string' ? parsed.v : '';
+    throw invalid(`continue key is not valid: server does not recognize this encoded version "${found}"`);
   }
   if (!Number.isSafeInteger(parsed.rv) || parsed.rv === 0) {
     throw invalid('continue key is not valid: incorrect encoded start resourceVersion (version meta.k8s.io/v1)');
