@@ -36,6 +36,14 @@ void t.test('mergeEntry adds the cluster as current context; removeEntry removes
   t.end();
 });
 
+void t.test('mergeEntry keeps the indentation of lists, also in files with nested lists', (t) => {
+  const plain = `${theirs}    exec:\n      args:\n      - get-token\n`.replace('context: prod', 'context: ""');
+  const indented = plain.replace('- get-token', '  - get-token').replaceAll(/^[ -]/gm, '  $&');
+  const commented = indented.replaceAll(/^\w+:\n/gm, '$&  # mine\n');
+  for (const source of [plain, indented, commented]) t.equal(removeEntry(mergeEntry(source, entry), entry), source);
+  t.end();
+});
+
 const emptyOnes: Readonly<Record<string, string>> = {
   'an empty file': '',
   'a file of comments': '# mine\n',

@@ -83,9 +83,12 @@ function put(document: Document, list: List, name: string, field: string, values
   else for (const [key, text] of Object.entries(values)) inner.set(key, scalar(text));
 }
 
+/** Matches a top-level key whose list is indented. Empty lines and comments may come before the first item. */
+const indentedList = /^\w+:.*\r?\n(?: *(?:#.*)?\r?\n)* +- /m;
+
 /** Writes the document in the source's style. kubectl does not indent lists, but some files do, and others are JSON. */
 function write(document: Document, source: string): string {
-  const style = { lineWidth: 0, indentSeq: /^ +- /m.test(source), flowCollectionPadding: false };
+  const style = { lineWidth: 0, indentSeq: indentedList.test(source), flowCollectionPadding: false };
   const isJson = source.trimStart().startsWith('{');
   return document.toString(isJson ? { ...style, defaultStringType: 'QUOTE_DOUBLE' } : style);
 }
