@@ -14,6 +14,7 @@ import type { Plan, RunState } from '../../cluster/cluster.ts';
 import { componentsOf, layoutOf, parseClusterConfig } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout, ReplicaPlace } from '../../cluster/files.ts';
 import { addressFile } from '../../cluster/processes/faults/fault-server.ts';
+import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { unlessAborted } from '../waits.ts';
 import { LoopDisk } from './loop-disk.ts';
 import { NodeShell } from './node-shell.ts';
@@ -130,7 +131,7 @@ export class ChaosCluster {
       for (const { name, dir } of this.layout.replicas) this.#disks.set(name, await LoopDisk.create(dir));
     const problems = await this.#cluster.run(plan, {
       signal,
-      progress: (name, what, ms) => progress(`${name} ${what} in ${ms | 0} ms`),
+      progress: (name, what, ms) => progress(`${plainName(name)} ${what} in ${ms | 0} ms`),
     });
     if (problems.length > 0) throw new UserError(problems.join('\n'));
   }

@@ -58,7 +58,11 @@ const mistakes: readonly (readonly [text: string, message: string])[] = [
   ['faults:\n- fault: kill\n  duration: -5s', '3: duration must be a time'],
   ['faults:\n- fault: kill\n  duration: 5s-1s', '3: duration must be a time, or a range'],
   ['faults:\n- fault: kill\n  target: app=web', '3: target of kill must be leader, follower or a replica'],
-  ['faults:\n- fault: node-cut\n  target: leader', '3: target of node-cut must be a node'],
+  [
+    'faults:\n- fault: node-cut\n  target: leader',
+    '3: target of node-cut must be a node, such as node-1, not "leader". To hit a replica',
+  ],
+  ['faults:\n- fault: node-cut\n  target: {a: b}', '3: target of node-cut must be a node, such as node-1, not labels'],
   ['faults:\n- fault: pod-kill', '2: the fault pod-kill needs the labels of its pods'],
   ['faults:\n- fault: pod-kill\n  target: web', '3: target must select pods'],
   ['faults:\n- fault: pod-kill\n  target: a=b c', '3: target is not a label selector'],

@@ -60,8 +60,11 @@ function targetOf(fault: FaultName, value: YamlValue): string {
   const isReplica = /^(leader|follower|replica-\d+)$/.test(text);
   if (hits === 'node' ? !isReplica && /^[\w.-]+$/.test(text) && !value.isMap : isReplica) return text;
   const wanted = hits === 'node' ? 'a node, such as node-1' : 'leader, follower or a replica such as replica-2';
-  const others = 'To hit a node or pods, use a fault whose name begins with node- or pod-';
-  return value.refuse(`of ${fault} must be ${wanted}, not "${text}". ${others}`);
+  const others =
+    hits === 'node'
+      ? 'To hit a replica or pods, use a fault such as kill or pod-kill'
+      : 'To hit a node or pods, use a fault whose name begins with node- or pod-';
+  return value.refuse(`of ${fault} must be ${wanted}, not ${value.isMap ? text : `"${text}"`}. ${others}`);
 }
 
 const faultKeys = ['fault', 'target', 'namespace', 'count', 'at', 'duration', 'weight', 'extra'] as const;
