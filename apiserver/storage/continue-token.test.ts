@@ -8,6 +8,10 @@ void t.test('a continue token with a value of the wrong type gets 400', async (t
   t.strictSame(decode(valid), { revision: 7, start: 'web' });
   for (const value of [null, true, 1.5, '', [], {}, { toString: 1 }, [{ toString: 1 }]]) {
     for (const token of [value, ...Object.keys(valid).map((key) => ({ ...valid, [key]: value }))])
-      t.throws(() => decode(token), { status: { code: 400 } }, JSON.stringify(token));
+      t.hasStrict(
+        t.throws(() => decode(token)),
+        { status: { code: 400 } },
+        JSON.stringify(token),
+      );
   }
 });
