@@ -13,7 +13,7 @@ export interface StepOutput {
   /** JSON; undefined if the object was refused */
   readonly object?: string;
   readonly refusal?: Status;
-  /** true if both paths in the kind's `sharedParts` referred to the same JavaScript object; JSON loses that link */
+  /** true if the two fields that the kind's `sharedParts` names held one object; JSON turns it into two copies */
   readonly sharesParts?: boolean;
   /** true if the step `check` found that the new object equals the stored one */
   readonly isUnchanged?: boolean;

@@ -54,7 +54,7 @@ export const cutReplicaPower: Inject = async ({ cluster, victims, planned }) => 
     await cut();
   }
   return {
-    detail: `unsynced data lost${againMs === undefined ? '' : `, and again ${againMs} ms into the start`}`,
+    detail: `unsynced data lost${againMs === undefined ? '' : `; power cut again ${againMs} ms into the restart`}`,
     heal: async () => {
       start();
       return undefined;

@@ -72,7 +72,7 @@ const mistakes: readonly (readonly [text: string, message: string])[] = [
   ['faults:\n- {fault: kill, at: 2s}\n- {fault: kill, at: 1s}', '3: the fault is earlier than the one before'],
   ['faults: []\nleaderChance: 0.5', '2: leaderChance must be from 0% to 100%'],
   ['faults: []\nsetup:\n- apply: absent.yaml', '3: apply names /absent.yaml, which does not exist'],
-  ['faults: []\nexpect:\n- ready: a=b', '3: ready with labels needs a number of pods'],
+  ['faults: []\nexpect:\n- ready: a=b', '3: ready has a label selector, so it needs a pod count'],
   ['faults: []\nexpect:\n- run: x\n  ready: a=b', '3: the expectation needs exactly one of'],
 ];
 

@@ -124,7 +124,7 @@ function expectationOf(item: YamlValue): Expectation {
   if (ready) {
     const isWorkload = !ready.isMap && workloadPattern.test(ready.text());
     const pods = isWorkload ? ready.text().toLowerCase() : selectorOf(ready, 'deployment/web or app=web');
-    if (!isWorkload && !atLeast) ready.refuse('with labels needs a number of pods, as in "atLeast: 2"');
+    if (!isWorkload && !atLeast) ready.refuse('has a label selector, so it needs a pod count such as "atLeast: 2"');
     const count = atLeast && atLeast.wholeNumber(1, 100_000);
     return { place, ready: pods, namespace: namespace?.text() ?? 'default', atLeast: count, withinMs: withinMs ?? 0 };
   }
@@ -142,7 +142,11 @@ export function parseScenario(text: string, name: string, folder: string): Scena
   const root = YamlValue.parse(text, name, 'the scenario');
   const fields = root.fields(['description', ...clusterKeys, ...planKeys, 'setup', 'faults', 'expect']);
   const isRandom = fields.order?.oneOf(['listed', 'random']) === 'random';
-  if (!isRandom) refuseAll([fields.overlapChance], 'without "order: random"; let faults overlap with "at"');
+  if (!isRandom)
+    refuseAll(
+      [fields.overlapChance],
+      'without "order: random". To make listed faults overlap, set their start times with "at"',
+    );
   return {
     name,
     folder,

@@ -19,7 +19,7 @@ ${groups.join('\n')}
 Accepted, but without effect (the log says why):
   ${foreignNames(foreignFlags, (only) => only === undefined)}
 
-Accepted only with values that change nothing:
+Accepted only with values that match Kuorum's fixed behaviour:
   ${foreignNames(foreignFlags, (only) => only !== undefined)}
 
 Examples:

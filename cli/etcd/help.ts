@@ -23,7 +23,7 @@ Flag names of etcd 3.4 and 3.5, such as --experimental-corrupt-check-time, also 
 Accepted, but without effect (the log says why):
   ${foreignNames(foreignFlags, (only) => only === undefined)}
 
-Accepted only with values that change nothing:
+Accepted only with values that match Kuorum's fixed behaviour:
   ${foreignNames(foreignFlags, (only) => only !== undefined)}
 
 Examples:

@@ -24,7 +24,7 @@ export function damageIn(error: unknown, isInTable = false): string | undefined 
   if (name === 'CorruptFileError') return `${file} is corrupt at byte ${offset}`;
   if (name === 'LogCorruptionError')
     return 'its log lacks entries that it had acknowledged, as after a rollback of its disk';
-  if (name === 'MemberRemovedError' && isInTable) return 'its data is that of a former member';
+  if (name === 'MemberRemovedError' && isInTable) return 'its data belongs to a member that was removed';
   if (name === 'DataLostError') return 'its database was lost';
   if (name === 'DataInconsistencyError') return 'its data differs from that of the other replicas';
   if ((name === 'BackendError' && kind === 'corrupt') || code === 'LEVEL_CORRUPTION') return 'its database is damaged';

@@ -20,7 +20,7 @@ export const exportVariablesIn = (environment: ExportVariables): ExportVariables
     ),
   );
 
-/** Only the owner can read the file, because headers are secret. */
+/** Only the owner can read the file, because OTEL_EXPORTER_OTLP_HEADERS may contain credentials. */
 export const saveExportVariables = (layout: Layout): void =>
   writeWholeSync(fileOf(layout), JSON.stringify(exportVariablesIn(process.env)), { isDurable: false });
 

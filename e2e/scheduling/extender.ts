@@ -14,7 +14,10 @@ interface FilterRequest {
   readonly NodeNames: readonly string[];
 }
 
-/** Marks the pods whose chosen node is recorded: only they pass the extender's filter. Their binding then fails. */
+/**
+ * For a pod with this annotation, the extender accepts all nodes, records the scheduler's choice, and fails the
+ * binding. For other pods, it rejects all nodes.
+ */
 export const failBindingAnnotation = 'test/choose';
 
 export interface RecordingExtender {

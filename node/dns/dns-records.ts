@@ -1,9 +1,9 @@
 /**
  * Shortens DNS messages (RFC 1035): a repeated name becomes a pointer, and an answer that is too long is cut between
- * records.
+ * records. In these examples, a 2-byte pointer replaces the part in brackets:
  *
- *     web.shop.svc.cluster.local A 10.244.1.5      a pointer to the question's name: 2 bytes instead of 28
- *     db-0.[web.shop.svc.cluster.local]            5 bytes and a pointer
+ *     [web.shop.svc.cluster.local]         2 bytes instead of 28
+ *     db-0.[web.shop.svc.cluster.local]    7 bytes instead of 33
  */
 import { answerBytesMax, emptyAnswer, headerBytes, questionEnd, typeOpt } from './dns-message.ts';
 
@@ -49,12 +49,12 @@ class NamePointers {
   readonly #offsets = new Map<string, number>();
 
   /**
-   * Remembers that the name at offset `from` in `message` is at offset `at` in the new message. Only the labels in the
-   * name's first `bytes` bytes are remembered, because a pointer replaces the rest.
+   * Records a name's position in the compressed message, so that later names can point to it. `from` is its position
+   * in the original. `literalBytes` is the length of the part that no pointer has replaced.
    */
-  note(message: Buffer, from: number, at: number, bytes = Infinity): void {
+  note(message: Buffer, from: number, at: number, literalBytes = Infinity): void {
     const end = nameEnd(message, from);
-    for (let label = from; message[label] !== 0 && label - from < bytes; label += (message[label] ?? 0) + 1) {
+    for (let label = from; message[label] !== 0 && label - from < literalBytes; label += (message[label] ?? 0) + 1) {
       const offset = at + label - from;
       const rest = message.toString('latin1', label, end);
       if (offset <= pointedMax && !this.#offsets.has(rest)) this.#offsets.set(rest, offset);

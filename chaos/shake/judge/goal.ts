@@ -29,9 +29,8 @@ function reasonOf(object: KubeObject, id: string, ignored: readonly Ignored[]): 
 }
 
 /**
- * Checks that each custom resource in the steps is ready after at least one step. (Other steps may leave it unready on
- * purpose.) `states` has the objects at the end of each step so far. Returns a line for each resource that has never
- * been ready.
+ * Returns a line for each custom resource of the steps that has never been ready. Being ready once is enough, because a
+ * step may leave a resource unready on purpose. `states` has the objects at the end of each step so far.
  */
 export function missedGoals(
   steps: readonly Step[],

@@ -5,7 +5,7 @@ import type { Plan } from './plans.ts';
 /** A turn is one run that tries several plans of the same fault type. It may still be in progress. */
 export interface Turn {
   readonly plans: readonly Plan[];
-  /** the plan after whose fault the cluster's state was wrong; `isNew` if no earlier plan caused the same symptom */
+  /** the plan that led to a wrong cluster state; `isNew` if no earlier plan caused the same symptom */
   readonly suspect?: { readonly plan: Plan; readonly isNew: boolean };
 }
 

@@ -196,7 +196,7 @@ export class World {
       if (host.replicas.some((replica) => reached.includes(replica))) host.servedAt = this.now;
       for (const replica of host.replicas.filter((each) => each.runs && !reached.includes(each))) {
         replica.runs = false;
-        if (host.table !== undefined) replica.damage = 'its data is that of a former member';
+        if (host.table !== undefined) replica.damage = 'its data belongs to a member that was removed';
       }
     }
   }

@@ -50,7 +50,7 @@ export const workloadsOf = (selector: LabelMatcher, namespace: string, cluster: 
 /** Matches label keys such as `role` or `leader`. Operators move these between pods, so at times no pod has one. */
 const roleLabel = /role|active|standby|leader|primary|master/i;
 
-/** True if the Service may have no pods on purpose, judging by its namespace, owner and selector. */
+/** True if the Service's namespace, owner or selector suggests that it is empty on purpose. */
 function mayBeEmpty(service: Service, cluster: ClusterView): boolean {
   const { selector = {}, clusterIP } = service.spec ?? {};
   // monitoring tools create headless Services in kube-system for control plane components, which need not be pods

@@ -61,7 +61,8 @@ function certificateIn({ metadata, status }: CertificateSigningRequest): string 
   const refusal = status?.conditions?.find(({ type }) => type === 'Denied' || type === 'Failed');
   if (refusal) {
     const why = refusal.message ?? refusal.reason ?? 'no reason was given';
-    throw new Error(`certificate signing request ${metadata?.name} was ${refusal.type.toLowerCase()}: ${why}`);
+    const outcome = refusal.type === 'Denied' ? 'was denied' : 'failed';
+    throw new Error(`certificate signing request ${metadata?.name} ${outcome}: ${why}`);
   }
   return status?.certificate === undefined ? undefined : Buffer.from(status.certificate, 'base64').toString();
 }

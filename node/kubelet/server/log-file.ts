@@ -6,7 +6,7 @@ export interface LogFile {
 }
 
 const chunkBytes = 64 * 1024;
-/** Longer lines are returned in pieces of this length. Runtimes split lines at 16 KiB. */
+/** Longer lines are returned in pieces of about this length. Runtimes split lines at 16 KiB. */
 const lineBytesMax = 1024 * 1024;
 const newline = 0x0a;
 

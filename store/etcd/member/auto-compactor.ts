@@ -25,6 +25,7 @@ const revisionEveryMs = 5 * 60_000;
  *     periodic, 24 h:   records the revision every 6 min; after 24 h, compacts every hour up to the revision of 24 h ago
  *     revision, 1000:   compacts every 5 min, and keeps the last 1,000 revisions
  *
+ * A periodic compaction can be one recording interval late, and keep that much more history.
  * Followers also record revisions, so that a new leader knows which revision to compact to.
  */
 export class AutoCompactor {

@@ -4,7 +4,7 @@ import type { MemberRecord } from '../options/member-record.ts';
 export interface Identity {
   readonly memberId: string;
   readonly clusterId: string;
-  /** only after a restore, which assigns a new `clusterId`: the cluster id that is computed from the member's flags */
+  /** the cluster id computed from the member's flags. Set only after a restore, which changes `clusterId` */
   readonly restoredFor?: string;
   /**
    * only for a member that joined an existing cluster: the member list that it received when it joined. It needs the

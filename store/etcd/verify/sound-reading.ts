@@ -6,8 +6,9 @@ import type { Write } from './write-effects.ts';
 
 /**
  * How many "coincidences" we allow when matching the log's writes to revisions; a real log has only a few. A
- * coincidence is a write that seems to have created a revision but did not: either the store ignored it as a retry of
- * an entry from before the log's start, or an older write of the same value created that revision.
+ * coincidence is a write that matches a revision but did not create it. There are two cases:
+ * - The write is a retry that the store ignored, and the log no longer has the original.
+ * - An older write of the same value created the revision.
  */
 const coincidencesMax = 4;
 /** the maximum number of search steps, because many writes of equal values make the search very long */
