@@ -51,6 +51,9 @@ void t.test('doctor finds what prevents the creation of a cluster, and changes n
     });
   }
   t.strictSame(readdirSync(dir), before);
+  writeFileSync(file, `port: ${Math.min(port, 64_000)}\nnodes: {count: 0}\ndataDir: new`);
+  const ports = (await examine({ file, port: 0 })).find(({ check }) => check === 'ports');
+  t.equal(ports?.state, 'ok', '--port 0 avoids the busy port, as it does for up');
   writeFileSync(file, 'replicas: 2');
   t.match(of(await examine({ file }), 'description'), {
     state: /^fault$/,

@@ -11,6 +11,7 @@ import {
   checkRuntime,
   dataDirFor,
   folderToStart,
+  onWantedPorts,
   stateOf,
   wantedFor,
 } from '../../cluster/cluster.ts';
@@ -71,12 +72,12 @@ async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
 }
 
 /** Returns the existing cluster's layout, or else the one that `up` would create. Returns a finding on any error. */
-function subjectOf(options: UpOptions): { layout: Layout; hasData: boolean } | Finding {
+async function subjectOf(options: UpOptions): Promise<{ layout: Layout; hasData: boolean } | Finding> {
   try {
     const place = folderToStart(options);
     const { config } = wantedFor(options, place, dataDirFor(place));
     const existing = findState(config.dataDir);
-    return { layout: existing ?? layoutOf(config), hasData: existing !== undefined };
+    return { layout: existing ?? layoutOf(await onWantedPorts(config, options)), hasData: existing !== undefined };
   } catch (error) {
     return faultOf('description', messageOf(error));
   }
@@ -84,7 +85,7 @@ function subjectOf(options: UpOptions): { layout: Layout; hasData: boolean } | F
 
 /** Finds all problems that affect this cluster, first on the machine and then in the cluster. Changes nothing. */
 export async function examine(options: UpOptions): Promise<Finding[]> {
-  const subject = subjectOf(options);
+  const subject = await subjectOf(options);
   if ('check' in subject) return [...(await checkMachine(0)), subject];
   const { layout, hasData } = subject;
   const toStart = componentsOf(layout).filter((component) => stateOf(layout, component).pid === undefined).length;
