@@ -24,11 +24,11 @@ Planted bugs show that the checks of the [simulator](simulation.md) can fail. Ea
 | column   | meaning                                                                                                  |
 | -------- | -------------------------------------------------------------------------------------------------------- |
 | etcd     | the issue or pull request of etcd that had this bug                                                      |
-| run      | _cluster_: whole clusters, about 60 simulated seconds per seed; _core_: only \`raft/core\`, to cover features that the store never uses; each seed runs a dozen kinds of Raft group for 6,000 random events each |
+| run      | _cluster_: whole clusters, about 60 simulated seconds per seed; _core_: only \`raft/core\`, for features that the store never uses and states that it seldom reaches; each seed runs a dozen kinds of Raft group for 6,000 random events each |
 | found by | the check that failed                                                                                    |
 | seeds    | how many seeds it took                                                                                   |
 
-\`npm run sim:bugs -- --write\` repeats the hunt and writes this page. The counts come from earlier builds;
+\`npm run sim:bugs -- --write\` repeats the hunt and writes this page. It takes about half an hour. The counts change with the code;
 \`bench/results/simulation-bugs.json\` has their dates and the messages of the checks.
 One known bug of etcd is not in the table: nested transactions that bypass permissions (CVE-2026-33343) have
 a test of their own in \`store/etcd/auth\`.

@@ -11,7 +11,7 @@ export interface Bug {
   readonly edits: readonly Edit[];
   /** how many seeds the search for this bug tries, starting at seed 1, before it gives up; default `defaultMaxSeeds` */
   readonly maxSeeds?: number;
-  /** the simulation that can show the bug; default 'cluster'. 'core' is for Raft bugs that the store cannot trigger */
+  /** the simulation that can show the bug; default 'cluster'. 'core' is for bugs that a store seldom or never hits */
   readonly simulation?: Simulation;
   /** set only if the simulator cannot find the bug; explains why, and names the test that finds it instead */
   readonly notFound?: string;

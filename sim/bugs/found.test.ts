@@ -2,7 +2,7 @@ import t from 'tap';
 import { allBugs } from './all-bugs.ts';
 import { huntBug } from './hunt-bug.ts';
 
-/** Deliberate bugs that any workload exposes within a few seeds. `npm run sim:bugs` tries all bugs, in an hour. */
+/** Deliberate bugs that any workload exposes within a few seeds. `npm run sim:bugs` tries all bugs. */
 const quick: Readonly<Record<string, RegExp>> = {
   'ack-before-fsync': /invariant/,
   'pre-vote-binds': /invariant: one vote a term/,

@@ -61,6 +61,8 @@ export const coreBugs: readonly Bug[] = [
   {
     name: 'log-length-before-term',
     what: 'members compare logs by length only, not by their last term first',
+    // whole clusters do not show this bug in 1,000 seeds
+    simulation: 'core',
     edits: [
       {
         file: 'raft/core/log/raft-log.ts',

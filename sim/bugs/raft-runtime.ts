@@ -45,7 +45,6 @@ export const runtimeBugs: readonly Bug[] = [
         replace: ';',
       },
     ],
-    notFound: 'unsynced writes are short and seldom cross a page boundary; wal-on-sim-disk.test.ts finds it',
   },
   {
     name: 'short-write-ignored',
@@ -303,9 +302,6 @@ export const runtimeBugs: readonly Bug[] = [
         replace: 'this.#cutting || !due',
       },
     ],
-    maxSeeds: 900,
-    notFound:
-      'a member that needs a snapshot has usually synced its own state long before, so nothing triggers a compaction; log-cutter.test.ts finds it',
   },
   {
     name: 'restores-overlap',
@@ -322,7 +318,5 @@ export const runtimeBugs: readonly Bug[] = [
         replace: 'if (this.#stopped) return;',
       },
     ],
-    notFound:
-      'too rare for the simulation: a second snapshot must come from a new leader whose log is also compacted. applier.test.ts covers this bug',
   },
 ];
