@@ -50,7 +50,7 @@ void t.test('SIGKILL of kuorum chaos also ends its cluster and the command after
     '-c',
     `echo $$ >${dataDir}/pid; kill -9 $PPID; exec sleep 600`,
   ]);
-  t.match(stdout, 'front ready');
+  t.match(stdout, 'balancer ready');
   const command = Number(readFileSync(join(dataDir, 'pid'), 'utf8'));
   const { layout } = Cluster.open(dataDir);
   await eventually(
