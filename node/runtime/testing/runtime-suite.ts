@@ -98,15 +98,16 @@ export async function testOciRuntime(t: Test): Promise<void> {
       pod,
       containerOf('httpd -f -p 127.0.0.1:80 -h /etc', shared),
     );
+    // httpd forks for each request, so `ps` may list it twice
     const config = containerOf(
-      'until wget -qO- http://127.0.0.1/group; do sleep 0.1; done; ps | grep -c "[h]ttpd -f"; ls /proc/1/root; ip -o -4 addr show eth0 | wc -l',
+      'until wget -qO- http://127.0.0.1/group; do sleep 0.1; done; ps | grep -q "[h]ttpd -f" && echo visible; ls /proc/1/root; ip -o -4 addr show eth0 | wc -l',
       { ...shared, metadata: { name: 'd', attempt: 0 }, logPath: 'd/0.log' },
     );
     const { containerId } = await node.client.call('CreateContainer', { podSandboxId, config });
     await node.client.call('StartContainer', { containerId });
     await ended(containerId);
     const text = (await readFile(join(logs, 'd', '0.log'), 'utf8')).replaceAll(/^\S+ std(out|err) [FP] /gm, '');
-    t.match(text, /^root:x:0:\nstaff:x:50:app\n1\n/);
+    t.match(text, /^root:x:0:\nstaff:x:50:app\nvisible\n/);
     t.match(text, /\n1\n$/);
     await node.client.call('RemovePodSandbox', { podSandboxId });
   });
@@ -120,6 +121,7 @@ export async function testOciRuntime(t: Test): Promise<void> {
         ["trap 'exit 5' INT", 60, 5],
         ["trap '' INT TERM", 1, 137],
       ] as const) {
+        await rm(logs, { recursive: true, force: true });
         const { podSandboxId, containerId } = await startContainer(node.client, podNamed('stops', logs), loop(traps));
         await eventually('it is up', async () => (await logOf().catch(() => '')).endsWith('up\n'));
         await node.client.call('StopContainer', { containerId, timeout });
