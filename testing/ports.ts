@@ -28,17 +28,21 @@ const isFree = (port: number): Promise<boolean> =>
     probe.listen(port, '127.0.0.1', () => probe.close(() => resolve(true)));
   });
 
-/** Tries random sets of ports until one set is free, and returns its first port. Prefers ports not returned before. */
+/**
+ * Tries random sets of ports until one set is free, and returns its first port. When new ports run out, it reuses the
+ * oldest first, because a port that was just returned may look free only because its server has not started yet.
+ */
 async function choose(portsFrom: () => readonly number[]): Promise<number> {
-  for (let attempt = 0; attempt < 2 * triesForNew; attempt++) {
+  for (let attempt = 0; attempt < triesForNew; attempt++) {
     const ports = portsFrom();
-    const isNew = ports.every((port) => !given.has(port));
-    if (!isNew && attempt < triesForNew) continue;
-    if (!(await Promise.all(ports.map(isFree))).every(Boolean)) continue;
+    if (ports.some((port) => given.has(port))) continue;
     for (const port of ports) given.add(port);
-    return ports[0]!;
+    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return ports[0]!;
+    for (const port of ports) given.delete(port);
   }
-  throw new Error('no free ports');
+  if (given.size === 0) throw new Error('no free ports');
+  for (const port of [...given].slice(0, Math.ceil(given.size / 2))) given.delete(port);
+  return choose(portsFrom);
 }
 
 /** Finds free ports for a cluster (one for the balancer, and three for each replica). Returns the first of them. */
