@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
+import { eventually } from '../../../testing/eventually.ts';
 import { freePorts } from '../../../testing/ports.ts';
 import { grpcServerFrom } from '../options/grpc-server-choice.ts';
 import { type EtcdMember, type EtcdMemberOptions, startEtcdMember } from '../member/member.ts';
@@ -54,6 +55,7 @@ export class TestCluster {
     const members = await Promise.all(options.map((_, i) => cluster.startMember(i)));
     await cluster.leader();
     await Promise.all(members.map(({ ready }) => ready));
+    await cluster.connected();
     return cluster;
   }
 
@@ -125,6 +127,16 @@ export class TestCluster {
       if (leaders.size === 1 && memberIndex >= 0) return memberIndex;
     }
     throw new Error(`no leader after ${timeoutMs} ms`);
+  }
+
+  /**
+   * Waits until all running members are connected to each other. Two followers may connect after the election, and they
+   * refuse membership changes until then.
+   */
+  async connected(): Promise<void> {
+    const reachesAll = (member: EtcdMember): boolean =>
+      this.members.every((other, i) => !other || other === member || member.linkTo(this.optionsOf(i).name).isUp);
+    await eventually('the members are connected', () => this.running.every(reachesAll));
   }
 
   /** waits until all running members have applied the same entries, and returns their descriptions */

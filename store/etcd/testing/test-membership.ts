@@ -58,5 +58,6 @@ export async function grow(cluster: TestCluster, asked: TestClient): Promise<num
     if (answer !== 'accepted' && !answer.includes('in sync with leader')) throw new Error(answer);
     return answer === 'accepted';
   });
+  await cluster.connected();
   return memberIndex;
 }
