@@ -1,8 +1,10 @@
 /** Sends malformed HTTP over TLS. The server must respond or close the connection, and still serve other clients. */
+import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { connect, type TLSSocket } from 'node:tls';
 import t from 'tap';
 import type { Test } from 'tap';
+import { sleep, systemClock } from '../../base/clock.ts';
 import { startTestServer, type TestServer } from '../../testing/api-server.ts';
 
 t.setTimeout(300_000); // only catches a hang; busy machines are slow
@@ -128,4 +130,22 @@ void t.test('malformed HTTP gets an error or a closed connection, and other clie
   }
   await isWell(t, 'during a flood of reset streams');
   session.destroy();
+});
+
+void t.test('a refused client that keeps sending has time to read the answer, and is then disconnected', async (t) => {
+  const server = await startTestServer();
+  t.teardown(() => server.stop());
+  const options = { port: server.server.port, host: '127.0.0.1', ca: server.ca.cert, allowHalfOpen: true };
+  for (const name of ['an invalid method', 'two Content-Lengths', 'headers above the size limit']) {
+    const [text, outcome] = http1[name]!;
+    const socket = connect(options).on('error', () => {});
+    await once(socket, 'secureConnect');
+    let answer = '';
+    socket.on('data', (chunk: Buffer) => (answer += chunk.toString()));
+    const startMs = systemClock.monotonicMs();
+    for (socket.write(text); !socket.destroyed; await sleep(10)) socket.write('x');
+    t.match(answer, outcome, name);
+    // a lower bound, which a busy machine cannot break
+    t.ok(systemClock.monotonicMs() - startMs > 400, `${name}: no early reset`);
+  }
 });

@@ -13,6 +13,8 @@ import { maxRequestBytes, type Intake } from './intake.ts';
 import { ResponseOutlet } from './outlet.ts';
 
 const timeoutCheckMs = 5_000;
+/** how long a refused client has to read the answer, as in Go's net/http */
+const lingerMs = 500;
 
 /** Answers an invalid HTTP request with the same error response as Go's net/http. */
 function refuseUnreadable(error: NodeJS.ErrnoException, socket: Socket): void {
@@ -23,8 +25,14 @@ function refuseUnreadable(error: NodeJS.ErrnoException, socket: Socket): void {
     error.code === 'ECONNRESET' ||
     !socket.writable ||
     (socket as { secureConnecting?: boolean }).secureConnecting === true;
-  if (cannotReply) socket.destroy();
-  else socket.end(`${head}${status}`, () => socket.destroy());
+  if (cannotReply) {
+    socket.destroy();
+    return;
+  }
+  // Closing with unread input resets the connection, and the client may lose the answer. So discard input for a while.
+  socket.removeAllListeners('data').resume().end(`${head}${status}`);
+  const cancel = systemClock.after(lingerMs, () => socket.destroy());
+  socket.once('close', cancel);
 }
 
 /** Our routes have no schemas, so we skip fastify's compilers, which load slowly. */
