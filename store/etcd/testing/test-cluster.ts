@@ -2,7 +2,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { sleep, systemClock } from '../../../base/clock.ts';
 import { silentLog } from '../../../base/log.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { freePorts } from '../../../testing/ports.ts';
@@ -34,9 +33,6 @@ export async function reserveOptions(
   }));
   return { options, remove: () => rm(directory, { recursive: true, force: true }) };
 }
-
-/** a long timeout, because busy machines are slow */
-const timeoutMs = 60_000;
 
 export class TestCluster {
   readonly #options: EtcdMemberOptions[];
@@ -120,13 +116,13 @@ export class TestCluster {
 
   /** waits until all running members agree on a leader, and returns that member's index */
   async leader(): Promise<number> {
-    for (const endMs = systemClock.monotonicMs() + timeoutMs; systemClock.monotonicMs() < endMs; await sleep(50)) {
+    const leader = await eventually('the members agree on a leader', () => {
       const leaders = new Set(this.running.map((member) => member.status().leader));
       const [id] = leaders;
-      const memberIndex = this.members.findIndex((member) => member?.id === id && member?.status().role === 'leader');
-      if (leaders.size === 1 && memberIndex >= 0) return memberIndex;
-    }
-    throw new Error(`no leader after ${timeoutMs} ms`);
+      if (leaders.size !== 1) return undefined;
+      return this.running.find((member) => member.id === id && member.status().role === 'leader');
+    });
+    return this.members.indexOf(leader);
   }
 
   /**
@@ -140,13 +136,12 @@ export class TestCluster {
   }
 
   /** waits until all running members have applied the same entries, and returns their descriptions */
-  async settled() {
-    for (const endMs = systemClock.monotonicMs() + timeoutMs; systemClock.monotonicMs() < endMs; await sleep(50)) {
+  settled() {
+    return eventually('the members converge', () => {
       const found = this.running.map((member) => member.describe());
       const same = new Set(found.map((d) => `${d.revision}/${d.appliedIndex}/${d.compactRevision}`));
-      if (same.size === 1) return found;
-    }
-    throw new Error(`the members did not converge in ${timeoutMs} ms`);
+      return same.size === 1 ? found : undefined;
+    });
   }
 
   async stop(): Promise<void> {
