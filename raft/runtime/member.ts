@@ -196,7 +196,8 @@ export class RaftMember implements RaftNode, TransportEvents {
 
   setPeers(peers: readonly PeerAddress[]): void {
     this.#transport?.setPeers(peers);
-    this.#links.keepOnly(peers);
+    // a new member may have connected before this member's log lists it
+    this.#links.keepOnly((peer) => peers.some(({ id }) => id === peer) || this.#transport?.isUp(peer) === true);
   }
 
   connectedMs(peer: NodeId): number | undefined {

@@ -15,9 +15,9 @@ export interface PeerTransport {
   readonly ports: readonly number[];
   /** traffic counters by peer, if the transport keeps any */
   readonly traffic?: RaftNode['peerTraffic'];
-  /** true if the inbound and the outbound connection to the peer are both open */
+  /** true if both outgoing streams to the peer, urgent and bulk, are open */
   isUp(peer: NodeId): boolean;
-  /** replaces the list of peers, and disconnects from those that are no longer in it */
+  /** replaces the list of peers, and disconnects from the others, unless `AddressBook` still has their addresses */
   setPeers(peers: readonly PeerAddress[]): void;
   /** never waits; drops messages that it cannot send, and calls `onUnreachable` */
   send(message: Message): void;

@@ -43,10 +43,9 @@ export class PeerLinks {
     return this.#ticks - (this.#heardAt.get(peer) ?? this.#leadsSince);
   }
 
-  keepOnly(peers: readonly { readonly id: NodeId }[]): void {
-    const known = new Set(peers.map(({ id }) => id));
+  keepOnly(isKept: (peer: NodeId) => boolean): void {
     for (const links of [this.#since, this.#heardAt]) {
-      for (const id of links.keys()) if (!known.has(id)) links.delete(id);
+      for (const id of links.keys()) if (!isKept(id)) links.delete(id);
     }
   }
 

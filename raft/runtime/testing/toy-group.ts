@@ -62,6 +62,7 @@ export class ToyGroup {
     const dataDir = this.dataDir(id);
     // not an ephemeral port: the kernel could give such a port to another process while the member is down
     const port = this.#ports.get(id) ?? (await freePort());
+    const urls = [`http://127.0.0.1:${port}`];
     const machine = new ToyMachine(dataDir);
     machine.duringRestore = this.duringRestore && (() => this.duringRestore!(id));
     const member = await openRaftNode(
@@ -69,7 +70,8 @@ export class ToyGroup {
         id,
         clusterId,
         dataDir,
-        listenPeerUrls: [`http://127.0.0.1:${port}`],
+        listenPeerUrls: urls,
+        advertisePeerUrls: urls,
         initialMembers: this.addresses(),
         initialState: 'new',
         machine,
