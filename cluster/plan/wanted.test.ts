@@ -1,6 +1,10 @@
+import { writeFileSync } from 'node:fs';
 import t from 'tap';
 import { checkRanges } from '../members/status/findings.ts';
+import { parseClusterConfig } from '../state/config/cluster-config.ts';
+import { tableFileOf } from '../state/config/machine-table.ts';
 import { layoutOf } from '../state/layout/layout.ts';
+import { saveState } from '../state/layout/state.ts';
 import { folderToStart, wantedFor } from './wanted.ts';
 
 void t.test('up and doctor warn about a Service CIDR that has no address for kube-dns', (t) => {
@@ -32,5 +36,22 @@ void t.test('up says that it does not read cluster.yml, unless there is a cluste
   };
   t.match(notesIn('alone'), [/^cluster\.yml is not read.* rename it to cluster\.yaml, or add -f cluster\.yml$/]);
   t.strictSame(notesIn('both'), []);
+  t.end();
+});
+
+void t.test('on several machines, up says if --replicas has no effect', (t) => {
+  const dataDir = t.testdir({ link: {} });
+  t.chdir(dataDir);
+  saveState({ ...parseClusterConfig('replicas: 3', 'c'), dataDir });
+  const notesWith = (own: number[], flags: { replicas?: number }) => {
+    const machines = [{ name: 'a', key: 'k', replicas: own, nodes: [], isLearner: false, isFirst: false }];
+    writeFileSync(tableFileOf(dataDir), JSON.stringify({ id: 't', version: 1, own: 'k', machines, removed: [] }));
+    const options = { dataDir, ...flags };
+    return wantedFor(options, folderToStart(options), dataDir).notes.join();
+  };
+  t.match(notesWith([], { replicas: 3 }), /--replicas has no effect.* keeps 0 replicas\./);
+  t.match(notesWith([4], { replicas: 3 }), /--replicas has no effect.* keeps 1 replica\./);
+  t.equal(notesWith([1, 2, 3], { replicas: 3 }), '');
+  t.equal(notesWith([4], {}), '');
   t.end();
 });

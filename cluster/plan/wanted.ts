@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
+import { counted } from '../../base/text/counted.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { missingDnsService } from '../state/config/check-networks.ts';
@@ -8,6 +9,7 @@ import { homePath } from '../state/config/home-path.ts';
 import { withChoices } from '../state/config/with-choices.ts';
 import type { Choices } from '../state/config/with-choices.ts';
 import { keptFromFlags, withEdits } from '../state/config/with-edits.ts';
+import { layoutOf } from '../state/layout/layout.ts';
 import { findState } from '../state/layout/state.ts';
 import { onReservedPorts } from '../processes/reserve-ports.ts';
 import { originOf } from '../state/project/origin.ts';
@@ -74,6 +76,20 @@ const misnamedFileNotes = (): string[] =>
     .map((name) => `${name} is not read. If it is for Kuorum, rename it to cluster.yaml, or add -f ${name}`);
 
 /**
+ * On several machines, `replicas` keeps the number that the cluster began with, and any other number is refused.
+ * Returns a note if --replicas repeats that number although this machine has more or fewer replicas.
+ */
+function unusedReplicasNotes(existing: ClusterConfig | undefined, { replicas }: UpOptions): string[] {
+  if (existing?.machines === undefined || replicas !== existing.replicas) return [];
+  const own = layoutOf(existing).replicas.length;
+  if (own === replicas) return [];
+  return [
+    `--replicas has no effect in a cluster of several machines: this machine keeps ${counted(own, 'replica')}. ` +
+      'Use `kuorum invite --replica` and `kuorum machine remove`',
+  ];
+}
+
+/**
  * Returns the configuration that `up` should apply. Flags override cluster.yaml. An existing cluster keeps its
  * settings, except for the keys that were edited in the file since the cluster's last start.
  */
@@ -89,6 +105,7 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   const config = withChoices({ ...edited, dataDir }, { ...options, port }, 'flags', existing === undefined);
   const missing = missingDnsService(config);
   const warnings = missing === undefined ? [] : [`Warning: ${missing.what}. ${missing.next}`];
+  warnings.push(...unusedReplicasNotes(existing, options));
   // a file that -f names, now or at the last start, is what the user means
   if (options.file === undefined && file === place.file && fileIn('.') === undefined)
     warnings.push(...misnamedFileNotes());
