@@ -6,6 +6,7 @@ import { fastify, type FastifyInstance, type FastifyReply, type FastifyRequest }
 import { systemClock } from '../../base/clock.ts';
 import { headerBytesMax } from '../../base/http/http-limits.ts';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
+import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { parseHead } from './parsed-head.ts';
 import type { IncomingRequest } from './http-context.ts';
@@ -13,27 +14,6 @@ import { maxRequestBytes, type Intake } from './intake.ts';
 import { ResponseOutlet } from './outlet.ts';
 
 const timeoutCheckMs = 5_000;
-/** how long a refused client has to read the answer, as in Go's net/http */
-const lingerMs = 500;
-
-/** Answers an invalid HTTP request with the same error response as Go's net/http. */
-function refuseUnreadable(error: NodeJS.ErrnoException, socket: Socket): void {
-  const status = error.code === 'HPE_HEADER_OVERFLOW' ? '431 Request Header Fields Too Large' : '400 Bad Request';
-  const head = `HTTP/1.1 ${status}\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n`;
-  // We cannot reply on a broken connection, or during the TLS handshake, where `end()` would never finish.
-  const cannotReply =
-    error.code === 'ECONNRESET' ||
-    !socket.writable ||
-    (socket as { secureConnecting?: boolean }).secureConnecting === true;
-  if (cannotReply) {
-    socket.destroy();
-    return;
-  }
-  // Closing with unread input resets the connection, and the client may lose the answer. So discard input for a while.
-  socket.removeAllListeners('data').resume().end(`${head}${status}`);
-  const cancel = systemClock.after(lingerMs, () => socket.destroy());
-  socket.once('close', cancel);
-}
 
 /** Our routes have no schemas, so we skip fastify's compilers, which load slowly. */
 const noSchemas = {

@@ -4,6 +4,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
+import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
 import { offeredWebSocketProtocols, webSocketOf } from '../../base/http/web-socket-server.ts';
 import { endedCode, keyPrefix, linkPrefix, notAdmittedCode, protocolName } from '../model/messages.ts';
 import type { Welcome } from '../model/messages.ts';
@@ -70,6 +71,7 @@ export class DashboardServer {
     this.#options = options;
     this.#files = readPageFiles(options.pageFolder);
     this.#server = createServer((request, response) => void this.#answer(request, response));
+    this.#server.on('clientError', refuseUnreadable);
     this.#server.on('upgrade', (request, socket, head) => void this.#upgrade(request, socket, head));
     this.#server.on('connection', (socket) => {
       this.#sockets.add(socket);

@@ -3,6 +3,7 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { parseFromStream } from '../../base/http/parse-from-stream.ts';
+import { refuseUnreadable } from '../../base/http/refuse-unreadable.ts';
 import { GrpcError, grpcCode } from './server.ts';
 import type { HttpHandler, HttpRequest } from './server.ts';
 import { commonNameOf } from './common-name.ts';
@@ -19,6 +20,7 @@ export class Http1 {
   constructor(handler: HttpHandler) {
     const options = { headersTimeout: headersTimeoutMs, requestTimeout: requestTimeoutMs };
     this.#server = createServer(options, (request, response) => void serve(handler, request, response));
+    this.#server.on('clientError', refuseUnreadable);
     // we never call listen(), so emit 'listening': Node.js needs it to enforce the timeouts and track connections
     this.#server.emit('listening');
   }

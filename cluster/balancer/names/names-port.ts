@@ -5,6 +5,7 @@ import { createServer as createTcpServer } from 'node:net';
 import type { Socket, Server as TcpServer } from 'node:net';
 import { maybeReadJson } from '../../../base/files/read-json.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
+import { refuseUnreadable } from '../../../base/http/refuse-unreadable.ts';
 import type { Log } from '../../../base/log.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import type { Layout } from '../../state/layout/layout.ts';
@@ -96,6 +97,7 @@ export async function serveNamesPort(
     );
   });
   server.maxConnections = connectionsMax;
+  server.on('clientError', refuseUnreadable);
   server.on('connection', (socket: Socket) => {
     sockets.add(socket);
     socket.once('close', () => sockets.delete(socket));

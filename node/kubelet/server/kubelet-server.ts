@@ -5,6 +5,7 @@ import type { Socket } from 'node:net';
 import { requestVerbs } from '../../../api/meta/request-verbs.ts';
 import { headerBytesMax } from '../../../base/http/http-limits.ts';
 import { parseFromStream } from '../../../base/http/parse-from-stream.ts';
+import { refuseUnreadable } from '../../../base/http/refuse-unreadable.ts';
 import { setTrustingContext } from '../../../base/crypto/trusted-certificates.ts';
 import { messageOf } from '../../../client/api-errors.ts';
 import { defaultSettings } from '../configuration/fields.ts';
@@ -87,6 +88,7 @@ export class KubeletServer {
       void this.#answer(request, responseOn(request, socket), { socket, head });
     });
     this.#server.on('secureConnection', parseFromStream);
+    this.#server.on('clientError', refuseUnreadable);
     this.#server.maxConnections = connectionsMax;
   }
 
