@@ -170,19 +170,23 @@ export async function serveGrpcJs(options: GrpcServerOptions): Promise<GrpcServe
   });
   for (const method of options.methods) register(server, method);
   const injector = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
+  /** one promise for each open HTTP/2 connection, which resolves when it closes */
+  const closings = new Set<Promise<unknown>>();
   // prefer HTTP/1.1 if a client such as curl offers both, because HTTP/2 goes to grpc-js, which serves only gRPC
   const mux = new PortMux(options, ['http/1.1', 'h2'], (socket, first) => {
+    const closing = new Promise((resolve) => socket.once('close', resolve));
+    closings.add(closing);
+    void closing.then(() => closings.delete(closing));
     socket.unshift(first); // put the bytes back; Node.js' HTTP/2 reads buffered data first
     injector.injectConnection(socket);
   });
   const close = async (graceMs = 0): Promise<void> => {
     const closed = mux.stopListening();
+    // on Node.js 24, this calls back while injected connections still have calls, so we wait for their sockets
+    server.tryShutdown(() => {});
     await new Promise<void>((resolve) => {
       const cancel = systemClock.after(graceMs, resolve);
-      server.tryShutdown(() => {
-        cancel();
-        resolve();
-      });
+      void Promise.all(closings).then(cancel).then(resolve);
     });
     server.forceShutdown();
     mux.cut();
