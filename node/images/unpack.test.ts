@@ -95,7 +95,8 @@ void t.test(
     const runs = Buffer.alloc(1024 * 1024, Buffer.from([0x02, 0x00, 0x10, 0x00]));
     const bomb = Buffer.concat([Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0, 7 << 3]), runs]);
     const source = await decompressed(Readable.from([bomb]));
-    t.equal(((await source[Symbol.asyncIterator]().next()).value as Buffer).length, 128 * 1024);
+    const first = (await source[Symbol.asyncIterator]().next()).value as Buffer;
+    t.ok(first.length <= 1024 * 1024, 'one block of fzstd, or one chunk of the zstd in Node.js');
     t.ok(source.destroyed || source.readableLength < 100, 'decompression does not run ahead of the reader');
     source.destroy();
     // a frame that demands a decompression window of 1 TB
