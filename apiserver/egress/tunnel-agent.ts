@@ -3,6 +3,7 @@ import { Agent as HttpsAgent, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { callbackify } from 'node:util';
+import { asConnecting } from '../../base/net/as-connecting.ts';
 import type { ConnectProxy } from './egress-selector.ts';
 import { openTunnel, type TunnelTarget } from './tunnel.ts';
 
@@ -20,7 +21,8 @@ class PlainTunnelAgent extends HttpAgent {
   }
 
   override createConnection(options: ClientRequestArgs, callback?: Created): undefined {
-    callbackify(() => openTunnel(this.#proxy, targetOf(options)))(callback as Created);
+    const open = async (): Promise<Duplex> => asConnecting(await openTunnel(this.#proxy, targetOf(options)));
+    callbackify(open)(callback as Created);
   }
 }
 
@@ -35,7 +37,7 @@ class TlsTunnelAgent extends HttpsAgent {
 
   override createConnection(options: RequestOptions, callback?: Created): undefined {
     const open = async (): Promise<Duplex> => {
-      const socket = await openTunnel(this.#proxy, targetOf(options));
+      const socket = asConnecting(await openTunnel(this.#proxy, targetOf(options)));
       return connectTls({ ...options, path: undefined, socket } as object);
     };
     callbackify(open)(callback as Created);

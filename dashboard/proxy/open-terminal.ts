@@ -4,6 +4,7 @@ import { connect as connectTls } from 'node:tls';
 import { WebSocket } from 'ws';
 import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
+import { asConnecting } from '../../base/net/as-connecting.ts';
 import { proxyTunnel } from '../../client/http/proxy-tunnel.ts';
 import { identityHeaders } from '../../client/identity-headers.ts';
 import type { ClientConfig } from '../../client/types.ts';
@@ -34,7 +35,8 @@ async function dial(config: ClientConfig, path: string, signal: AbortSignal): Pr
   const host = url.hostname.replace(/^\[|\]$/g, '');
   const servername = tlsServerName || (isIP(host) ? '' : host);
   const tls = { ca, cert, key, servername, rejectUnauthorized: config.insecureSkipTlsVerify !== true };
-  const socket = proxyUrl === undefined ? undefined : ((await proxyTunnel(proxyUrl, url, signal)) as Socket);
+  const socket =
+    proxyUrl === undefined ? undefined : asConnecting((await proxyTunnel(proxyUrl, url, signal)) as Socket);
   return new WebSocket(`${server.replace(/^http/, 'ws').replace(/\/$/, '')}${path}`, protocols, {
     ...tls,
     headers: { ...identityHeaders(config, systemClock)(), ...(token && { authorization: `Bearer ${token}` }) },

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
+import { asConnecting } from '../../../base/net/as-connecting.ts';
 import { abort, joinSockets } from '../../../base/net/join-sockets.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -152,7 +153,8 @@ export class NamedServices {
     let failure: unknown;
     for (let attempt = 0; attempt < attemptsMax; attempt++) {
       try {
-        const socket = await this.#options.dial(await this.#targetOf(service, port.name, port.port, attempt));
+        const target = await this.#targetOf(service, port.name, port.port, attempt);
+        const socket = asConnecting(await this.#options.dial(target));
         return isHttps(port) ? connectTls({ socket, servername: serverName, rejectUnauthorized: false }) : socket;
       } catch (error) {
         if (error instanceof PageError) throw error;
