@@ -79,7 +79,7 @@ void t.test('readMessage reassembles messages from chunks of any size, and leave
     const messages = Array.from({ length: 3 }, () => ({ text: 'ü'.repeat(random.below(round * 2000 + 1)) }));
     const written = new PassThrough({ highWaterMark: 1 << 20 });
     for (const message of messages) sendMessage(written, message);
-    const bytes = Buffer.concat([written.read(), Buffer.from('rest')]);
+    const bytes = Buffer.concat([written.read(written.readableLength), Buffer.from('rest')]);
     const socket = new PassThrough();
     const reading = (async () => [await readMessage(socket), await readMessage(socket), await readMessage(socket)])();
     for (let at = 0; at < bytes.length; await new Promise(setImmediate)) {

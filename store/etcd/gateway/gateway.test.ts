@@ -158,6 +158,7 @@ const collect = runInNewContext('gc') as () => void;
 /** Returns the memory that buffers use after a garbage collection. */
 function externalBytes(): number {
   collect();
+  collect(); // buffers are freed in the background, and the next collection waits for that
   return process.memoryUsage().external;
 }
 
