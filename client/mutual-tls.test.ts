@@ -57,7 +57,7 @@ void t.test('client sends its certificate, and trusts only its CA', async (test)
   );
   await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
   const servers = [`https://127.0.0.1:${(listener.address() as AddressInfo).port}`];
-  const ask = async (config: { ca: string; cert?: string; key?: string }): Promise<unknown> => {
+  const ask = async (config: { ca: string; cert?: string; key?: string; tlsServerName?: string }): Promise<unknown> => {
     const client = createKubeClient({ servers, ...config });
     try {
       return await client.request('GET', '/who');
@@ -66,6 +66,8 @@ void t.test('client sends its certificate, and trusts only its CA', async (test)
     }
   };
   test.equal(await ask({ ca: ca.pem, ...admin }), 'admin');
+  test.equal(await ask({ ca: ca.pem, ...admin, tlsServerName: '127.0.0.1' }), 'admin', 'an IP address as the name');
+  await test.rejects(ask({ ca: ca.pem, ...admin, tlsServerName: '127.0.0.2' }), { code: 0 }, 'another address');
   await test.rejects(ask({ ca: foreign.pem, ...admin }), { name: 'ApiError', code: 0 }, 'an untrusted server');
   await test.rejects(ask({ ca: ca.pem }), { name: 'ApiError', code: 0 }, 'no client certificate');
   await test.rejects(

@@ -1,7 +1,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
-import { isIP, isIPv6, type Socket } from 'node:net';
-import { checkServerIdentity } from 'node:tls';
+import { isIPv6, type Socket } from 'node:net';
+import { expectServerName } from '../../base/net/server-name.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { limitTime } from '../../base/time/timeout.ts';
 import { allowPartialTrustChain } from '../../base/crypto/trusted-certificates.ts';
@@ -29,8 +29,7 @@ function connectOptionsOf(proxy: ConnectProxy): RequestOptions {
     ...proxy.tls,
     allowPartialTrustChain,
     // check the certificate against the proxy's name. Node.js would use the Host header, which names the target
-    servername: isIP(name) ? '' : name,
-    checkServerIdentity: (_, certificate) => checkServerIdentity(name, certificate),
+    ...expectServerName(name),
   };
 }
 

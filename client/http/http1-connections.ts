@@ -1,5 +1,6 @@
 import type { SecureContext } from 'node:tls';
 import { buildConnector, Pool, ProxyAgent, type Dispatcher } from 'undici';
+import { expectServerName } from '../../base/net/server-name.ts';
 import { connectTimeoutMs } from './http2-connections.ts';
 import { keepAliveMs } from './request-connection.ts';
 import type { HttpAnswer, HttpRequest } from './http-exchange.ts';
@@ -13,7 +14,7 @@ function connectorFor(config: ClientConfig, context: () => SecureContext): build
   const common = {
     timeout: connectTimeoutMs,
     keepAlive: true,
-    ...(config.tlsServerName === undefined ? {} : { servername: config.tlsServerName }),
+    ...(config.tlsServerName === undefined ? {} : expectServerName(config.tlsServerName)),
     ...(config.insecureSkipTlsVerify ? { rejectUnauthorized: false } : {}),
   };
   let connect: buildConnector.connector | undefined;
@@ -41,7 +42,7 @@ function throughProxy(
   const requestTls = {
     timeout: connectTimeoutMs,
     secureContext: context(),
-    ...(tlsServerName !== undefined && { servername: tlsServerName }),
+    ...(tlsServerName !== undefined && expectServerName(tlsServerName)),
     ...(insecureSkipTlsVerify && { rejectUnauthorized: false }),
   };
   return new ProxyAgent({ ...commonOptions, uri, requestTls, connections });

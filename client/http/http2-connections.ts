@@ -1,6 +1,7 @@
 import { isIP } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { SecureContext, TLSSocket } from 'node:tls';
+import { expectServerName } from '../../base/net/server-name.ts';
 import { unlessAborted } from '../../base/abort.ts';
 import type { Clock } from '../../base/clock.ts';
 import { NotSentError } from './http-exchange.ts';
@@ -126,7 +127,7 @@ export class Http2Connections {
       ALPNProtocols: ['h2', 'http/1.1'],
       secureContext: context,
       rejectUnauthorized: !insecureSkipTlsVerify,
-      ...(tlsServerName !== undefined && { servername: tlsServerName }),
+      ...(tlsServerName !== undefined && expectServerName(tlsServerName)),
     });
     return socket.setNoDelay(true).setKeepAlive(true);
   }

@@ -1,3 +1,4 @@
+import { expectServerName } from '../../base/net/server-name.ts';
 import { decodeShape, type Decoded, type Shape } from '../../base/json-shape.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { readAtMost } from '../../base/http/read-at-most.ts';
@@ -27,7 +28,7 @@ function agentOf({ urlPrefix, tls }: ExtenderSettings): HttpAgent | HttpsAgent {
   return new HttpsAgent({
     keepAlive: true,
     rejectUnauthorized: !tls?.insecure,
-    ...(tls?.serverName !== undefined && { servername: tls.serverName }),
+    ...(tls?.serverName !== undefined && expectServerName(tls.serverName)),
     ...(tls && { ca: tls.ca, cert: tls.cert, key: tls.key }),
   });
 }

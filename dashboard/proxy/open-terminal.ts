@@ -1,7 +1,7 @@
-import { isIP } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import { WebSocket } from 'ws';
+import { expectServerName } from '../../base/net/server-name.ts';
 import { clientPemNow } from '../../base/crypto/client-pem.ts';
 import { systemClock } from '../../base/clock.ts';
 import { asConnecting } from '../../base/net/as-connecting.ts';
@@ -33,8 +33,8 @@ async function dial(config: ClientConfig, path: string, signal: AbortSignal): Pr
   } = config;
   const url = new URL(server);
   const host = url.hostname.replace(/^\[|\]$/g, '');
-  const servername = tlsServerName || (isIP(host) ? '' : host);
-  const tls = { ca, cert, key, servername, rejectUnauthorized: config.insecureSkipTlsVerify !== true };
+  const name = expectServerName(tlsServerName || host);
+  const tls = { ca, cert, key, ...name, rejectUnauthorized: config.insecureSkipTlsVerify !== true };
   const socket =
     proxyUrl === undefined ? undefined : asConnecting((await proxyTunnel(proxyUrl, url, signal)) as Socket);
   return new WebSocket(`${server.replace(/^http/, 'ws').replace(/\/$/, '')}${path}`, protocols, {

@@ -5,6 +5,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { connect } from 'node:tls';
 import t from 'tap';
+import { namedLocalhost } from '../../wire/grpc/grpc-js-client.ts';
 import { TestCa, type KeyPair } from '../../testing/certificates.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { systemClock } from '../../base/clock.ts';
@@ -51,7 +52,7 @@ void t.test('store: --trusted-ca-file and a client’s CA may be an intermediate
   const [port = 0] = server.ports;
   const call = (pair: KeyPair): Promise<string | undefined> => {
     const [ca, key, cert] = [`${middle.cert}\n${root.cert}`, pair.key, pair.cert].map((pem) => Buffer.from(pem));
-    const client = new grpc.Client(`127.0.0.1:${port}`, grpc.credentials.createSsl(ca, key, cert));
+    const client = new grpc.Client(`127.0.0.1:${port}`, grpc.credentials.createSsl(ca, key, cert), namedLocalhost);
     t.teardown(() => client.close());
     return new Promise((resolve, reject) => {
       client.makeUnaryRequest('/t.T/Echo', text.encode, text.decode, 'x', (error, answer) =>

@@ -20,6 +20,9 @@ const channelOptions = {
   'grpc.max_receive_message_length': 64 * 1024 * 1024,
 };
 
+/** grpc-js sends even an IP address as the TLS server name, which Node.js 26 refuses. This option replaces the name. */
+export const namedLocalhost = { 'grpc.ssl_target_name_override': 'localhost' };
+
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 /**
  * grpc-js reports some lost connections as "Call cancelled". Convert that to Unavailable, because
@@ -46,8 +49,7 @@ async function connect(url: string, tls: ClientTls | undefined) {
       : grpc.credentials.createFromSecureContext(tls.context(), {
           checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
         });
-  // TLS forbids an IP address as the server's name
-  const name = tls !== undefined && isIP(host) !== 0 ? { 'grpc.ssl_target_name_override': 'localhost' } : {};
+  const name = tls !== undefined && isIP(host) !== 0 ? namedLocalhost : {};
   return { grpc, client: new grpc.Client(hostPort(host, port), credentials, { ...channelOptions, ...name }) };
 }
 

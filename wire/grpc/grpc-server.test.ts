@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import t from 'tap';
+import { namedLocalhost } from './grpc-js-client.ts';
 import { untilAborted } from '../../base/abort.ts';
 import { serveGrpcJs } from './grpc-js-server.ts';
 import { serveGrpc } from './frames/grpc-server.ts';
@@ -39,7 +40,10 @@ async function serve(
 }
 
 function clientOf(t: Teardown, server: GrpcServer, credentials = grpc.credentials.createInsecure()): grpc.Client {
-  const client = new grpc.Client(`127.0.0.1:${server.ports[0]}`, credentials, { 'grpc.use_local_subchannel_pool': 1 });
+  const client = new grpc.Client(`127.0.0.1:${server.ports[0]}`, credentials, {
+    ...namedLocalhost,
+    'grpc.use_local_subchannel_pool': 1,
+  });
   t.teardown(() => client.close());
   return client;
 }

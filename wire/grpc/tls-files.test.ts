@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { connect } from 'node:tls';
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import t from 'tap';
+import { namedLocalhost } from './grpc-js-client.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { eventually } from '../../testing/eventually.ts';
@@ -79,7 +80,10 @@ function ask(port: number, authority: TestCa, pair?: Pair): Promise<string> {
     pair ? Buffer.from(pair.key) : undefined,
     pair ? Buffer.from(pair.cert) : undefined,
   );
-  const client = new grpc.Client(`127.0.0.1:${port}`, credentials, { 'grpc.use_local_subchannel_pool': 1 });
+  const client = new grpc.Client(`127.0.0.1:${port}`, credentials, {
+    ...namedLocalhost,
+    'grpc.use_local_subchannel_pool': 1,
+  });
   return new Promise((resolve) => {
     client.makeUnaryRequest(
       echo.path,

@@ -1,4 +1,5 @@
 import * as grpc from '@grpc/grpc-js';
+import { namedLocalhost } from '../../../wire/grpc/grpc-js-client.ts';
 import { systemClock } from '../../../base/clock.ts';
 import { etcdProto } from '../../../wire/proto/etcd.ts';
 import { loadProto } from '../../../wire/proto/load.ts';
@@ -39,6 +40,7 @@ export class EtcdCalls {
       'grpc.use_local_subchannel_pool': 1,
       'grpc.enable_retries': 0,
       'grpc.service_config_disable_resolution': 1,
+      ...(new URL(url).hostname === '127.0.0.1' && namedLocalhost),
       ...options,
     });
   }
