@@ -1,6 +1,7 @@
 import { connect } from 'node:http2';
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import * as grpc from '@grpc/grpc-js';
+import { expectServerName } from '../../base/net/server-name.ts';
 import { EtcdCalls } from '../../store/etcd/client/etcd-calls.ts';
 import type { Fields } from '../../store/etcd/client/etcd-calls.ts';
 import { within } from '../../testing/within.ts';
@@ -43,10 +44,15 @@ export interface ClientTls {
   readonly key: string;
 }
 
-const credentialsOf = (tls: ClientTls | undefined): grpc.ChannelCredentials =>
+const credentialsOf = ({ hostname }: URL, tls: ClientTls | undefined): grpc.ChannelCredentials =>
   tls === undefined
     ? grpc.credentials.createInsecure()
-    : grpc.credentials.createSsl(Buffer.from(tls.ca), Buffer.from(tls.key), Buffer.from(tls.cert));
+    : grpc.credentials.createSsl(
+        Buffer.from(tls.ca),
+        Buffer.from(tls.key),
+        Buffer.from(tls.cert),
+        expectServerName(hostname),
+      );
 
 /** A client of the etcd API. It uses grpc-js for calls, and plain HTTP/2 for requests that grpc-js cannot send. */
 export class WireClient {
@@ -58,7 +64,9 @@ export class WireClient {
   constructor(url: string, tls?: ClientTls) {
     this.#url = new URL(url);
     this.#tls = tls;
-    this.#calls = new EtcdCalls(url, credentialsOf(tls), { 'grpc.max_receive_message_length': answerBytesMax });
+    this.#calls = new EtcdCalls(url, credentialsOf(this.#url, tls), {
+      'grpc.max_receive_message_length': answerBytesMax,
+    });
   }
 
   /** Makes a call, such as `call('KV/Put', {...})`. */
