@@ -58,6 +58,8 @@ void t.test('pods work across several machines', { skip: machinesSkipReason(), t
   const leaving = guide.findIndex(({ command }) => command.startsWith('kuorum leave'));
   await a.ok('cat >cluster.yaml', `nodes: {count: 1}\n${longTimeoutsYaml}`);
   await b.ok('cat >cluster.yaml', 'network: {openOn: [eth0]}');
+  // Set the MTU before b has connections. They would keep their segment size, and hang on packets that b drops.
+  b.asRoot('ip link set eth0 mtu 1280');
 
   await step("the guide's session works", (t) => play(t, guide.slice(0, leaving)));
 
@@ -75,7 +77,6 @@ void t.test('pods work across several machines', { skip: machinesSkipReason(), t
   });
 
   await step('pods reach each other without source NAT, whatever the MTU (flannel#1614, calico#3145)', async (t) => {
-    b.asRoot('ip link set eth0 mtu 1280');
     await apply(
       ...['a', 'b', 'c', 'd'].map((name) => pod(name, name)),
       service('b', { port: 8080, targetPort: 80, nodePort: 30_080 }, 'LoadBalancer'),
