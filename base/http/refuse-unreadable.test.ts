@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { createServer, type RequestListener } from 'node:http';
+import { createServer, type RequestListener, STATUS_CODES } from 'node:http';
 import { type AddressInfo, connect } from 'node:net';
 import t, { type Test } from 'tap';
 import { sleep, systemClock } from '../clock.ts';
@@ -30,6 +30,7 @@ void t.test('a refused client has time to read the answer, however much more it 
     ['? / HTTP/1.1\r\n', '400 Bad Request'],
     [`${head}Content-Length: 1\r\nContent-Length: 2\r\n\r\n`, '400 Bad Request'],
     [`${head}Transfer-Encoding: chunked\r\n\r\nno size\r\n`, '400 Bad Request'],
+    [`${head}Transfer-Encoding: chunked\r\n\r\n1;${'x'.repeat(20_000)}`, `413 ${STATUS_CODES[413]}`],
     [`${head}a: ${'x'.repeat(20_000)}`, '431 Request Header Fields Too Large'],
   ] as const;
   const tries = [...faults, ...faults, ...faults].map(async ([text, status]) => {

@@ -1,11 +1,16 @@
 import { type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { systemClock } from '../clock.ts';
+import { parseFromStream } from './parse-from-stream.ts';
 
 /** how long a refused client has to read the answer, as in Go's net/http */
 const lingerMs = 500;
 
-const statusByError: Readonly<Record<string, number>> = { ERR_HTTP_REQUEST_TIMEOUT: 408, HPE_HEADER_OVERFLOW: 431 };
+const statusByError: Readonly<Record<string, number>> = {
+  ERR_HTTP_REQUEST_TIMEOUT: 408,
+  HPE_CHUNK_EXTENSIONS_OVERFLOW: 413,
+  HPE_HEADER_OVERFLOW: 431,
+};
 
 /** A connection of an HTTP server, with the fields that Node.js sets but does not declare. */
 interface Connection extends Duplex {
@@ -24,8 +29,8 @@ export function refuseUnreadable({ code = '' }: NodeJS.ErrnoException, socket: C
     socket.destroy();
     return;
   }
-  // a new listener also takes the input away from a parser that reads the socket directly
-  socket.removeAllListeners('data').on('data', () => {});
+  // detach the parser, whether it listens to the stream or reads the socket directly
+  parseFromStream(socket.removeAllListeners('data'));
   socket.resume();
   const status = statusByError[code] ?? 400;
   const text = `${status} ${STATUS_CODES[status]}`;
