@@ -30,7 +30,7 @@ const shortFrame = Buffer.from('28b52ffd200109000061', 'hex');
  * True if Node.js's zstd decompresses more than one frame. Some versions stop after the first, but a `zstd:chunked`
  * layer has a frame for each file.
  */
-async function tryTwoFrames(): Promise<boolean> {
+export async function tryTwoFrames(): Promise<boolean> {
   const stream = createZstdDecompress?.({ chunkSize }).end(Buffer.concat([shortFrame, shortFrame]));
   return stream !== undefined && (await text(stream).catch(() => '')) === 'aa';
 }
