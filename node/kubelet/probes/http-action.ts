@@ -1,11 +1,12 @@
 import { get as httpGet } from 'node:http';
 import type { OutgoingHttpHeaders, RequestOptions } from 'node:http';
-import { connect, isIP } from 'node:net';
+import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Container, HTTPGetAction } from '../../../api/types/core-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
 import { hostPort } from '../../../base/net/host-port.ts';
+import { expectServerName } from '../../../base/net/server-name.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { withSingleLength } from './single-length.ts';
 
@@ -70,9 +71,7 @@ interface Answer {
 
 /** As in Kubernetes, the certificate is not checked. */
 const dial = (isSecure: boolean, host: string, port: number): Socket =>
-  isSecure
-    ? connectTls({ host, port, rejectUnauthorized: false, servername: isIP(host) ? '' : host })
-    : connect({ host, port });
+  isSecure ? connectTls({ host, port, rejectUnauthorized: false, ...expectServerName(host) }) : connect({ host, port });
 
 /** Sends one GET request. It also reads the body, because servers log errors if a client disconnects early. */
 function getOnce(isSecure: boolean, options: RequestOptions & { host: string; port: number }): Promise<Answer> {

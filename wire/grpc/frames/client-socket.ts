@@ -1,8 +1,9 @@
-import { connect, isIP } from 'node:net';
+import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
 import type { Duplex } from 'node:stream';
 import { addressOf } from '../../../base/net/host-port.ts';
+import { expectServerName } from '../../../base/net/server-name.ts';
 import type { ClientTls } from '../tls.ts';
 import { needsTls, unixPathOf } from '../unix-path.ts';
 
@@ -21,11 +22,10 @@ export function openSocket(url: string, tls: ClientTls | undefined, dial?: Dial)
   if (tls === undefined) throw new Error(`${url} needs a certificate, a key and a CA`);
   // a Unix socket has no host name, so we expect a server certificate for localhost
   const host = 'host' in place ? place.host : 'localhost';
-  const servername = isIP(host) === 0 ? { servername: host } : {};
   return connectTls({
     ...(dialled === undefined ? place : { socket: dialled }),
     secureContext: tls.context(),
-    ...servername,
+    ...expectServerName(host),
     rejectUnauthorized: tls.trustsAnybody !== true,
     ALPNProtocols: ['h2'],
   });
