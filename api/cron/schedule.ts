@@ -104,7 +104,7 @@ function everyMsOf(text: string): number {
   const every = '@every ';
   if (!text.startsWith(every)) throw new ScheduleError(`unrecognized descriptor: ${text}`);
   const duration = text.slice(every.length);
-  const ms = goDurationMs(duration.replace(/^[+-]/, ''));
+  const ms = goDurationMs(duration.replace(/^-/, '+'));
   if (ms === undefined) {
     const why = `time: invalid duration ${JSON.stringify(duration)}`;
     throw new ScheduleError(`failed to parse duration ${text}: ${why}`);

@@ -2,6 +2,7 @@ const unitMs: Readonly<Record<string, number>> = {
   ns: 1e-6,
   us: 1e-3,
   '\u00b5s': 1e-3,
+  '\u03bcs': 1e-3,
   ms: 1,
   s: 1000,
   m: 60_000,
@@ -9,17 +10,18 @@ const unitMs: Readonly<Record<string, number>> = {
 };
 
 /** a number with its unit */
-const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|ms|s|m|h)/g;
+const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|[\u00b5\u03bc]s|ms|s|m|h)/g;
 
 /** far more than any duration needs. The limit matters because matching a long run of digits takes quadratic time */
 const durationCharactersMax = 100;
 
-/** Returns the milliseconds of a Go duration such as `1h30m`; undefined if the text is invalid. */
+/** Returns the milliseconds of a Go duration such as `1h30m`; undefined if it is invalid or has a minus sign. */
 export function goDurationMs(text: string): number | undefined {
-  if (text === '0') return 0;
   if (text.length > durationCharactersMax) return undefined;
-  const parts = [...text.matchAll(part)];
-  if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== text) return undefined;
+  const unsigned = text.replace(/^\+/, '');
+  if (unsigned === '0') return 0;
+  const parts = [...unsigned.matchAll(part)];
+  if (parts.length === 0 || parts.map(([whole]) => whole).join('') !== unsigned) return undefined;
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (unitMs[unit ?? ''] ?? 0), 0);
 }
 
