@@ -156,6 +156,16 @@ void t.test(
     expected.push('last');
     await eventually('the last line', () => Promise.resolve(receiver.texts.includes('last')));
     await stop();
+
+    rmSync(folder, { recursive: true });
+    stop = start();
+    await eventually('the checkpoint omits the deleted log', () => {
+      appendFileSync(own, 'later\n');
+      return Promise.resolve(Object.keys(progress.logs).length === 1);
+    });
+    await stop();
+    expected.push(...receiver.texts.filter((text) => text === 'later'));
+
     const pieces = receiver.texts.filter((text) => text.startsWith('y'));
     t.equal(pieces.join('').length, 41 * part.length, 'a record that is larger than a chunk is split, but complete');
     expected.push(...pieces);

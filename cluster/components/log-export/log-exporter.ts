@@ -62,7 +62,7 @@ export class LogExporter {
   readonly #options: ExporterOptions;
   readonly #positions: Map<string, Position>;
   #events: number;
-  #seen = new Map<string, Seen>();
+  #seen: Map<string, Seen>;
   #found: readonly FoundLog[] = [];
   /** the index of the log with which the next batch begins, so that each log gets its turn */
   #turn = 0;
@@ -73,6 +73,8 @@ export class LogExporter {
   constructor(options: ExporterOptions) {
     this.#options = options;
     this.#positions = new Map(Object.entries(options.progress.logs));
+    // count the checkpoint's logs as seen, so that `#scan` forgets those that were deleted while no exporter ran
+    this.#seen = new Map([...this.#positions].map(([id, { file, offset }]) => [id, { file, size: offset }]));
     this.#events = options.progress.events;
   }
 
