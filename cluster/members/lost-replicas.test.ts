@@ -7,7 +7,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import { beginStart } from '../plan/start/start-one.ts';
 import { saveState } from '../state/layout/state.ts';
 import { parseClusterConfig } from '../state/config/cluster-config.ts';
-import { checkMajorityLeft, lostReplicas, noteStarted } from './lost-replicas.ts';
+import { checkMajorityLeft, lossText, lostReplicas, noteStarted } from './lost-replicas.ts';
 import { setReplicaRole, votersOf } from './replica-roles.ts';
 
 function newCluster(t: Test, replicas = 3): Layout {
@@ -34,6 +34,22 @@ void t.test('lostReplicas finds replicas whose log is gone, not those that never
   t.strictSame(lostOf(layout), ['replica-2'], 'still lost after a change of the configuration');
   setReplicaRole(layout, 'replica-2', 'joins');
   t.strictSame(lostOf(layout), [], 'a replica that joins as a new member is not lost');
+  t.end();
+});
+
+void t.test('lossText suggests replace only if the intact replicas are a majority', (t) => {
+  for (const replicas of [1, 3, 5]) {
+    const layout = newCluster(t, replicas);
+    const numbers = layout.replicas.map((_, i) => i + 1);
+    begin(layout, ...numbers);
+    noteStarted(layout);
+    for (const lost of numbers) {
+      lose(layout, lost);
+      const text = lossText(layout, layout.replicas[0]!);
+      t.equal(text.includes('`kuorum replace replica-1`'), lost < replicas / 2, `${lost} of ${replicas}`);
+      t.equal(text.includes('`kuorum restore FILE`'), lost > replicas / 2, `${lost} of ${replicas}`);
+    }
+  }
   t.end();
 });
 

@@ -50,10 +50,6 @@ export function lostReplicas(layout: Layout, started = noteStarted(layout)): Rep
   );
 }
 
-export const lossText = ({ name, dir }: ReplicaPlace): string =>
-  `${name} was not started, because it has lost its data (expected in ${dir}). Bring the data back, or replace the ` +
-  `member with \`kuorum replace ${name}\``;
-
 /** True if the intact voters are not a majority. Then no member can be replaced. */
 const costsMajority = (broken: readonly string[], voters: readonly string[]): boolean =>
   broken.length > 0 && broken.length >= voters.length / 2;
@@ -83,6 +79,12 @@ export function damagesOf(layout: Layout): Record<string, string> {
 }
 
 const needsRecovery = (layout: Layout): boolean => costsMajority(Object.keys(damagesOf(layout)), votersOf(layout));
+
+export function lossText(layout: Layout, { name, dir }: ReplicaPlace): string {
+  const replace = `Bring the data back, or replace the member with \`kuorum replace ${name}\``;
+  const advice = needsRecovery(layout) ? recoveryAdvice : replace;
+  return `${name} was not started, because it has lost its data (expected in ${dir}). ${advice}`;
+}
 
 /** Returns the command that repairs a damaged replica. Undefined if its next start repairs it automatically. */
 export function repairOf(layout: Layout, replica: string): string | undefined {

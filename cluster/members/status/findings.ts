@@ -87,7 +87,7 @@ export function checkData(layout: Layout): Finding[] {
       findings.push(faultOf('data', `${name}: ${messageOf(error)}`));
     }
   }
-  for (const replica of lostReplicas(layout)) findings.push(faultOf('data', lossText(replica)));
+  for (const replica of lostReplicas(layout)) findings.push(faultOf('data', lossText(layout, replica)));
   return findings.length > 0
     ? findings
     : [ok('data', 'every replica has its data, in a format that this version reads')];

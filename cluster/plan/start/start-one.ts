@@ -86,7 +86,7 @@ export async function beginStart(layout: Layout, component: string): Promise<Sta
       lost.map(({ name }) => name),
       votersOf(layout),
     );
-    throw new UserError(lossText(own));
+    throw new UserError(lossText(layout, own));
   }
   if (replicaRoles(layout)[component] === 'removed') {
     throw new UserError(

@@ -112,7 +112,8 @@ export const restart: StepKind<{ component: string; leads: boolean; allowsOutage
  */
 export const skipLost: StepKind<{ replica: string }> = {
   text: ({ replica }) => `do not start ${replica}, because it has lost its data`,
-  perform: ({ replica }, { layout, outcome }) => outcome.faults.set(replica, lossText(replicaNamed(layout, replica))),
+  perform: ({ replica }, { layout, outcome }) =>
+    outcome.faults.set(replica, lossText(layout, replicaNamed(layout, replica))),
 };
 
 /** `was` is a component's state before the plan runs. */
