@@ -37,9 +37,9 @@ export interface WriteDetails extends ReservedKeys {
 }
 
 export interface Change extends WriteDetails {
-  /** the object to write, or 'delete'. Passing the current object itself skips the write */
+  /** the object to write, or 'delete'. The current object is rewritten only if its stored form is outdated */
   readonly object: KubeObject | 'delete';
-  /** true for a dry run, which writes nothing */
+  /** true for a dry run, which must pass the current object. That is then never rewritten */
   readonly checksOnly?: boolean;
 }
 
@@ -124,7 +124,7 @@ export class ResourceStore {
     return shown as KubeObject;
   }
 
-  /** Writes the object. If the store refuses it as too large, tries its smaller forms (see `storedForms`). */
+  /** Writes the object. If the store refuses it as too large, tries smaller encodings (see `storedForms`). */
   async #put(
     place: Required<Pick<Commit, 'key' | 'expected' | 'lease'>>,
     object: KubeObject,
@@ -160,9 +160,8 @@ export class ResourceStore {
   }
 
   /**
-   * Reads the object, calls `change`, and writes if there was no other write in between; otherwise it starts again. The
-   * first attempt uses the cached version. If `change` throws for that version, a second attempt uses the latest
-   * version before the error is reported. The object keeps its lease unless `lease` is given.
+   * A read-modify-write that retries on a conflict. It starts from the cached version. If `change` then throws or
+   * changes nothing, it retries with the latest version. The object keeps its lease unless `lease` is given.
    */
   async update(
     key: string,

@@ -50,7 +50,7 @@ async function perform(run: Run, step: SetUpStep): Promise<void> {
   }
 }
 
-/** Returns a checker that expects the scenario's command to succeed after each fault. */
+/** Returns a `Part` that runs the expectation's script after each fault, and retries it for `withinMs`. */
 function expectCommand(run: Run, { run: script, withinMs, place }: RunExpectation): Part {
   const problems: string[] = [];
   let runs = 0;
@@ -76,7 +76,7 @@ function expectCommand(run: Run, { run: script, withinMs, place }: RunExpectatio
 }
 
 /**
- * Carries out the scenario's set-up, and then adds a checker to `parts` for each expectation. On failure, throws a
+ * Carries out the scenario's set-up, and then adds a `Part` to `parts` for each expectation. On failure, throws a
  * UserError that names the scenario's file and line.
  */
 export async function prepare(run: Run, parts: Part[]): Promise<void> {

@@ -38,7 +38,7 @@ void t.test('kuorum shake finds a bug caused by a crash between two writes, and 
   t.match(history.stdout, /Secret default\/shop created.* --- fault: crash at create secrets\/default\/shop\n/s);
 });
 
-void t.test('shake() finds a wrong deletion caused by stale state, even if the end state is correct', async (t) => {
+void t.test('shake() finds a wrong deletion after a stale read, even if the end state is correct', async (t) => {
   const { findings } = await shakeOperator(t, 'time-travel', { plans: ['old-state:2:shops.example.test:1'] });
   const history = await kuorum(['replay', findings[0]!.recording, '--history'], 200_000);
   t.match(history.stdout, /PersistentVolumeClaim default\/shop-1 \w+ by the operator/);

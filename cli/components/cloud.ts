@@ -55,8 +55,7 @@ export async function runCloudControllerManager(values: FlagValues): Promise<voi
   const provider = await providerOf(resolve(values.text('cloud-provider')));
   if (values.boolean('check-provider')) return checkProvider(provider, values);
   const kubeconfig = values.optional('kubeconfig');
-  if (kubeconfig === undefined)
-    throw new UserError('--kubeconfig is missing: the file with the address of the API server');
+  if (kubeconfig === undefined) throw new UserError('--kubeconfig is required');
   const log = componentLog('cloud-controller-manager', values);
   exitOnUncaughtError(log);
   noteIgnored(foreignCloudFlags, values, log);

@@ -33,7 +33,7 @@ profiles: [{ schedulerName: mine }]
 void t.test('the scheduler refuses an invalid file and names the field', (t) => {
   t.throws(() => settings(t, 'parallel: 3\n'), UserError);
   t.throws(() => settings(t, 'parallel: 3\n'), /--config .*scheduler\.yaml: parallel: unknown or unsupported field/);
-  t.throws(() => settings(t, ''), /--kubeconfig is missing/);
+  t.throws(() => settings(t, ''), /--kubeconfig is required/);
   t.throws(() => settings(t, '', { 'scheduler-name': 'x' }), /cannot be used together/);
   t.end();
 });

@@ -27,7 +27,7 @@ export function schedulerSettings(values: FlagValues): SchedulerSettings {
     throw new UserError('--scheduler-name and --config cannot be used together; name the scheduler in a profile');
   const kubeconfig = values.optional('kubeconfig') ?? file?.kubeconfig;
   if (kubeconfig === undefined)
-    throw new UserError('--kubeconfig is missing: the file with the address of the API server');
+    throw new UserError('--kubeconfig is required, unless the file of --config names a kubeconfig');
   const fromFlags = electionFrom(values);
   if (file === undefined) return { kubeconfig, schedulerName: values.text('scheduler-name'), ...fromFlags };
   const { election, scheduling } = file;

@@ -34,17 +34,17 @@ export async function logs(what: string | undefined, flags: PodLogsFlags): Promi
   const isAboutPods = podFlags.some((flag) => flags[flag] !== undefined);
   if (what === undefined && !isAboutPods && flags.timestamps !== true) {
     throw new UserError(
-      'which logs? Name a workload (deployment/web), a pattern of pod names, -l, -A or a component (node-1)',
+      'which logs? Name a workload (deployment/web), a pattern of pod names or a component (node-1), or use -l or -A',
     );
   }
   if (what === undefined || what.includes('/')) return printPodLogs(what, flags);
   if (isAboutPods) {
-    const hint = `. For the log of the component ${what}, leave out the options that choose pods or clusters`;
+    const hint = `. For the log of the component ${what}, leave out the options for pods, such as -n and --previous`;
     return printPodLogs(what, flags, componentName.test(what) ? hint : '');
   }
   const components = componentsHere(flags);
   if (components.includes(what) || componentName.test(what)) return componentLog(dataDirOf(flags), what, flags);
-  // treat `balancer` and `router` as pod names. If no pod matches, suggest the component `front` or `boundary`
+  // `balancer` and `router` are aliases of the components `front` and `boundary`, but pods may have these names too
   if (releasedName(what) !== what) {
     return printPodLogs(what, flags, `. For the cluster's own ${what}, use \`kuorum logs ${releasedName(what)}\``);
   }

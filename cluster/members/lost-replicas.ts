@@ -65,8 +65,9 @@ export function checkMajorityLeft(layout: Layout, lost: readonly string[], voter
   const ifServing =
     '. If the cluster still works on another machine, remove this one there with `kuorum machine remove`, and join again';
   throw new UserError(
-    `${lost.join(', ')} of ${voters.length} replicas in ${layout.dataDir} lost their data. The others do not form a ` +
-      `majority, so nothing was started. ${recoveryAdvice}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
+    `${lost.length} of ${voters.length} replicas (${lost.join(', ')}) in ${layout.dataDir} lost their data. ` +
+      'The others do not form a majority, so nothing was started. ' +
+      `${recoveryAdvice}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
   );
 }
 

@@ -239,7 +239,7 @@ for (const [name, [observed, steps, wanted = { config }]] of Object.entries(case
 
 void t.test('plan refuses to start if a majority has lost its data', (t) => {
   const members = { 'replica-1': 'lost', 'replica-3': 'lost' } as const;
-  t.throws(() => plan({ config }, { ...stopped, members }), /replica-1, replica-3 of 3 replicas in \/data lost/);
+  t.throws(() => plan({ config }, { ...stopped, members }), /2 of 3 replicas \(replica-1, replica-3\) in \/data lost/);
   t.end();
 });
 

@@ -135,7 +135,10 @@ void t.test('`up` starts nothing when a majority lost its data', async (t) => {
     ['start', 'replica-1'],
   ]) {
     const outcome = await cluster.tryRun(...command);
-    t.match(outcome, { code: 1, stderr: /replica-1, replica-3 of 3 replicas .* lost their data.*`kuorum recover`/ });
+    t.match(outcome, {
+      code: 1,
+      stderr: /2 of 3 replicas \(replica-1, replica-3\) .* lost their data.*`kuorum recover`/,
+    });
   }
   t.equal(runningOf(await cluster.status()), '');
   await cluster.run('recover', '--yes');

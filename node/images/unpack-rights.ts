@@ -45,6 +45,6 @@ let found: Promise<UnpackRights> | undefined;
 
 /**
  * Returns the highest privileges available for unpacking layers. An unprivileged user unpacks them as root in a user
- * namespace that maps the user's subordinate ids, as the nodes do.
+ * namespace that maps the user's subordinate ids.
  */
 export const findRights = (): Promise<UnpackRights> => (found ??= detectRights());

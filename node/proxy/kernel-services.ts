@@ -81,7 +81,7 @@ export class KernelServices implements ServiceBackend {
     return this.#run(hashProbe).then(
       () => true,
       (error: unknown) => {
-        const why = 'the kernel has no nft_hash, so UDP flows keep going to removed endpoints';
+        const why = 'without the kernel module nft_hash, open UDP flows stay with an endpoint that is removed';
         this.#log.warn({ error: messageOf(error) }, why);
         return false;
       },

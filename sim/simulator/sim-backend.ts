@@ -35,7 +35,7 @@ export class BackendStore {
   #shared = false;
   /** how to undo each unsynced write */
   #unsynced: Undo[] = [];
-  /** the total number of writes that have been removed from the front of `#unsynced` */
+  /** the sequence number of `#unsynced[0]`; all earlier writes are synced or lost */
   #settled = 0;
   #bytes = 0;
 

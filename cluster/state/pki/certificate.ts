@@ -45,9 +45,8 @@ export interface Validity {
 }
 
 /**
- * Returns a new certificate's validity period. This machine's clock may be wrong, so the new certificate starts no
- * later than the `replaced` one. If the replaced one is not valid yet by this clock, the new one also lasts at least
- * until the replaced one expires.
+ * Returns a new certificate's validity period. In case our clock is ahead, the period never starts after that of
+ * `replaced`. If our clock is behind (`replaced` is not valid yet), it never ends before that of `replaced`.
  */
 function validity(days: number, replaced?: Validity): { notBefore: Date; notAfter: Date } {
   const now = machineTimeMs(systemClock);

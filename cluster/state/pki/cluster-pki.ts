@@ -195,9 +195,9 @@ export function dueLeafCertificates(layout: Layout): string[] {
 }
 
 /**
- * Returns the names of the certificates that this machine must create, and `sa` if the service account signing keys are
- * missing. Returns none on a worker machine, where the link process renews the certificates. Writes nothing.
- * If the `tls` settings differ from those of `before`, it returns all certificates except the CAs.
+ * Returns the names of the leaf certificates to issue: all of them if the `tls` settings differ from `before`. Adds
+ * `sa` if the service account signing keys are missing. Returns none on a machine without replicas, which gets its
+ * certificates from the other machines. Writes nothing.
  */
 export function dueCertificates(layout: Layout, before = layout): string[] {
   if (layout.replicas.length === 0) return [];

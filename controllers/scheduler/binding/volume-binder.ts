@@ -19,7 +19,7 @@ export class VolumeBinder implements ReservePlugin {
   readonly #storage: StorageListers;
   readonly #clock: Clock;
   readonly #bindMsOf: (pod: Pod) => number | undefined;
-  /** callbacks that wake the waiting `bind` calls whenever a claim changes */
+  /** callbacks that wake the waiting `bind` calls whenever a claim or a volume changes */
   readonly #waiting = new Set<() => void>();
   #stopped = false;
 

@@ -2,7 +2,7 @@ import { lstat, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Mount } from '../../cri/types.ts';
 
-/** Files that the runtime mounts into every container. `/dev/null` is a placeholder that marks each as a file. */
+/** Files that the runtime mounts into every container. Any `hostPath` will do that is not a directory. */
 const ofRuntime = ['/etc/hostname', '/etc/resolv.conf'].map((containerPath) => ({
   containerPath,
   hostPath: '/dev/null',
@@ -11,8 +11,8 @@ const ofRuntime = ['/etc/hostname', '/etc/resolv.conf'].map((containerPath) => (
 const targetOf = ({ containerPath }: Mount): string => resolve('/', containerPath);
 
 /**
- * Creates mount points inside volumes of ConfigMaps, Secrets and the like. The runtime cannot create them,
- * because these volumes are read-only. Writing there is safe, as no container can have planted a symlink.
+ * Creates the mount points of mounts that are nested in ConfigMap, Secret and similar volumes. Containers get these
+ * volumes read-only. So the runtime cannot create the mount points, and no container can have planted a symlink.
  */
 export async function makeMountPoints(mounts: readonly Mount[], isOfObjects: (mount: Mount) => boolean): Promise<void> {
   const innermostFirst = mounts.toSorted((a, b) => targetOf(b).length - targetOf(a).length);

@@ -25,7 +25,7 @@ void t.test('policies treat the built-in nameserver like a CoreDNS pod, but only
     ['another label', { to: [{ ...system, podSelector: { matchLabels: { app: 'x' } } }] }, []],
     ['the pods in the policy’s namespace', { to: [{ podSelector: {} }] }, []],
     [
-      'all namespaces, by UDP',
+      'all namespaces, UDP only',
       { to: [{ namespaceSelector: {} }], ports: [{ protocol: 'UDP', port: 53 }] },
       ['udp 53,53'],
     ],

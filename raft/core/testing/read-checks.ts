@@ -23,7 +23,7 @@ export class ReadChecks {
     if (required === undefined) return;
     this.#required.delete(context);
     if (index >= required) return;
-    const text = `read ${context} is answered at ${index}, but ${required} was committed before it was asked`;
+    const text = `read ${context} got index ${index}, but entry ${required} was committed before the read began`;
     throw new InvariantViolation('linearizable reads', text);
   }
 }

@@ -64,7 +64,8 @@ export class SnapshotExchange {
   }
 
   async receive(offer: Message, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    if (this.#stopped || this.#receiving) throw new Error('another snapshot is being received');
+    if (this.#stopped) throw new Error('this member is stopping');
+    if (this.#receiving) throw new Error('another snapshot is being received');
     const { snapshots, log, faultPoint } = this.#host;
     const { snapshot } = offer;
     if (snapshot === undefined) throw new Error('the message offers no snapshot');
@@ -110,8 +111,8 @@ export class SnapshotExchange {
     const appliedTerm = this.#host.termAt(applied);
     const image = await machine.openSnapshot();
     try {
-      // No-op entries are never passed to the state machine, so a snapshot that includes the last entry passed to it
-      // also covers the no-ops after that entry.
+      // The state machine never sees no-op entries. If the snapshot includes the last entry that the machine has
+      // received (`given`), it is also valid up to `applied`.
       const index = image.index >= given ? Math.max(image.index, applied) : image.index;
       const term = index === applied ? appliedTerm : this.#host.termAt(index);
       if (term === undefined) throw new Error(`the snapshot ends at entry ${index}, which is no longer in the log`);

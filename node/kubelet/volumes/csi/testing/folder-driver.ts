@@ -37,7 +37,7 @@ async function makeDevice(path: string): Promise<void> {
 
 async function unmountOrRemove(path: string): Promise<void> {
   if (await isMounted(path)) await run('umount', [path]);
-  else await rm(path, { recursive: true });
+  else await rm(path, { recursive: true, force: true });
 }
 
 /**
