@@ -40,7 +40,9 @@ else {
     };
     const file = join(folder, 'cluster.yaml');
     const timeouts = { heartbeat: '500ms', election: '5s', lease: '60s', nodeGracePeriod: '5m' };
-    writeFileSync(file, JSON.stringify({ port: cluster.port, nodes: { count: 1, runtime: 'oci' }, timeouts }));
+    // the running node must see the new installation, even in a folder that nodes hide, such as /tmp
+    const nodes = { count: 1, runtime: 'oci', readablePaths: [resolve('.')] };
+    writeFileSync(file, JSON.stringify({ port: cluster.port, nodes, timeouts }));
     await old('up', '--detach', '--file', file);
     await cluster.kubectl(['create', 'deployment', 'web', '--image=kuorum.dev/hello']);
     await cluster.kubectl(['rollout', 'status', 'deployment/web']);
