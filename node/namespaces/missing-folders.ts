@@ -39,8 +39,8 @@ const mountPointsFor = (parent: string, copy: string): string[] =>
  * Run the commands from `folder` inside a mount namespace, so that the machine stays unchanged.
  *
  * Normally, an overlay mount on the parent adds the missing folder. But an overlay hides mounts below the parent, such
- * as Docker's in /var/lib, and the kernel refuses such an overlay in a user namespace. So a parent with mounts below it
- * is instead rebuilt from bind mounts of its entries.
+ * as Docker's in /var/lib, and the kernel refuses such an overlay in a user namespace. It also refuses an overlay of
+ * two nested folders, as with `folder` in /opt. In both cases, we rebuild the parent from bind mounts of its entries.
  */
 export function prepareMissingFolders(
   wanted: readonly string[],
@@ -58,7 +58,7 @@ export function prepareMissingFolders(
       chmodSync(path, 0o755);
     }
     const quoted = shellQuote(parent);
-    if (!mounts.some(({ path }) => isBelow(path, parent))) {
+    if (![realpathSync(copy), ...mounts.map(({ path }) => path)].some((path) => isBelow(path, parent))) {
       return [`mount -t overlay -o lowerdir=${name}:${quoted} overlay ${quoted}`];
     }
     writeFileSync(`${copy}.fstab`, mountPointsFor(parent, copy).join(''));
