@@ -81,6 +81,18 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     'good web is scaled to 0',
     'good web has no endpoints: the Deployment web is scaled to 0',
   ],
+  'the same behind a LoadBalancer Service without an address': [
+    [
+      service({}, { type: 'LoadBalancer' }),
+      deployment({ replicas: 0 }),
+      objectOf('admissionregistration.k8s.io/v1/ValidatingWebhookConfiguration', 'check', {
+        webhooks: [{ clientConfig: { service: { namespace: 'shop', name: 'web' } } }],
+      }),
+    ],
+    'bad check fails the requests that it should check: the Service web has no endpoints: the Deployment web is scaled to 0',
+    'wait web has no external address',
+    'good web is scaled to 0',
+  ],
   'a selector with a wrong second label': [
     [service({}, { selector: { ...labels, tier: 'front' } }), pod()],
     'bad web has no endpoints: its selector matches no pod',

@@ -214,17 +214,22 @@ function balancerCause(service: Service, cluster: ClusterView): Cause | undefine
   });
 }
 
-export function serviceCause(service: Service, cluster: ClusterView): Cause | undefined {
+/** Returns why connections from inside the cluster fail. They need no external address. */
+function endpointCause(service: Service, cluster: ClusterView): Cause | undefined {
   const { selector = {}, externalName } = service.spec ?? {};
   if (externalName)
     return firstCause(servicesIn(externalName), (each) =>
       missingCause('does not resolve', { ...each, field: 'spec.externalName' }, cluster),
     );
   if (!cluster.knows('pods', namespaceOf(service))) return undefined;
-  const cause =
-    Object.keys(selector).length === 0
-      ? manualCause(service, cluster)
-      : selectorCause(service, matcherOfSet(selector), cluster);
+  return Object.keys(selector).length === 0
+    ? manualCause(service, cluster)
+    : selectorCause(service, matcherOfSet(selector), cluster);
+}
+
+export function serviceCause(service: Service, cluster: ClusterView): Cause | undefined {
+  const cause = endpointCause(service, cluster);
+  if (!cluster.knows('pods', namespaceOf(service))) return cause;
   return cause !== undefined && cause.level !== 'good' ? cause : (balancerCause(service, cluster) ?? cause);
 }
 
@@ -254,8 +259,8 @@ export function backendCause(effect: string, backend: Backend, cluster: ClusterV
       { field },
     );
   }
-  const cause = serviceCause(service, cluster);
-  if (cause === undefined || cause.field === 'spec.type') return undefined;
+  const cause = endpointCause(service, cluster);
+  if (cause === undefined) return undefined;
   const isUnserved = backend.isAlwaysCalled === true && [idleId, emptyId].includes(cause.id);
   if (cause.level === 'good' && !isUnserved) return undefined;
   return {
@@ -263,7 +268,8 @@ export function backendCause(effect: string, backend: Backend, cluster: ClusterV
     ...(cause.level === 'good' && { level: 'bad', why: 'The API server has no address to call.' }),
     what: `${effect}: the Service ${name} ${cause.what}`,
     field,
-    follows: [uidOf(service)],
+    // a Service that is empty on purpose is not at fault, so the caller is the root cause
+    follows: cause.level === 'good' ? undefined : [uidOf(service)],
     explains: undefined,
   };
 }
