@@ -21,6 +21,7 @@ import type { Layout } from '../../cluster/files.ts';
 import { reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { counted } from '../../base/text/counted.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
 import { faultOf, ok, warning } from '../../base/system/finding.ts';
 import type { Finding } from '../../base/system/finding.ts';
@@ -115,6 +116,15 @@ function linesOf({ check, state, text, mend }: Finding): string {
   return mend === undefined ? line : `${line}\n${' '.repeat(nameWidth + 2)}${pc.cyan(`→ ${mend}`)}`;
 }
 
+/** Without the flag that chose this cluster, the suggested commands would act on the current folder's cluster. */
+function reminderOf({ dataDir, file }: DoctorOptions, findings: readonly Finding[]): string[] {
+  const flags = Object.entries({ '--data-dir': dataDir, '--file': file }).flatMap(([flag, path]) =>
+    path === undefined ? [] : [flag, shellQuote(path)],
+  );
+  const suggestsCommand = findings.some(({ mend = '' }) => /(^|`)kuorum \w/.test(mend));
+  return suggestsCommand && flags.length > 0 ? [`Add ${flags.join(' ')} to the kuorum commands above`] : [];
+}
+
 /** `kuorum doctor`. The exit code is 1 if a check fails. */
 export async function doctor(options: DoctorOptions): Promise<void> {
   const { output } = options;
@@ -126,8 +136,7 @@ export async function doctor(options: DoctorOptions): Promise<void> {
   const warnings = count('warning');
   const summary =
     faults + warnings === 0 ? 'No problems found' : `${counted(faults, 'problem')}, ${counted(warnings, 'warning')}`;
-  const text =
-    output === 'json' ? JSON.stringify(findings, null, 2) : [...findings.map(linesOf), '', summary].join('\n');
-  print(text);
+  const lines = [...findings.map(linesOf), '', ...reminderOf(options, findings), summary];
+  print(output === 'json' ? JSON.stringify(findings, null, 2) : lines.join('\n'));
   if (faults > 0) process.exitCode = 1;
 }

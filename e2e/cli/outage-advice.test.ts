@@ -56,7 +56,9 @@ void t.test('commands say what to do while components are down', { skip }, async
     code: 2,
     stderr: /too few replicas are running\n.*`kuorum start replica-1`.*\n.*`kuorum resume replica-2`/,
   });
-  t.match(await run('doctor'), { code: 1, stdout: /✗ processes +only 1 of 3 replicas are running/ });
+  const examined = await run('doctor');
+  t.match(examined, { code: 1, stdout: /✗ processes +only 1 of 3 replicas are running/ });
+  t.ok(examined.stdout.includes(`Add --data-dir ${dataDir} to the kuorum commands above`));
   t.match(await run('url', 'web'), { code: 1, stderr: /only 1 of 3 replicas are running.*`kuorum resume replica-2`/ });
 
   await run('down');
