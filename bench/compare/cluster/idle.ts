@@ -48,6 +48,7 @@ async function measure(): Promise<void> {
     runtime: flags.runtime,
   });
   try {
+    console.log(`the nodes' runtime is ${(await cluster.status()).nodes[0]?.runtime ?? 'unknown'}`);
     await sleep(Number(flags.settle) * 1000);
     const pids = componentPids(cluster.dataDir);
     const before = new Map([...pids].map(([name, pid]) => [name, usageOf(pid)]));

@@ -64,6 +64,7 @@ async function start(cluster: LocalCluster, when: string): Promise<void> {
   await sleep(settleMs);
   record(`CPU s ${settleMs / 1000} s later, ${when}`, cluster, cpuSeconds);
   recordMemory(when, cluster);
+  console.log(`${when}: the nodes' runtime is ${(await cluster.status()).nodes[0]?.runtime}`);
 }
 
 async function fill(cluster: LocalCluster, objects: number): Promise<void> {
