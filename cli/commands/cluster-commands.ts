@@ -107,7 +107,7 @@ function registerReading(program: Command): void {
     });
   examples(kubeconfig, 'kuorum kubeconfig --merge\nexport KUBECONFIG="$(kuorum kubeconfig --path)"');
   const url = withCluster(program.command('url <service>'))
-    .description('print the URL at which this machine reaches a Service')
+    .description('print the URL at which this machine reaches each port of a Service')
     .option('-n, --namespace <name>', "the Service's namespace", 'default')
     .action(async (service: string, options: ClusterPlace & { namespace: string }) => {
       await (await import('./url.ts')).url(dataDirOf(options), service, options.namespace);
