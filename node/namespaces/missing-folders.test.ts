@@ -11,7 +11,7 @@ const skip = inMountNamespace(':').status !== 0 && 'needs user namespaces';
 
 void t.test('prepareMissingFolders adds a folder, wherever the cluster keeps its files', { skip }, (t) => {
   for (const place of ['elsewhere', 'opt/project', 'opt/project/deep/down', 'link/project']) {
-    t.test(place, (t) => {
+    void t.test(place, (t) => {
       const top = realpathSync(t.testdir({ opt: { project: { file: 'kept' } }, link: t.fixture('symlink', 'opt') }));
       const parent = join(top, 'opt');
       const folder = join(top, place);
