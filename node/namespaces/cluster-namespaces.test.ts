@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -112,3 +112,15 @@ void t.test(
     await eventually('nodes exit when their cluster’s state file is removed', () => second.pid === undefined);
   },
 );
+
+void t.test('the cgroups of a cluster behind a symlink are not leftovers', { skip: problem ?? false }, async (t) => {
+  const link = join(dir, 'link');
+  symlinkSync(mkdtempSync(join(dir, 'real-')), link);
+  const { namespaces, node } = namespacesIn(link);
+  t.teardown(() => namespaces.end());
+  await node(1);
+  const places = ['', 'memory'].map((hierarchy) => join('/sys/fs/cgroup', hierarchy, namespaces.cgroup));
+  const before = places.filter(existsSync);
+  t.notOk(removeLeftoverCgroups().includes(namespaces.cgroup));
+  t.strictSame(places.filter(existsSync), before);
+});

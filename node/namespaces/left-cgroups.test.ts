@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, rmdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -8,10 +8,7 @@ import { eventually } from '../../testing/eventually.ts';
 import { childrenOf } from '../../base/system/process-table.ts';
 import { clusterCgroup, removeLeftoverCgroups } from './left-cgroups.ts';
 
-const root = '/sys/fs/cgroup';
-/** cgroup v1 has one hierarchy per controller; the test uses that of the memory controller */
-const hierarchy = existsSync(join(root, 'memory')) ? join(root, 'memory') : root;
-const canMake = process.getuid?.() === 0 && existsSync(join(hierarchy, 'cgroup.procs'));
+const canMake = process.getuid?.() === 0 && existsSync('/sys/fs/cgroup');
 
 void t.test(
   'removeLeftoverCgroups keeps the cgroups of running clusters and of other programs',
@@ -19,13 +16,16 @@ void t.test(
   async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'kuorum-left-'));
     t.teardown(() => rmSync(folder, { recursive: true }));
+    // plain folders stand in for the machine's cgroups, which other tests clean up at any time
+    const root = join(folder, 'cgroup');
+    const hierarchy = join(root, 'memory');
     const outer = join(folder, 'outer');
     mkdirSync(outer);
-    writeFileSync(join(outer, 'first.sh'), 'sleep 1000');
+    const running = clusterCgroup(folder);
+    writeFileSync(join(outer, 'first.sh'), `cluster=${running}; sleep 1000`);
     const first = spawn('sh', ['./first.sh'], { cwd: outer });
     const gone = `kuorum-${randomBytes(6).toString('hex')}`;
     const stranger = `${gone}-of-somebody`;
-    const running = clusterCgroup(folder);
     const names = [gone, stranger, running];
     for (const name of names) mkdirSync(join(hierarchy, name, 'node-1', 'kubepods'), { recursive: true });
     t.teardown(() => {
@@ -33,7 +33,7 @@ void t.test(
     });
     await eventually('the cluster’s script is running', () => childrenOf(first.pid ?? 0).length > 0);
 
-    const removed = removeLeftoverCgroups();
+    const removed = removeLeftoverCgroups(root);
     t.ok(removed.includes(gone));
     t.notOk(removed.includes(running));
     const left = readdirSync(hierarchy);
@@ -44,7 +44,6 @@ void t.test(
     t.ok(existsSync(join(hierarchy, running, 'node-1', 'kubepods')));
 
     for (const pid of childrenOf(first.pid ?? 0)) process.kill(pid);
-    await eventually('the cluster has ended', () => removeLeftoverCgroups().includes(running));
-    for (const path of ['node-1/kubepods', 'node-1', '']) rmdirSync(join(hierarchy, stranger, path));
+    await eventually('the cluster has ended', () => removeLeftoverCgroups(root).includes(running));
   },
 );

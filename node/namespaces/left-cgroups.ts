@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, readlinkSync, rmdirSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 
 /** Returns a cluster's cgroup name. `folder` is the parent of the working directories of its init processes. */
 export const clusterCgroup = (folder: string): string =>
@@ -32,19 +32,24 @@ function ownCgroups(root: string): string[] {
     .filter((path) => statSync(path, { throwIfNoEntry: false })?.uid === process.getuid?.());
 }
 
-/** Returns the cgroups of running clusters. Throws if an init process's working directory cannot be read. */
+function isInit(pid: string): boolean {
+  try {
+    return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/cmdline`, 'utf8') === initCommand;
+  } catch {
+    return false; // the process has ended
+  }
+}
+
+/**
+ * Returns the cgroups that the scripts of running init processes name. We cannot compute the names from the processes'
+ * folders, because the kernel resolves symlinks in those paths. Throws if a script may not be read.
+ */
 function cgroupsInUse(): Set<string> {
-  const folders = readdirSync('/proc').flatMap((pid) => {
-    if (!/^\d+$/.test(pid)) return [];
-    let command: string;
-    try {
-      command = readFileSync(`/proc/${pid}/cmdline`, 'utf8');
-    } catch {
-      return []; // the process has ended
-    }
-    return command === initCommand ? [readlinkSync(`/proc/${pid}/cwd`).replace(/ \(deleted\)$/, '')] : [];
-  });
-  return new Set(folders.map((folder) => clusterCgroup(dirname(folder))));
+  const scripts = readdirSync('/proc')
+    .filter(isInit)
+    .map((pid) => `/proc/${pid}/cwd/first.sh`)
+    .filter((script) => statSync(script, { throwIfNoEntry: false })); // a deleted cluster has no script
+  return new Set(scripts.flatMap((script) => readFileSync(script, 'utf8').match(/kuorum-[0-9a-f]{12}/g) ?? []));
 }
 
 /** Removes a cgroup and its descendants, except those with processes, which the kernel refuses to remove. */
