@@ -89,6 +89,11 @@ const startRules: readonly Rule[] = [
     'resources',
   ],
   [
+    /\/sys\/fs\/cgroup\S*: no such file or directory/i,
+    'its node has lost its cgroups',
+    guess('Restart the node, with `kuorum stop` and `kuorum start`.'),
+  ],
+  [
     /executable file.*not found|no such file or directory/i,
     'its command does not exist in the image',
     'Correct the command or the image. Each argument must be a separate list item.',

@@ -130,6 +130,12 @@ const cases: readonly Case[] = [
     field: 'spec.containers.1.command',
   },
   {
+    name: 'a missing cgroup, which is not the fault of the command',
+    state: waiting('RunContainerError', 'mkdir /sys/fs/cgroup/cpuset/kubepods: no such file or directory'),
+    what: 'cannot start: its node has lost its cgroups',
+    field: 'spec.containers.1',
+  },
+  {
     name: 'a device claim that is not created, although its template exists',
     pod: {
       spec: { containers: [], resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'one-gpu' }] },
