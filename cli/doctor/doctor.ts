@@ -116,13 +116,13 @@ function linesOf({ check, state, text, mend }: Finding): string {
   return mend === undefined ? line : `${line}\n${' '.repeat(nameWidth + 2)}${pc.cyan(`→ ${mend}`)}`;
 }
 
-/** Without the flag that chose this cluster, the suggested commands would act on the current folder's cluster. */
-function reminderOf({ dataDir, file }: DoctorOptions, findings: readonly Finding[]): string[] {
-  const flags = Object.entries({ '--data-dir': dataDir, '--file': file }).flatMap(([flag, path]) =>
-    path === undefined ? [] : [flag, shellQuote(path)],
-  );
+/** Without --data-dir, the suggested commands would act on the current folder's cluster. */
+async function reminderOf(options: DoctorOptions, findings: readonly Finding[]): Promise<string[]> {
   const suggestsCommand = findings.some(({ mend = '' }) => /(^|`)kuorum \w/.test(mend));
-  return suggestsCommand && flags.length > 0 ? [`Add ${flags.join(' ')} to the kuorum commands above`] : [];
+  if (!suggestsCommand || (options.dataDir ?? options.file) === undefined) return [];
+  const subject = await subjectOf(options);
+  if ('check' in subject || !subject.hasData) return [];
+  return [`Add --data-dir ${shellQuote(subject.layout.dataDir)} to the kuorum commands above`];
 }
 
 /** `kuorum doctor`. The exit code is 1 if a check fails. */
@@ -136,7 +136,7 @@ export async function doctor(options: DoctorOptions): Promise<void> {
   const warnings = count('warning');
   const summary =
     faults + warnings === 0 ? 'No problems found' : `${counted(faults, 'problem')}, ${counted(warnings, 'warning')}`;
-  const lines = [...findings.map(linesOf), '', ...reminderOf(options, findings), summary];
+  const lines = [...findings.map(linesOf), '', ...(await reminderOf(options, findings)), summary];
   print(output === 'json' ? JSON.stringify(findings, null, 2) : lines.join('\n'));
   if (faults > 0) process.exitCode = 1;
 }

@@ -47,6 +47,7 @@ void t.test('lossText suggests replace only if the intact replicas are a majorit
       lose(layout, lost);
       const text = lossText(layout, layout.replicas[0]!);
       t.equal(text.includes('`kuorum replace replica-1`'), lost < replicas / 2, `${lost} of ${replicas}`);
+      t.equal(text.includes('`kuorum recover`'), lost > replicas / 2 && lost < replicas, `${lost} of ${replicas}`);
       t.equal(text.includes('`kuorum restore FILE`'), lost > replicas / 2, `${lost} of ${replicas}`);
     }
   }
@@ -91,6 +92,7 @@ for (const [name, replicas, removed, lost, isLeft] of majorities) {
     lose(layout, ...lost);
     const check = (): void => checkMajorityLeft(layout, lostOf(layout), votersOf(layout));
     if (isLeft) t.doesNotThrow(check);
+    else if (replicas === 1) t.throws(check, { name: 'UserError', message: /lost their data.*back, restore a backup/ });
     else t.throws(check, { name: 'UserError', message: /lost their data.*`kuorum recover`.*`kuorum restore FILE`/ });
     t.end();
   });

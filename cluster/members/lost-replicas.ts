@@ -54,8 +54,11 @@ export function lostReplicas(layout: Layout, started = noteStarted(layout)): Rep
 const costsMajority = (broken: readonly string[], voters: readonly string[]): boolean =>
   broken.length > 0 && broken.length >= voters.length / 2;
 
-const recoveryAdvice =
-  'Bring the data back, recover from the surviving replicas (`kuorum recover`), restore a backup (`kuorum restore FILE`), or delete the cluster (`kuorum reset`)';
+/** `kuorum recover` needs at least one intact voter. */
+function recoveryAdvice(broken: readonly string[], voters: readonly string[]): string {
+  const recover = broken.length < voters.length ? 'recover from the surviving replicas (`kuorum recover`), ' : '';
+  return `Bring the data back, ${recover}restore a backup (\`kuorum restore FILE\`), or delete the cluster (\`kuorum reset\`)`;
+}
 
 /** Throws if the remaining replicas are not a majority. */
 export function checkMajorityLeft(layout: Layout, lost: readonly string[], voters: readonly string[]): void {
@@ -66,8 +69,8 @@ export function checkMajorityLeft(layout: Layout, lost: readonly string[], voter
     '. If the cluster still works on another machine, remove this one there with `kuorum machine remove`, and join again';
   throw new UserError(
     `${lost.length} of ${voters.length} replicas (${lost.join(', ')}) in ${layout.dataDir} lost their data. ` +
-      'The others do not form a majority, so nothing was started. ' +
-      `${recoveryAdvice}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
+      'Without a majority, nothing was started. ' +
+      `${recoveryAdvice(lost, voters)}${votersElsewhere(layout).length > 0 ? ifServing : ''}`,
   );
 }
 
@@ -81,9 +84,11 @@ export function damagesOf(layout: Layout): Record<string, string> {
 
 const needsRecovery = (layout: Layout): boolean => costsMajority(Object.keys(damagesOf(layout)), votersOf(layout));
 
+const recoveryAdviceFor = (layout: Layout): string => recoveryAdvice(Object.keys(damagesOf(layout)), votersOf(layout));
+
 export function lossText(layout: Layout, { name, dir }: ReplicaPlace): string {
   const replace = `Bring the data back, or replace the member with \`kuorum replace ${name}\``;
-  const advice = needsRecovery(layout) ? recoveryAdvice : replace;
+  const advice = needsRecovery(layout) ? recoveryAdviceFor(layout) : replace;
   return `${name} was not started, because it has lost its data (expected in ${dir}). ${advice}`;
 }
 
@@ -98,7 +103,7 @@ export function checkDamage(layout: Layout): void {
   if (!needsRecovery(layout)) return;
   const lines = Object.entries(damagesOf(layout)).map(([name, cause]) => `${name} is damaged: ${cause}\n`);
   throw new UserError(
-    `${lines.join('')}The other replicas do not form a majority, so none can be replaced. ${recoveryAdvice}`,
+    `${lines.join('')}The other replicas do not form a majority, so none can be replaced. ${recoveryAdviceFor(layout)}`,
   );
 }
 

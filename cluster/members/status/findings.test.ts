@@ -1,12 +1,13 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { processStartOf } from '../../../base/system/process-table.ts';
 import { freePortBlock } from '../../../testing/ports.ts';
 import { parseClusterConfig } from '../../files.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
+import { saveState } from '../../state/layout/state.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
-import { checkProcesses } from './findings.ts';
+import { checkData, checkProcesses } from './findings.ts';
 
 const skip = process.platform !== 'linux' && 'only Linux has a router';
 
@@ -35,3 +36,19 @@ void t.test(
     t.match(findings, /"fault","text":"only 0 of 1 replicas are running[^"]*","mend":"Start replica-1"/);
   },
 );
+
+void t.test('checkData suggests the command that repairs a lost replica', (t) => {
+  const top = t.testdir({ true: {}, false: {} });
+  for (const [heals, command] of [
+    [true, /`kuorum up`/],
+    [false, /`kuorum replace replica-3`/],
+  ] as const) {
+    const config = parseClusterConfig(`{replicas: 3, healReplicas: ${heals}}`, 'c.yaml');
+    const layout = saveState({ ...config, dataDir: join(top, String(heals)) });
+    for (const { dir } of layout.replicas) mkdirSync(join(dir, 'raft'), { recursive: true });
+    t.equal(checkData(layout)[0]?.state, 'ok');
+    rmSync(layout.replicas[2]!.dir, { recursive: true });
+    t.match(checkData(layout)[0], { state: /^fault$/, mend: command });
+  }
+  t.end();
+});

@@ -87,7 +87,12 @@ export function checkData(layout: Layout): Finding[] {
       findings.push(faultOf('data', `${name}: ${messageOf(error)}`));
     }
   }
-  for (const replica of lostReplicas(layout)) findings.push(faultOf('data', lossText(layout, replica)));
+  for (const replica of lostReplicas(layout)) {
+    const heals = repairOf(layout, replica.name) === undefined;
+    const loss = `${replica.name} has lost its data (expected in ${replica.dir})`;
+    const healing = 'Bring the data back, or run `kuorum up`, which heals the replica';
+    findings.push(heals ? fault('data', loss, healing) : faultOf('data', lossText(layout, replica)));
+  }
   return findings.length > 0
     ? findings
     : [ok('data', 'every replica has its data, in a format that this version reads')];
