@@ -114,10 +114,15 @@ void t.test(
 );
 
 void t.test('the cgroups of a cluster behind a symlink are not leftovers', { skip: problem ?? false }, async (t) => {
-  const link = join(dir, 'link');
-  symlinkSync(mkdtempSync(join(dir, 'real-')), link);
+  // not in /tmp, where the node would see a plain folder instead of the symlink
+  const top = mkdtempSync('/var/tmp/kuorum-namespaces-');
+  const link = join(top, 'link');
+  symlinkSync(mkdtempSync(join(top, 'real-')), link);
   const { namespaces, node } = namespacesIn(link);
-  t.teardown(() => namespaces.end());
+  t.teardown(async () => {
+    await namespaces.end();
+    rmSync(top, { recursive: true, force: true });
+  });
   await node(1);
   const places = ['', 'memory'].map((hierarchy) => join('/sys/fs/cgroup', hierarchy, namespaces.cgroup));
   const before = places.filter(existsSync);
