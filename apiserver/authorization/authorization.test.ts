@@ -108,6 +108,17 @@ void t.test('the default RBAC policy applies before and after it is stored', asy
   }
 });
 
+void t.test('a server that cannot read the policy yet does not fall back to the defaults', async (t) => {
+  const store = await seededStore();
+  const { authorizer } = authOf(store);
+  store.list = () => Promise.reject(new Error('the cache is not filled yet'));
+  for (const who of [manager, scheduler, user('x')]) {
+    await t.rejects(async () => authorizer.authorize(who, can('list', 'pods', inDefault)), /not filled/, who.name);
+  }
+  t.equal((await authorizer.authorize(user('a', 'system:masters'), can('list', 'pods'))).allowed, true);
+  t.equal((await authorizer.authorize(user('x'), path('get', '/readyz'))).allowed, true);
+});
+
 const binding = (
   kind: string,
   name: string,

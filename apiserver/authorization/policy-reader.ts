@@ -83,7 +83,8 @@ class StoredPolicy implements PolicyReader {
 
 /**
  * Reads the policy from the store. Until the default policy is fully stored, the built-in defaults apply, because
- * otherwise no component of a new cluster could start. After that, only the stored policy applies.
+ * otherwise no component of a new cluster could start. After that, only the stored policy applies. If the store
+ * cannot be read, the reader throws, because an administrator may have revoked a default.
  */
 export class StoredPolicySource implements PolicySource {
   readonly #store: ObjectStore;
@@ -99,18 +100,12 @@ export class StoredPolicySource implements PolicySource {
   }
 
   async #list(resource: string, kind: string, namespace?: string): Promise<readonly unknown[]> {
-    if (await this.#isSeeded()) return this.#store.list(rbacGroup, resource, namespace);
-    return bootstrapOf(kind, namespace);
+    if (!this.#seeded && (await this.#hasLastBinding())) this.#seeded = true;
+    return this.#seeded ? this.#store.list(rbacGroup, resource, namespace) : bootstrapOf(kind, namespace);
   }
 
-  async #isSeeded(): Promise<boolean> {
-    if (this.#seeded) return true;
-    try {
-      const bindings = await this.#store.list(rbacGroup, 'clusterrolebindings');
-      this.#seeded = bindings.some((binding) => binding.metadata?.name === lastBinding);
-    } catch {
-      // The store is not available yet. A request that needs the store will report the error itself.
-    }
-    return this.#seeded;
+  async #hasLastBinding(): Promise<boolean> {
+    const bindings = await this.#store.list(rbacGroup, 'clusterrolebindings');
+    return bindings.some((binding) => binding.metadata?.name === lastBinding);
   }
 }
