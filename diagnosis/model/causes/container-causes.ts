@@ -212,12 +212,14 @@ function lastExitCause(own: PodContainer): Cause {
 const isProbeKill = ({ reason, message }: EventNote): boolean => reason === 'Killing' && message.includes(' failed');
 
 /**
- * True for the exit codes 0 and 143 (SIGTERM). A program that ignores SIGTERM ends with 137 (SIGKILL), which counts
- * only if the kubelet has replaced the pod's sandbox since then, as it does when a node starts again.
+ * True if the container was probably stopped with its node. The kubelet replaces the pod's sandbox when a node starts
+ * again. Without that event, the exit code must be 0 or 143 (SIGTERM), after a run of 10 s or more.
  */
-function endedAsOnShutdown({ exitCode, finishedAt }: ContainerStateTerminated, events: readonly EventNote[]): boolean {
-  if (exitCode !== 137) return [0, 143].includes(exitCode ?? 0);
-  return Date.parse(lastEvent(events, 'SandboxChanged')?.lastAt ?? '') >= Date.parse(finishedAt ?? '');
+function endedAsOnShutdown(last: ContainerStateTerminated, events: readonly EventNote[]): boolean {
+  const { exitCode = 0, startedAt, finishedAt } = last;
+  const hasNewSandbox = Date.parse(lastEvent(events, 'SandboxChanged')?.lastAt ?? '') >= Date.parse(finishedAt ?? '');
+  if (hasNewSandbox) return [0, 137, 143].includes(exitCode);
+  return [0, 143].includes(exitCode) && msBetween(startedAt, finishedAt) >= 10_000;
 }
 
 function runningCause(own: PodContainer): Cause | undefined {
@@ -229,9 +231,7 @@ function runningCause(own: PodContainer): Cause | undefined {
   const events = cluster.events(pod, container.name);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
-    // the container was probably stopped with its node if it ran for 10 s or more, ended as on a shutdown, and no probe
-    // killed it. A run of `crashMsMax` or longer does not count as a crash either
-    const wasStopped = endedAsOnShutdown(last, events) && livedMs >= 10_000 && !events.some(isProbeKill);
+    const wasStopped = endedAsOnShutdown(last, events) && !events.some(isProbeKill);
     const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);
   }

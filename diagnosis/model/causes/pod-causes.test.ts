@@ -296,7 +296,7 @@ void t.test('a container’s diagnosis is not affected by the events of another 
   }
 });
 
-void t.test('a container that got SIGKILL when its node stopped does not count as crashing', async (t) => {
+void t.test('a container that was stopped with its node does not count as crashing', async (t) => {
   const problemsAfter = async (exitCode: number, endedSecondsAgo: number, ...events: AnyObject[]): Promise<string> => {
     const last = { terminated: { exitCode, reason: 'Error', startedAt: ago(100), finishedAt: ago(endedSecondsAgo) } };
     const state = { running: { startedAt: ago(5) } };
@@ -305,6 +305,10 @@ void t.test('a container that got SIGKILL when its node stopped does not count a
   };
   const newSandbox = event('SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.'); // 30 s ago
   t.notMatch(await problemsAfter(137, 40, newSandbox), /keeps crashing/);
+  for (const exitCode of [0, 137, 143]) {
+    t.notMatch(await problemsAfter(exitCode, 97, newSandbox), /crashing|exits right/, 'after a run of 3 s');
+    t.match(await problemsAfter(exitCode, 97), /crashing|exits right/, 'after a run of 3 s in the same sandbox');
+  }
   t.match(await problemsAfter(137, 40), /keeps crashing/, 'in the same sandbox');
   t.match(await problemsAfter(137, 10, newSandbox), /keeps crashing/, 'killed after the node started');
   t.match(await problemsAfter(1, 40, newSandbox), /keeps crashing/, 'another exit code');
