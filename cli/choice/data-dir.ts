@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 
-export const dataDirText = "the cluster's folder (default: this project's cluster; most commands also try KUBECONFIG)";
+export const dataDirText =
+  "the cluster's data folder (default: this project's cluster; most commands fall back to the one in KUBECONFIG)";
 
 /** Adds the two flags that select a cluster. Pass `fileFlag` if the command uses -f for something else. */
 export const withCluster = (command: Command, fileFlag = '-f, --file'): Command =>

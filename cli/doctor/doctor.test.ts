@@ -11,7 +11,8 @@ import { saveState } from '../../cluster/state/layout/state.ts';
 import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
 import { ensurePki } from '../../cluster/state/pki/cluster-pki.ts';
 import { checkCertificates, checkClock } from './certificate-check.ts';
-import { examine } from './doctor.ts';
+import type { UpOptions } from '../../cluster/cluster.ts';
+import { examine, subjectOf } from './doctor.ts';
 import { checkFolder } from './folder-check.ts';
 import type { Finding } from '../../base/system/finding.ts';
 
@@ -21,6 +22,8 @@ const dayMs = 86_400_000;
 
 const of = (findings: readonly Finding[], check: string): Finding | undefined =>
   findings.find((finding) => finding.check === check && finding.state !== 'ok');
+
+const findingsOf = async (options: UpOptions) => examine(await subjectOf(options));
 
 void t.test('doctor finds what prevents the creation of a cluster, and changes nothing', async (t) => {
   const server = createServer();
@@ -34,7 +37,7 @@ void t.test('doctor finds what prevents the creation of a cluster, and changes n
   );
   writeFileSync(join(dir, 'file'), '');
   const before = readdirSync(dir);
-  const findings = await examine({ file, port: Math.min(port, 64_000) });
+  const findings = await findingsOf({ file, port: Math.min(port, 64_000) });
   t.match(of(findings, 'networks'), { state: /^fault$/, text: /overlap/, mend: /separate ranges/ });
   t.match(of(findings, 'runtime'), { state: /^fault$/, text: /the socket does not exist/ });
   t.match(of(findings, 'folder'), {
@@ -52,10 +55,10 @@ void t.test('doctor finds what prevents the creation of a cluster, and changes n
   }
   t.strictSame(readdirSync(dir), before);
   writeFileSync(file, `port: ${Math.min(port, 64_000)}\nnodes: {count: 0}\ndataDir: new`);
-  const ports = (await examine({ file, port: 0 })).find(({ check }) => check === 'ports');
+  const ports = (await findingsOf({ file, port: 0 })).find(({ check }) => check === 'ports');
   t.equal(ports?.state, 'ok', '--port 0 avoids the busy port, as it does for up');
   writeFileSync(file, 'replicas: 2');
-  t.match(of(await examine({ file }), 'description'), {
+  t.match(of(await findingsOf({ file }), 'description'), {
     state: /^fault$/,
     text: /cluster\.yaml:1: replicas must be one of/,
   });
@@ -71,7 +74,7 @@ void t.test('doctor finds crashed components, expired certificates and data of a
   writeFileSync(join(layout.logDir, 'replica-1.log'), '{"level":50,"msg":"store failed: disk full"}\n');
   mkdirSync(join(dataDir, 'replica-1'));
   writeFileSync(join(dataDir, 'replica-1', 'version.json'), '{"kuorum":"9.0.0","format":{"log":99,"store":99}}');
-  const findings = await examine({ dataDir });
+  const findings = await findingsOf({ dataDir });
   t.match(of(findings, 'processes'), {
     text: /replica-1 ended by itself: store failed: disk full/,
     mend: 'kuorum start replica-1',

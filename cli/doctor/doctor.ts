@@ -72,8 +72,10 @@ async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   return findings.length > 0 ? findings : [ok('machines', losses)];
 }
 
+type Subject = { readonly layout: Layout; readonly hasData: boolean } | Finding;
+
 /** Returns the existing cluster's layout, or else the one that `up` would create. Returns a finding on any error. */
-async function subjectOf(options: UpOptions): Promise<{ layout: Layout; hasData: boolean } | Finding> {
+export async function subjectOf(options: UpOptions): Promise<Subject> {
   try {
     const place = folderToStart(options);
     const { config } = wantedFor(options, place, dataDirFor(place));
@@ -85,8 +87,7 @@ async function subjectOf(options: UpOptions): Promise<{ layout: Layout; hasData:
 }
 
 /** Finds all problems that affect this cluster, first on the machine and then in the cluster. Changes nothing. */
-export async function examine(options: UpOptions): Promise<Finding[]> {
-  const subject = await subjectOf(options);
+export async function examine(subject: Subject): Promise<Finding[]> {
   if ('check' in subject) return [...(await checkMachine(0)), subject];
   const { layout, hasData } = subject;
   const toStart = componentsOf(layout).filter((component) => stateOf(layout, component).pid === undefined).length;
@@ -117,11 +118,9 @@ function linesOf({ check, state, text, mend }: Finding): string {
 }
 
 /** Without --data-dir, the suggested commands would act on the current folder's cluster. */
-async function reminderOf(options: DoctorOptions, findings: readonly Finding[]): Promise<string[]> {
+function reminderOf(subject: Subject, findings: readonly Finding[]): string[] {
   const suggestsCommand = findings.some(({ mend = '' }) => /(^|`)kuorum \w/.test(mend));
-  if (!suggestsCommand || (options.dataDir ?? options.file) === undefined) return [];
-  const subject = await subjectOf(options);
-  if ('check' in subject || !subject.hasData) return [];
+  if (!suggestsCommand || 'check' in subject || !subject.hasData) return [];
   return [`Add --data-dir ${shellQuote(subject.layout.dataDir)} to the kuorum commands above`];
 }
 
@@ -130,13 +129,15 @@ export async function doctor(options: DoctorOptions): Promise<void> {
   const { output } = options;
   if (output !== undefined && output !== 'json') throw new UserError(`-o ${output} is not supported; use -o json`);
   reportLongWaits();
-  const findings = [...(await examine(options)), leftCgroups()];
+  const subject = await subjectOf(options);
+  const findings = [...(await examine(subject)), leftCgroups()];
   const count = (state: Finding['state']): number => findings.filter((finding) => finding.state === state).length;
   const faults = count('fault');
   const warnings = count('warning');
   const summary =
     faults + warnings === 0 ? 'No problems found' : `${counted(faults, 'problem')}, ${counted(warnings, 'warning')}`;
-  const lines = [...findings.map(linesOf), '', ...(await reminderOf(options, findings)), summary];
+  const reminder = (options.dataDir ?? options.file) === undefined ? [] : reminderOf(subject, findings);
+  const lines = [...findings.map(linesOf), '', ...reminder, summary];
   print(output === 'json' ? JSON.stringify(findings, null, 2) : lines.join('\n'));
   if (faults > 0) process.exitCode = 1;
 }

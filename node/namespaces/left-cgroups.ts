@@ -6,7 +6,8 @@ import { join } from 'node:path';
 export const clusterCgroup = (folder: string): string =>
   `kuorum-${createHash('sha256').update(folder).digest('hex').slice(0, 12)}`;
 
-const isClusterCgroup = (name: string): boolean => /^kuorum-[0-9a-f]{12}$/.test(name);
+const cgroupsIn = (text: string): string[] => text.match(/kuorum-[0-9a-f]{12}/g) ?? [];
+const isClusterCgroup = (name: string): boolean => cgroupsIn(name)[0] === name;
 const machineCgroups = '/sys/fs/cgroup';
 /** The inode number of the machine's initial PID namespace. */
 const machineProcesses = 'pid:[4026531836]';
@@ -49,7 +50,7 @@ function cgroupsInUse(): Set<string> {
     .filter(isInit)
     .map((pid) => `/proc/${pid}/cwd/first.sh`)
     .filter((script) => statSync(script, { throwIfNoEntry: false })); // a deleted cluster has no script
-  return new Set(scripts.flatMap((script) => readFileSync(script, 'utf8').match(/kuorum-[0-9a-f]{12}/g) ?? []));
+  return new Set(scripts.flatMap((script) => cgroupsIn(readFileSync(script, 'utf8'))));
 }
 
 /** Removes a cgroup and its descendants, except those with processes, which the kernel refuses to remove. */
