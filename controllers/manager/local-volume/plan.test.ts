@@ -50,6 +50,8 @@ void t.test('planProvision creates a hostPath volume on the selected node', (t) 
     ['a ReadWriteMany claim', claim({ accessModes: ['ReadWriteMany'] }), ready, 'refuse'],
     ['a block volume on a node without block support', claim({ volumeMode: 'Block' }), ready, 'refuse'],
     ['a claim with a selector', claim({ selector: {} }), ready, 'refuse'],
+    ['a clone', claim({ dataSource: { kind: 'PersistentVolumeClaim', name: 'old' } }), ready, 'refuse'],
+    ['a claim from a snapshot', claim({ dataSourceRef: { kind: 'VolumeSnapshot', name: 'old' } }), ready, 'refuse'],
     ['no node is selected yet', claim({}, ''), ready, 'wait'],
     ['a node that is gone', claim(), undefined, 'reschedule'],
     ['a node without a volumes folder', claim(), node({}), 'reschedule'],

@@ -34,6 +34,8 @@ const hostnameLabel = 'kubernetes.io/hostname';
 
 function refusal({ spec }: PersistentVolumeClaim): string | undefined {
   if (spec?.selector) return 'claim.Spec.Selector is not supported';
+  const source = spec?.dataSourceRef ?? spec?.dataSource;
+  if (source) return `a volume cannot be filled from the ${source.kind} ${source.name}: data sources are not supported`;
   return undefined;
 }
 
