@@ -78,7 +78,7 @@ export async function hostPathOf({ path, type = '' }: HostPathVolumeSource, plac
   const advice = 'add it to nodes.writablePaths in cluster.yaml';
   if (located !== path) {
     place.note(
-      `The node cannot create ${path} on this machine, and uses a substitute in its data folder. To use ${path}, create it and ${advice}`,
+      `The node cannot create ${path} on this machine, and uses the substitute ${located}. To use ${path}, create it, copy the substitute's files there, and ${advice}`,
     );
   } else if ((await access(path, constants.W_OK).then(() => '', codeOf)) === 'EROFS') {
     place.note(`${path} is read-only for this node. To let pods write there, ${advice}`);
