@@ -12,7 +12,7 @@ const marks = { broken: '✗', warning: '!', note: '·' } as const;
 
 /** Truncates a line, and makes it safe to print: strings from the cluster must not inject escape sequences. */
 const clean = (line: string): string =>
-  printable(plainText(line.length > lineMax ? `${line.slice(0, lineMax)}…` : line));
+  printable(plainText(line.length > lineMax ? `${line.slice(0, lineMax)}…` : line).replaceAll('\t', '    '));
 
 /** Returns a heading with indented lines below it, or nothing if `lines` is empty. */
 export const section = (title: string, lines: readonly string[]): string[] =>

@@ -1,5 +1,5 @@
 import { restartPolicyOf } from '../../../api/pods/restart-policy.ts';
-import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { counted } from '../../../base/text/counted.ts';
 import { ageText } from '../age.ts';
 import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
@@ -7,7 +7,7 @@ import type { Cause, EventNote, Rule } from './cause.ts';
 import { msSince, namespaceOf, rechecked } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { imageCause, imageReasons } from './image-causes.ts';
-import { probeCause } from './probe-causes.ts';
+import { brokenProbeCause, probeCause } from './probe-causes.ts';
 import { requiredBy } from './spec-references.ts';
 
 /** A container with its pod, its path in the pod's spec, and its status. */
@@ -159,6 +159,42 @@ function crashingSince({ pod, status }: PodContainer): string | undefined {
 
 const exitCause = (own: PodContainer): Cause => ({ ...lastExitCause(own), since: crashingSince(own) });
 
+function memoryCause(
+  { pod, container, path }: PodContainer,
+  subject: string,
+  restarts: string,
+  log: Cause['log'],
+): Cause {
+  const ownLimit = container.resources?.limits?.['memory'];
+  const limit = ownLimit ?? pod.spec?.resources?.limits?.['memory'];
+  const exceeded =
+    limit === undefined
+      ? 'memory than was free on its node'
+      : `than its ${ownLimit === undefined ? "pod's " : ''}limit of ${limit}`;
+  const cure = limit === undefined ? 'It has no limit of its own. Request the memory that it needs' : 'Raise the limit';
+  const field = limit === undefined ? path : `${ownLimit === undefined ? 'spec' : path}.resources.limits.memory`;
+  const why = `${subject} used more ${exceeded}, so it was killed.${restarts}`;
+  return bad('runs out of memory', why, `${cure}, or find out why the program needs so much.`, { log, field });
+}
+
+const isProbeKill = ({ reason, message }: EventNote): boolean => reason === 'Killing' && message.includes(' failed');
+/** the exit codes of a program that obeys SIGTERM, or that ignores it and gets SIGKILL */
+const stopCodes = [0, 137, 143];
+
+/**
+ * True if events show that the kubelet ended the container's last run for no fault of its own: the pod was edited, or
+ * the node has started again and replaced the pod's sandbox.
+ */
+function wasRestartedOnPurpose({ pod, container, status, cluster }: PodContainer): boolean {
+  const { exitCode = 0, startedAt, finishedAt } = status.state?.terminated ?? status.lastState?.terminated ?? {};
+  const events = cluster.events(pod, container.name);
+  const isEdit = ({ reason, message, lastAt }: EventNote): boolean =>
+    reason === 'Killing' && /definition changed|resize requires/.test(message) && msBetween(startedAt, lastAt) > 0;
+  if (events.some(isEdit)) return true;
+  const hasNewSandbox = Date.parse(lastEvent(events, 'SandboxChanged')?.lastAt ?? '') >= Date.parse(finishedAt ?? '');
+  return hasNewSandbox && stopCodes.includes(exitCode) && !events.some(isProbeKill);
+}
+
 function lastExitCause(own: PodContainer): Cause {
   const { pod, container, path, status, cluster } = own;
   const { exitCode = 0, reason = '', message = '' } = status.state?.terminated ?? status.lastState?.terminated ?? {};
@@ -167,20 +203,15 @@ function lastExitCause(own: PodContainer): Cause {
   const log = { container: name, previous: status.state?.terminated === undefined };
   const restarts = status.restartCount > 0 ? ` It was restarted ${counted(status.restartCount, 'time')}.` : '';
   const subject = `The ${path.includes('init') ? 'init ' : ''}container "${name}"`;
-  if (reason === 'OOMKilled') {
-    const limit = container.resources?.limits?.['memory'];
-    const why = `${subject} used more ${limit === undefined ? 'memory than was free in its pod or on its node' : `than its limit of ${limit}`}, so it was killed.${restarts}`;
-    const cure =
-      limit === undefined ? 'It has no limit of its own. Request the memory that it needs' : 'Raise the limit';
-    const field = limit === undefined ? path : `${path}.resources.limits.memory`;
-    return bad('runs out of memory', why, `${cure}, or find out why the program needs so much.`, {
-      log,
-      field,
-    });
+  if (reason === 'OOMKilled') return memoryCause(own, subject, restarts, log);
+  if (wasRestartedOnPurpose(own)) {
+    const why = `${subject} was stopped with its node, or because its image or resources changed.`;
+    return warning('restarts', why, 'Wait; the node starts it again.');
   }
   if (reason === 'Unknown' || reason === 'ContainerStatusUnknown') {
     const why = `${subject} was lost, as happens when its node stops or loses power.`;
-    if (restartPolicyOf(container, pod.spec) === 'Never') return bad('stopped with its node', why, 'Start it again.');
+    if (restartPolicyOf(container, pod.spec) === 'Never')
+      return bad('stopped with its node', why, 'Start it again, unless another pod has replaced it.');
     return warning('restarts after its node was stopped', why, 'Wait; the node starts it again.');
   }
   if (reason === 'StartError' || reason === 'ContainerCannotRun') return startCause(own, message);
@@ -209,19 +240,6 @@ function lastExitCause(own: PodContainer): Cause {
   });
 }
 
-const isProbeKill = ({ reason, message }: EventNote): boolean => reason === 'Killing' && message.includes(' failed');
-
-/**
- * True if the container was probably stopped with its node. The kubelet replaces the pod's sandbox when a node starts
- * again. Without that event, the exit code must be 0 or 143 (SIGTERM), after a run of 10 s or more.
- */
-function endedAsOnShutdown(last: ContainerStateTerminated, events: readonly EventNote[]): boolean {
-  const { exitCode = 0, startedAt, finishedAt } = last;
-  const hasNewSandbox = Date.parse(lastEvent(events, 'SandboxChanged')?.lastAt ?? '') >= Date.parse(finishedAt ?? '');
-  if (hasNewSandbox) return [0, 137, 143].includes(exitCode);
-  return [0, 143].includes(exitCode) && msBetween(startedAt, finishedAt) >= 10_000;
-}
-
 function runningCause(own: PodContainer): Cause | undefined {
   const { pod, container, path, status, cluster } = own;
   const runsMs = msSince(status.state?.running?.startedAt, cluster);
@@ -231,7 +249,9 @@ function runningCause(own: PodContainer): Cause | undefined {
   const events = cluster.events(pod, container.name);
   if (last !== undefined && last.reason !== 'Unknown') {
     const livedMs = msBetween(last.startedAt, last.finishedAt);
-    const wasStopped = endedAsOnShutdown(last, events) && !events.some(isProbeKill);
+    // without an event, an exit as on SIGTERM after 10 s or more suggests that the node was stopped
+    const seemsStopped = [0, 143].includes(last.exitCode ?? 0) && livedMs >= 10_000 && !events.some(isProbeKill);
+    const wasStopped = seemsStopped || wasRestartedOnPurpose(own);
     const hasCrashed = (livedMs < crashMsMax && !wasStopped) || last.reason === 'OOMKilled';
     if (hasCrashed && runsMs < Math.min(stableMs, 2 * livedMs + 15_000)) return exitCause(own);
   }
@@ -241,7 +261,7 @@ function runningCause(own: PodContainer): Cause | undefined {
     const advice = 'Its log may say what it waits for. If it should keep running, give it restartPolicy: Always.';
     return warning(`waits for its init container ${container.name}`, why, advice, { level, log, field: path });
   }
-  if (status.ready) return undefined;
+  if (status.ready) return brokenProbeCause(container, path, events);
   const kind = container.startupProbe !== undefined && status.started !== true ? 'startup' : 'readiness';
   const failed = probeCause(container, path, kind, events);
   if (failed !== undefined) return { ...failed, level };

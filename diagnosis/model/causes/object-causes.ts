@@ -15,7 +15,7 @@ import { podCause } from './pod-causes.ts';
 import { gatewayCause, ingressCause } from './route-causes.ts';
 import { autoscalerCause, budgetCause } from './scaling-causes.ts';
 import { serviceCause } from './service-causes.ts';
-import { podSizeCause, sizeCause } from './size-causes.ts';
+import { podSizeCause, resizeCause, sizeCause } from './size-causes.ts';
 import { claimCause, waitsForPod } from './volume-causes.ts';
 import { workloadCause } from './workload-causes.ts';
 
@@ -68,7 +68,7 @@ const typeOf = (object: AnyObject): string => `${groupOf(object)}/${object.kind}
 export function needsCheck(object: AnyObject): boolean {
   if (briefOf(object).level !== 'good') return true;
   if (typeOf(object) !== '/Pod') return typeOf(object) in checks;
-  if (podSizeCause((object as Pod).spec) !== undefined) return true;
+  if ((podSizeCause((object as Pod).spec) ?? resizeCause(object as Pod)) !== undefined) return true;
   const { containerStatuses = [], initContainerStatuses = [] } = (object as Pod).status ?? {};
   return [...containerStatuses, ...initContainerStatuses].some(({ restartCount }) => restartCount > 0);
 }

@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { Pod } from '../../../api/types/core-v1.ts';
-import { ago, eventOf, objectOf, problemsIn } from '../../testing/problems-in.ts';
+import { seededRandom } from '../../../base/random.ts';
+import { ago, eventOf, objectOf, ownedBy, problemsIn } from '../../testing/problems-in.ts';
 import type { AnyObject } from '../object.ts';
 
 const longAgo = ago(3600);
@@ -250,6 +251,14 @@ const cases: readonly Case[] = [
     },
     what: 'was evicted: it wrote more to disk than its limit allows',
   },
+  {
+    name: 'a program that needs more memory than its pod may use',
+    ...crashing,
+    pod: { spec: { containers: [{ name: 'app' }], resources: { limits: { memory: '32Mi' } } } },
+    last: ended(137, 'OOMKilled'),
+    what: 'runs out of memory',
+    field: 'spec.resources.limits.memory',
+  },
   { name: 'a finished pod', pod: { status: { phase: 'Succeeded' } }, state: ended(0), what: undefined },
 ];
 
@@ -312,4 +321,76 @@ void t.test('a container that was stopped with its node does not count as crashi
   t.match(await problemsAfter(137, 40), /keeps crashing/, 'in the same sandbox');
   t.match(await problemsAfter(137, 10, newSandbox), /keeps crashing/, 'killed after the node started');
   t.match(await problemsAfter(1, 40, newSandbox), /keeps crashing/, 'another exit code');
+});
+
+const verdictsOn = async (pod: Pod, ...others: AnyObject[]): Promise<string[]> =>
+  (await problemsIn([objectOf('v1/Pod', 'web-1', { ...pod }), ...others])).map(
+    ({ cause }) => `${cause.level} ${cause.what}`,
+  );
+const healthy = (status: object = {}): Pod => ({
+  spec: { containers: [{ name: 'app' }] },
+  status: {
+    phase: 'Running',
+    conditions: [{ type: 'Ready', status: 'True' }],
+    containerStatuses: [
+      {
+        name: 'app',
+        image: '',
+        imageID: '',
+        ready: true,
+        restartCount: 0,
+        state: { running: { startedAt: ago(5) } },
+        ...status,
+      },
+    ],
+  },
+});
+
+void t.test('a restart that the kubelet makes on purpose is never a crash, but a later exit is', async (t) => {
+  const random = seededRandom(1);
+  const purposes = [
+    event('Killing', 'Container app definition changed, will be restarted'),
+    event('Killing', 'Container app resize requires restart'),
+    event('SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.'),
+  ]; // all 30 s ago
+  for (let round = 0; round < 60; round++) {
+    const purpose = purposes[round % purposes.length]!;
+    const exitCode = [0, 137, 143][random.below(3)];
+    const run = (from: number, to: number) => ({ terminated: { exitCode, startedAt: ago(from), finishedAt: ago(to) } });
+    const stopped = run(31 + random.below(500), 30);
+    const name = JSON.stringify([purpose['message'], stopped]);
+    t.strictSame(await verdictsOn(healthy({ restartCount: 1, lastState: stopped }), purpose), [], name);
+    t.strictSame(await verdictsOn(healthy({ ready: false, state: stopped }), purpose), ['wait restarts'], name);
+    const later = healthy({ restartCount: 2, lastState: run(20, 12 + random.below(8)) });
+    t.match((await verdictsOn(later, purpose)).join(), /^bad (keeps crashing|exits right after)/, name);
+  }
+});
+
+void t.test('a failed pod is only a warning while its Job tries again', async (t) => {
+  const { spec, status } = healthy({ ready: false, state: ended(137) });
+  const pod = {
+    metadata: ownedBy('Job', 'work'),
+    spec: { ...spec!, restartPolicy: 'Never' },
+    status: { ...status, phase: 'Failed' },
+  };
+  const job = (active: number): AnyObject => objectOf('batch/v1/Job', 'work', { spec: {}, status: { active } });
+  t.strictSame(await verdictsOn(pod, job(1)), ['wait has failed with exit code 137']);
+  t.strictSame(await verdictsOn(pod, job(0)), ['bad has failed with exit code 137']);
+});
+
+void t.test('a ready pod gets a warning if its resize or its liveness probe cannot work', async (t) => {
+  const resizing = (type: string, reason?: string): Pod => {
+    const pod = healthy();
+    pod.status?.conditions?.push({ type, status: 'True', reason });
+    return pod;
+  };
+  t.strictSame(await verdictsOn(resizing('PodResizePending', 'Deferred')), ['wait cannot be resized']);
+  t.strictSame(await verdictsOn(resizing('PodResizeInProgress', 'Error')), ['wait cannot be resized']);
+  t.strictSame(await verdictsOn(resizing('PodResizeInProgress')), []);
+  const errored = (why: string): AnyObject =>
+    event('Unhealthy', `Liveness probe errored and resulted in unknown state: ${why}`);
+  t.strictSame(await verdictsOn(healthy(), errored('exec: "curl": executable file not found in $PATH')), [
+    'wait has a liveness probe that cannot run',
+  ]);
+  t.strictSame(await verdictsOn(healthy(), errored('the container is not running')), []);
 });

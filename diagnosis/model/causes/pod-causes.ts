@@ -1,3 +1,4 @@
+import type { Job } from '../../../api/types/batch-v1.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { briefOf } from '../brief.ts';
 import { conditionOf } from '../object.ts';
@@ -19,7 +20,7 @@ import { containerCause } from './container-causes.ts';
 import { simulationCause } from './image-causes.ts';
 import { withOutdatedAdvice } from './outdated-pod.ts';
 import { schedulingCause } from './scheduling-causes.ts';
-import { podSizeCause } from './size-causes.ts';
+import { podSizeCause, resizeCause } from './size-causes.ts';
 import { containersIn, requiredBy } from './spec-references.ts';
 import { mountCause, podClaimCause } from './volume-causes.ts';
 
@@ -177,9 +178,16 @@ function isReplaced(pod: Pod, cluster: ClusterView): boolean {
   return set !== undefined && briefOf(set).level === 'good' && msSince(failedAt, cluster) > replacedMsMin;
 }
 
+function isRetried(pod: Pod, cluster: ClusterView): boolean {
+  const owner = pod.metadata?.ownerReferences?.find(({ kind }) => kind === 'Job');
+  return Boolean(owner && cluster.get<Job>('jobs.batch', namespaceOf(pod), owner.name)?.status?.active);
+}
+
 function failedCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const { reason = '', message = '' } = pod.status ?? {};
   const cause = causeByRules(failureRules, '', `${reason}: ${message}`) ?? containersCause(pod, cluster);
+  if (cause !== undefined && isRetried(pod, cluster))
+    return { ...cause, level: 'wait', why: `${cause.why} The Job is running another pod now.` };
   if (!isReplaced(pod, cluster)) return cause;
   const advice = 'Other pods have replaced it. Delete the pod to dismiss this.';
   return note(`had a pod that ${cause?.what ?? 'has failed'}`, cause?.why ?? message, advice, { explainsState: true });
@@ -192,7 +200,9 @@ function currentCause(pod: Pod, cluster: ClusterView): Cause | undefined {
   const down = nodeDownCause(pod, cluster);
   if (down !== undefined) return down;
   if (phase !== 'Running') return pendingCause(pod, cluster);
-  return containersCause(pod, cluster) ?? runningCause(pod, cluster) ?? simulationCause(pod, cluster);
+  return (
+    containersCause(pod, cluster) ?? runningCause(pod, cluster) ?? resizeCause(pod) ?? simulationCause(pod, cluster)
+  );
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Container } from '../../../api/types/core-v1.ts';
-import { bad, guess } from './cause.ts';
+import { bad, guess, lastEvent, warning } from './cause.ts';
 import type { Cause, EventNote } from './cause.ts';
 
 export type ProbeKind = 'liveness' | 'readiness' | 'startup';
@@ -59,4 +59,20 @@ export function probeCause(
     field: `${path}.${kind}Probe`,
     log: { container: container.name, previous: false },
   });
+}
+
+/** Returns a cause if the command of the liveness probe does not exist. The kubelet then never restarts the container. */
+export function brokenProbeCause(container: Container, path: string, events: readonly EventNote[]): Cause | undefined {
+  const event = lastEvent(events, 'Unhealthy');
+  if (event === undefined || !/^Liveness probe errored.*(not found|no such file)/s.test(event.message))
+    return undefined;
+  return warning(
+    'has a liveness probe that cannot run',
+    event.message,
+    "Correct the probe's command, or add it to the image.",
+    {
+      id: `liveness ${container.name}`,
+      field: `${path}.livenessProbe`,
+    },
+  );
 }

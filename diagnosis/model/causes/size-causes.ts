@@ -1,5 +1,5 @@
 import { parseQuantity, unitsOf } from '../../../api/meta/quantity.ts';
-import type { PodSpec } from '../../../api/types/core-v1.ts';
+import type { Pod, PodSpec } from '../../../api/types/core-v1.ts';
 import { warning } from './cause.ts';
 import type { Cause } from './cause.ts';
 import { firstCause } from './cluster-view.ts';
@@ -41,3 +41,12 @@ export const podSizeCause = (spec: PodSpec | undefined): Cause | undefined =>
   firstCause(spec?.volumes, ({ emptyDir }, i) =>
     sizeCause('sizeLimit', emptyDir?.sizeLimit ?? undefined, `spec.volumes.${i}.emptyDir.sizeLimit`),
   );
+
+/** Returns a cause if the kubelet reports that it cannot resize a running pod. */
+export function resizeCause({ status }: Pod): Cause | undefined {
+  const stuck = status?.conditions?.find(({ type, reason }) => type.startsWith('PodResize') && reason);
+  const advice = 'Correct the new requests and limits, or make room on the node. The pod keeps its old size meanwhile.';
+  return (
+    stuck && warning('cannot be resized', stuck.message ?? '', advice, { since: stuck.lastTransitionTime ?? undefined })
+  );
+}
