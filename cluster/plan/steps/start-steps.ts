@@ -11,6 +11,7 @@ import { findState, loadState, saveState } from '../../state/layout/state.ts';
 import { everStarted, lossText } from '../../members/lost-replicas.ts';
 import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
 import { ensureFirstObjects, untilAnswered } from '../objects/first-objects.ts';
+import { checkRestoredRanges } from '../objects/restored-ranges.ts';
 import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
 import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
 import { ensurePki } from '../../state/pki/cluster-pki.ts';
@@ -144,6 +145,8 @@ export const nodes: StepKind = {
 
 export const copyVolumes: StepKind = {
   text: () => 'copy any volumes of the restored backup that are missing here',
-  perform: (_, { layout, client, progress }) =>
-    copyRestoredVolumes(client(), layout, (from, ms) => progress('volume', `copied from ${from} `, ms)),
+  async perform(_, { layout, client, progress, say }) {
+    await copyRestoredVolumes(client(), layout, (from, ms) => progress('volume', `copied from ${from} `, ms));
+    await untilAnswered(() => checkRestoredRanges(client(), layout, say));
+  },
 };
