@@ -55,3 +55,16 @@ void t.test('on several machines, up says if --replicas has no effect', (t) => {
   t.equal(notesWith([4], {}), '');
   t.end();
 });
+
+void t.test('up says so if a new dataDir leaves the project’s cluster behind', (t) => {
+  const dir = t.testdir({ 'cluster.yaml': 'dataDir: data' });
+  t.chdir(dir);
+  const notes = () => wantedFor({}, folderToStart({}), `${dir}/data`).notes.join();
+  const create = (folder: string) => saveState({ ...parseClusterConfig('', 'c'), dataDir: `${dir}/${folder}` });
+  t.equal(notes(), '');
+  create('.kuorum');
+  t.match(notes(), /new, empty cluster in .*data\. The cluster in \.kuorum keeps its data/);
+  create('data');
+  t.notMatch(notes(), /new, empty/);
+  t.end();
+});

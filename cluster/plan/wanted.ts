@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { relative, resolve } from 'node:path';
+import { dirname, join, relative, resolve } from 'node:path';
 import { counted } from '../../base/text/counted.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
@@ -14,7 +14,7 @@ import { findState } from '../state/layout/state.ts';
 import { onReservedPorts } from '../processes/reserve-ports.ts';
 import { originOf } from '../state/project/origin.ts';
 import type { Origin } from '../state/project/origin.ts';
-import { resolveDataDir } from '../state/folders/linked-folder.ts';
+import { hasCluster, resolveDataDir } from '../state/folders/linked-folder.ts';
 import { fileIn, findFolder } from '../state/project/find-folder.ts';
 import type { ClusterPlace, FoundFolder } from '../state/project/find-folder.ts';
 
@@ -75,6 +75,15 @@ const misnamedFileNotes = (): string[] =>
     .filter((name) => existsSync(name))
     .map((name) => `${name} is not read. If it is for Kuorum, rename it to cluster.yaml, or add -f ${name}`);
 
+/** Returns a note if `dataDir` in the file starts a new cluster, although the project has one in `.kuorum`. */
+function formerClusterNotes(file: string, dataDir: string): string[] {
+  const former = join(dirname(file), '.kuorum');
+  if (!hasCluster(former) || resolveDataDir(former) === dataDir) return [];
+  return [
+    `This is a new, empty cluster in ${dataDir}. The cluster in ${former} keeps its data; remove dataDir from ${file} to use it`,
+  ];
+}
+
 /**
  * On several machines, `replicas` keeps the number that the cluster began with, and any other number is refused.
  * Returns a note if --replicas repeats that number although this machine has more or fewer replicas.
@@ -113,6 +122,7 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   const kept = keptFromFlags(config, now.given, options);
   const notes = [
     ...warnings,
+    ...(existing === undefined && options.dataDir === undefined ? formerClusterNotes(file, dataDir) : []),
     ...(kept.length > 0
       ? [`Earlier flags still override ${file}: ${kept.join(', ')}. To change them, pass the flags again`]
       : []),
