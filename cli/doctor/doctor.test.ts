@@ -117,3 +117,22 @@ void t.test('checkFolder accepts a folder with a long path, and leaves no socket
   for (const run of ['first', 'second']) t.equal(of(await checkFolder(join(parent, name)), 'folder'), undefined, run);
   t.strictSame(readdirSync(parent), [name]);
 });
+
+void t.test('doctor reports the settings that up refuses', async (t) => {
+  const project = t.testdir({
+    'typo.yaml': 'apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\nmaxPod: 5',
+  });
+  const file = join(project, 'cluster.yaml');
+  const descriptionWith = async (settings: string) => {
+    writeFileSync(file, `dataDir: new\n${settings}`);
+    return of(await findingsOf({ file, port: 0 }), 'description');
+  };
+  t.equal(await descriptionWith('nodes: {runtime: simulated}'), undefined);
+  for (const [settings, text] of [
+    ['nodes: {runtime: simulated, kubeletConfig: typo.yaml}', /maxPod/],
+    ['nodes: {runtime: simulated, kubeletConfig: none.yaml}', /none\.yaml/],
+    ['nodes: {runtime: simulated}\nschedulerConfig: none.yaml', /none\.yaml/],
+  ] as const)
+    t.match(await descriptionWith(settings), { state: /^fault$/, text }, settings);
+  t.strictSame(readdirSync(project).sort(), ['cluster.yaml', 'typo.yaml']);
+});

@@ -17,7 +17,7 @@ import {
 } from '../../cluster/cluster.ts';
 import type { UpOptions } from '../../cluster/cluster.ts';
 import { componentsOf, removalReasonOf, findState, layoutOf } from '../../cluster/files.ts';
-import type { Layout } from '../../cluster/files.ts';
+import type { ClusterConfig, Layout } from '../../cluster/files.ts';
 import { reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { counted } from '../../base/text/counted.ts';
@@ -72,7 +72,7 @@ async function checkOtherMachines(layout: Layout): Promise<Finding[]> {
   return findings.length > 0 ? findings : [ok('machines', losses)];
 }
 
-type Subject = { readonly layout: Layout; readonly hasData: boolean } | Finding;
+type Subject = { readonly layout: Layout; readonly hasData: boolean; readonly wanted: ClusterConfig } | Finding;
 
 /** Returns the existing cluster's layout, or else the one that `up` would create. Returns a finding on any error. */
 export async function subjectOf(options: UpOptions): Promise<Subject> {
@@ -80,22 +80,33 @@ export async function subjectOf(options: UpOptions): Promise<Subject> {
     const place = folderToStart(options);
     const { config } = wantedFor(options, place, dataDirFor(place));
     const existing = findState(config.dataDir);
-    return { layout: existing ?? layoutOf(await onWantedPorts(config, options)), hasData: existing !== undefined };
+    const wanted = await onWantedPorts(config, options);
+    return { layout: existing ?? layoutOf(wanted), hasData: existing !== undefined, wanted };
   } catch (error) {
     return faultOf('description', messageOf(error));
   }
 }
 
+const refusalOfUp = (config: ClusterConfig): Promise<Finding | undefined> =>
+  Cluster.plan({ config }).then(
+    () => undefined,
+    (error: unknown) => faultOf('description', messageOf(error)),
+  );
+
 /** Finds all problems that affect this cluster, first on the machine and then in the cluster. Changes nothing. */
 export async function examine(subject: Subject): Promise<Finding[]> {
   if ('check' in subject) return [...(await checkMachine(0)), subject];
-  const { layout, hasData } = subject;
+  const { layout, hasData, wanted } = subject;
   const toStart = componentsOf(layout).filter((component) => stateOf(layout, component).pid === undefined).length;
   const description = ok(
     'description',
     `${layout.config.name} in ${layout.dataDir}${hasData ? '' : ', not created yet'}`,
   );
-  return [...(await checkMachine(toStart)), description, ...(await checkCluster(layout, hasData))];
+  const ofMachine = await checkMachine(toStart);
+  const ofCluster = await checkCluster(layout, hasData);
+  // `up` repeats some of the checks above, so its refusal would repeat their faults
+  const hasFault = [...ofMachine, ...ofCluster].some(({ state }) => state === 'fault');
+  return [...ofMachine, (hasFault ? undefined : await refusalOfUp(wanted)) ?? description, ...ofCluster];
 }
 
 /** Removes the cgroups that deleted clusters left behind. They are harmless, so the finding is always `ok`. */
