@@ -358,7 +358,7 @@ void t.test('a restart that the kubelet makes on purpose is never a crash, but a
     const exitCode = [0, 137, 143][random.below(3)];
     const run = (from: number, to: number) => ({ terminated: { exitCode, startedAt: ago(from), finishedAt: ago(to) } });
     const stopped = run(31 + random.below(500), 30);
-    const name = JSON.stringify([purpose['message'], stopped]);
+    const name = JSON.stringify([purpose, stopped]);
     t.strictSame(await verdictsOn(healthy({ restartCount: 1, lastState: stopped }), purpose), [], name);
     t.strictSame(await verdictsOn(healthy({ ready: false, state: stopped }), purpose), ['wait restarts'], name);
     const later = healthy({ restartCount: 2, lastState: run(20, 12 + random.below(8)) });
