@@ -1,3 +1,5 @@
+import { fullStoreAdvice, fullStoreText } from '../../client/full-store.ts';
+
 const status = 'See `kuorum status`';
 
 const explanations: readonly (readonly [RegExp, string])[] = [
@@ -15,10 +17,7 @@ const explanations: readonly (readonly [RegExp, string])[] = [
     /member not found|already exist|can only promote/,
     'the members have changed meanwhile. See `kuorum member list`, and try again',
   ],
-  [
-    /space exceeded/,
-    'the store is full. Compact and defragment it, and disarm its alarm (docs/guides/store-maintenance.md)',
-  ],
+  [/space exceeded/, `${fullStoreText}. ${fullStoreAdvice}`],
   [/corrupt cluster/, `the replicas have different data. Replace the replica that the alarm names. ${status}`],
   [
     /permission denied|user name is empty|auth/,

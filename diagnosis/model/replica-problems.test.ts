@@ -50,3 +50,9 @@ void t.test('a halted node is a problem, unless it has no Node object or the API
   t.hasStrict(haltedNodeProblems(halted, record, problems), [{ subject: { name: 'b' }, count: 1 }]);
   t.end();
 });
+
+void t.test('a full store is broken, and the advice is to delete objects', (t) => {
+  const [problem] = replicaProblems([replica('a', 'degraded', ['memberID:7 alarm:NOSPACE'])]);
+  t.match(problem?.cause, { level: /^bad$/, why: /all writes fail\.$/, advice: /^Delete large/ });
+  t.end();
+});

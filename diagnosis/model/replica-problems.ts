@@ -1,3 +1,5 @@
+import { fullStoreAdvice, fullStoreText, isFullStore } from '../../client/full-store.ts';
+import { bad } from './causes/cause.ts';
 import type { Cause } from './causes/cause.ts';
 import type { ObjectLink } from './object.ts';
 import { isFault } from './problems.ts';
@@ -7,6 +9,8 @@ import type { HaltedNodes, ReplicaView } from './replicas.ts';
 
 /** The `kind` of an ObjectLink that points to a replica. Replicas are not API objects, so they have no real kind. */
 export const replicaKind = 'replicas';
+
+const fullCause = bad('is full', `NOSPACE: ${fullStoreText}.`, `${fullStoreAdvice}.`);
 
 function causeOf({ name, health, notes, isCutOff, machine }: ReplicaView): Cause | undefined {
   const why = notes.join('; ');
@@ -54,6 +58,7 @@ export const replicaProblems = (replicas: readonly ReplicaView[]): Problem[] =>
   replicas.flatMap((replica) => {
     const cause = causeOf(replica);
     if (cause === undefined) return [];
+    if (replica.notes.some(isFullStore)) return [problemOf(replicaKind, replica.name, fullCause)];
     const why = `${cause.why} ${outlook(replicas)}`.trim();
     return [problemOf(replicaKind, replica.name, { ...cause, why })];
   });

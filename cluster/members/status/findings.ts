@@ -13,6 +13,7 @@ import { prefersOci } from '../../state/layout/node-network.ts';
 import { checkIpv6 } from '../../state/config/check-kernel.ts';
 import { checkNetworks, missingDnsService } from '../../state/config/check-networks.ts';
 import { damagesOf, lossText, lostReplicas, repairOf } from '../lost-replicas.ts';
+import { fullStoreAdvice, fullStoreText, isFullStore } from '../../../client/full-store.ts';
 import { missingMajority } from '../majority.ts';
 import { removedReason, replicaRoles } from '../replica-roles.ts';
 import { familiesOf } from '../../state/config/network-ranges.ts';
@@ -138,8 +139,10 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
   if (isStarted) {
     const { replicas } = await clusterStatus(layout);
     findings.push(...outageOf(layout, replicas));
+    if (replicas.some(({ problems }) => problems.some(isFullStore)))
+      findings.push(fault('data', fullStoreText, fullStoreAdvice));
     for (const { name, problems } of replicas)
-      for (const problem of problems)
+      for (const problem of problems.filter((each) => !isFullStore(each)))
         findings.push(warning('processes', `${name}: ${problem}`, `kuorum logs ${name} --tail 50`));
   }
   return findings.length > 0

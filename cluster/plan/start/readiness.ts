@@ -1,7 +1,9 @@
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
+import { UserError } from '../../../base/user-error.ts';
 import { messageOf } from '../../../client/api-errors.ts';
-import { nodes } from '../../../client/resources.ts';
+import { fullStoreAdvice, fullStoreText } from '../../../client/full-store.ts';
+import { namespaces, nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { routerName, fleetName } from '../../state/layout/layout.ts';
@@ -10,6 +12,22 @@ import { hasLog, noteStarted } from '../../members/lost-replicas.ts';
 import { haltsOf } from '../../processes/fleet.ts';
 import { linkReadiness } from '../../processes/other-machines.ts';
 import { apiReadiness } from '../../members/status/api-readiness.ts';
+
+/** A node that stays unready makes us try a write after this many checks, which take about 5 s. */
+const checksPerWrite = 50;
+
+/** A node cannot register while the store is full. Its kubelet keeps trying, so it needs no restart. */
+export class FullStoreError extends UserError {}
+
+/** Tries to create the namespace `default`, which exists. A full store refuses the write before it notices that. */
+async function refuseFullStore(client: KubeClient, node: string): Promise<void> {
+  const answer = await client
+    .resource(namespaces)
+    .create({ metadata: { name: 'default' } })
+    .catch(messageOf);
+  if (typeof answer === 'string' && answer.includes('database space exceeded'))
+    throw new FullStoreError(`${node} cannot start, because ${fullStoreText}\n    ${fullStoreAdvice}`);
+}
 
 /**
  * Returns why the node is not ready, or undefined.
@@ -49,6 +67,7 @@ async function fleetReadiness(layout: Layout, client: KubeClient): Promise<strin
 export function readinessChecks(layout: Layout, client: KubeClient): (name: string) => Promise<string | undefined> {
   let isServed = layout.config.machines !== undefined; // with several machines, another one may serve the API
   const noted = new Set<string>();
+  const checks = new Map<string, number>();
   return async (name) => {
     const replica = layout.replicas.find((each) => each.name === name);
     if (replica !== undefined) {
@@ -66,6 +85,10 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
     // do not check the balancer and the nodes before an API server is ready, because that slows the server's start
     if (!isServed) return 'no API server is ready';
     if (name === 'front') return apiReadiness(layout, layout.config.port);
-    return name === fleetName ? fleetReadiness(layout, client) : nodeReadiness(client, name);
+    if (name === fleetName) return fleetReadiness(layout, client);
+    const problem = await nodeReadiness(client, name);
+    checks.set(name, (checks.get(name) ?? 0) + 1);
+    if (problem !== undefined && checks.get(name)! % checksPerWrite === 0) await refuseFullStore(client, name);
+    return problem;
   };
 }
