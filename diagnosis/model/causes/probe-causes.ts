@@ -61,7 +61,7 @@ export function probeCause(
   });
 }
 
-/** Returns a cause if the command of the liveness probe does not exist. The kubelet then never restarts the container. */
+/** Returns a cause if the command of the liveness probe does not exist. Such a probe never restarts the container. */
 export function brokenProbeCause(container: Container, path: string, events: readonly EventNote[]): Cause | undefined {
   const event = lastEvent(events, 'Unhealthy');
   if (event === undefined || !/^Liveness probe errored.*(not found|no such file)/s.test(event.message))
