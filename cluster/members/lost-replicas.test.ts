@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -34,6 +34,17 @@ void t.test('lostReplicas finds replicas whose log is gone, not those that never
   t.strictSame(lostOf(layout), ['replica-2'], 'still lost after a change of the configuration');
   setReplicaRole(layout, 'replica-2', 'joins');
   t.strictSame(lostOf(layout), [], 'a replica that joins as a new member is not lost');
+  t.end();
+});
+
+void t.test('a replica whose folder cannot be read is not lost', (t) => {
+  const layout = newCluster(t);
+  begin(layout, 1, 2, 3);
+  noteStarted(layout);
+  lose(layout, 2);
+  // a loop of links stands in for missing permissions, which do not stop root
+  symlinkSync('replica-2', folderOf(layout, 2));
+  t.strictSame(lostOf(layout), []);
   t.end();
 });
 

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isMissing } from '../../base/files/is-missing.ts';
 import { UserError } from '../../base/user-error.ts';
 import { hasOwnStore } from '../state/config/external-store.ts';
 import type { Layout, ReplicaPlace } from '../state/layout/layout.ts';
@@ -31,7 +32,7 @@ export function noteStarted(layout: Layout): readonly string[] {
 
 /** True if a replica of a restored cluster has no `store` folder. If started, it would get another cluster ID. */
 const hasLostStore = ({ dataDir }: Layout, { dir }: ReplicaPlace): boolean =>
-  isRestored(dataDir) && !existsSync(join(dir, 'store'));
+  isRestored(dataDir) && isMissing(join(dir, 'store'));
 
 /**
  * Returns the members whose log is gone. They must not start, because they have forgotten their votes and acknowledged
@@ -44,7 +45,7 @@ export function lostReplicas(layout: Layout, started = noteStarted(layout)): Rep
   return layout.replicas.filter(
     (replica) =>
       roles[replica.name] === undefined &&
-      !hasLog(replica) &&
+      isMissing(join(replica.dir, 'raft')) &&
       (started.includes(replica.name) || hasLostStore(layout, replica)) &&
       stateOf(layout, replica.name).pid === undefined,
   );
