@@ -67,11 +67,13 @@ function openError(location: string, error: unknown): BackendError {
   if (cause?.code === 'LEVEL_LOCKED') {
     return new BackendError('in-use', `the store ${location} is in use by another process`, { cause: error });
   }
-  if (/no space left/i.test(detail)) {
+  // the path must not decide: a folder may have a name such as "corruption-test"
+  const reason = detail.replaceAll(location, '');
+  if (/no space left/i.test(reason)) {
     const advice = 'no acknowledged write is lost; free space on its file system, then start the member again';
     return new BackendError('unusable', `cannot open the store ${location}: ${detail}: ${advice}`, { cause: error });
   }
-  if (cause?.code === 'LEVEL_CORRUPTION' || /corrupt|checksum|missing files|no such file/i.test(detail)) {
+  if (cause?.code === 'LEVEL_CORRUPTION' || /corrupt|checksum|missing files|no such file/i.test(reason)) {
     return damagedStore(location, detail, { cause: error });
   }
   return new BackendError('unusable', `cannot open the store ${location}: ${detail}`, { cause: error });
