@@ -44,6 +44,12 @@ const advice: Readonly<Record<string, string>> = {
   ENOENT: 'The data directory was removed or replaced while the member ran. Restore it, or replace the member.',
 };
 
+/** True if the system refused a file operation. Such an error says nothing about the data, unlike a missing file. */
+export function isAccessError(error: unknown): boolean {
+  const { code = '' } = error as NodeJS.ErrnoException;
+  return /^E[A-Z]+$/.test(code) && code !== 'ENOENT' && code !== 'ENOTDIR';
+}
+
 /** The file's content is damaged, so the member must not start from it. */
 export class CorruptFileError extends Error {
   override name = 'CorruptFileError';

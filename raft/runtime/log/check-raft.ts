@@ -4,7 +4,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import { silentLog } from '../../../base/log.ts';
 import type { Log } from '../../../base/log.ts';
 import type { SnapshotMeta } from '../../core/types.ts';
-import { CorruptFileError } from '../disk/disk-error.ts';
+import { CorruptFileError, isAccessError } from '../disk/disk-error.ts';
 import { readOfflineLog, readOnlyDisk } from './offline-log.ts';
 import type { OfflineLog } from './offline-log.ts';
 import { SnapshotStore } from './snapshot-store.ts';
@@ -40,7 +40,9 @@ export interface RaftReport {
 /** Checks the state machine's data in a snapshot; throws if the data is invalid. */
 export type CheckImage = (chunks: AsyncIterable<Uint8Array>) => Promise<void>;
 
+/** Throws `error` if it says nothing about the data. */
 function faultOf(path: string, error: unknown): RaftFault {
+  if (isAccessError(error)) throw error;
   if (error instanceof CorruptFileError) {
     const what = error.message
       .replace(/^.* is corrupt at byte \d+: /, '')

@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { isMissing } from '../../../base/files/is-missing.ts';
 import { checkRaft } from '../../../raft/runtime/log/check-raft.ts';
 import type { RaftReport } from '../../../raft/runtime/log/check-raft.ts';
 import { DataDirLockedError, lockDataDir } from '../../../raft/runtime/disk/data-dir-lock.ts';
@@ -33,7 +34,7 @@ export type DirectoryKind = 'member' | 'raft' | 'store';
 
 /** Tells what a directory holds: all data of a member, only its log, or only its store. Undefined for anything else. */
 export function kindOfDirectory(directory: string): DirectoryKind | undefined {
-  if (existsSync(join(directory, 'store')) || existsSync(join(directory, 'raft'))) return 'member';
+  if (!isMissing(join(directory, 'store')) || !isMissing(join(directory, 'raft'))) return 'member';
   if (existsSync(join(directory, 'wal'))) return 'raft';
   return existsSync(join(directory, 'current')) || existsSync(join(directory, 'db-1')) ? 'store' : undefined;
 }
@@ -89,12 +90,12 @@ async function verifyMember(directory: string): Promise<VerifyReport> {
   const raftDir = join(directory, 'raft');
   const storeDir = join(directory, 'store');
   const lines = version === undefined ? [] : [`written by kuorum ${version.kuorum}`];
-  if (!existsSync(storeDir)) {
+  if (isMissing(storeDir)) {
     const faults = [{ file: storeDir, what: 'it is missing' }];
     return { directory, lines, faults, identity: undefined, state: undefined };
   }
   const store = await verifyStore(storeDir);
-  if (!existsSync(raftDir)) {
+  if (isMissing(raftDir)) {
     // a directory that was restored from a backup has no log until its first start
     const { restoredFor, joined } = store.identity ?? {};
     const fresh = restoredFor !== undefined && joined === undefined && (store.state?.appliedIndex ?? 0) <= 1;

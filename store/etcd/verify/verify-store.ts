@@ -1,8 +1,10 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isMissing } from '../../../base/files/is-missing.ts';
+import { isAccessError } from '../../../raft/runtime/disk/disk-error.ts';
 import { checkLevelFiles } from '../../backend/level-files/check-level-files.ts';
-import { LevelBackend } from '../../backend/level-backend.ts';
-import type { Backend } from '../../backend/backend.ts';
+import { readStoreCopy } from '../../backend/store-copy.ts';
+import { type Backend, BackendError } from '../../backend/backend.ts';
 import type { Identity } from '../state-machine/identity.ts';
 import {
   identityKey,
@@ -18,7 +20,6 @@ import { noSink } from '../state-machine/apply-entry.ts';
 import { Faults } from './fault.ts';
 import type { Fault } from './fault.ts';
 import { RecordCheck } from './record-check.ts';
-import { copyStore } from './store-copy.ts';
 
 export interface StoreReport {
   readonly lines: readonly string[];
@@ -62,6 +63,7 @@ async function checkContent(directory: string, backend: Backend): Promise<StoreR
   try {
     state = await loadState(backend, noSink);
   } catch (error) {
+    if (isAccessError(error)) throw error;
     const what = `it cannot be loaded: ${(error as Error).message}`;
     return { lines: [], faults: faults.length > 0 ? faults : [{ file: directory, what }], identity, state };
   }
@@ -83,10 +85,10 @@ function databaseOf(directory: string): string {
   return join(directory, name);
 }
 
-/** Reads the whole store of a stopped member without changing it. */
+/** Reads the whole store of a stopped member without changing it. Rejects if the machine prevents that. */
 export async function verifyStore(directory: string): Promise<StoreReport> {
   const database = databaseOf(directory);
-  if (!existsSync(join(database, 'CURRENT'))) {
+  if (isMissing(join(database, 'CURRENT'))) {
     return {
       lines: [],
       faults: [{ file: database, what: 'there is no database' }],
@@ -99,19 +101,12 @@ export async function verifyStore(directory: string): Promise<StoreReport> {
   const lines = [`store: ${files.files} files, ${files.bytes} bytes, every checksum read`, ...torn];
   // do not open damaged files with LevelDB
   if (files.faults.length > 0) return { lines, faults: files.faults, identity: undefined, state: undefined };
-  const copy = copyStore(directory);
   try {
-    const backend = await LevelBackend.open(copy.directory);
-    try {
-      const content = await checkContent(directory, backend);
-      return { ...content, lines: [...lines, ...content.lines] };
-    } finally {
-      await backend.close();
-    }
+    const content = await readStoreCopy(directory, (backend) => checkContent(directory, backend));
+    return { ...content, lines: [...lines, ...content.lines] };
   } catch (error) {
-    const what = (error as Error).message.replaceAll(copy.directory, directory);
+    if (isAccessError(error) || (error instanceof BackendError && error.kind !== 'corrupt')) throw error;
+    const what = (error as Error).message;
     return { lines, faults: [{ file: directory, what }], identity: undefined, state: undefined };
-  } finally {
-    copy.remove();
   }
 }
