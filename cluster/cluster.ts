@@ -21,7 +21,7 @@ export { exportSettingsOf, shownUrl } from './components/log-export/export-setti
 export { exportVariablesIn } from './processes/export-variables.ts';
 export { keptExportVariables } from './processes/processes.ts';
 export { callMember, refuseWorker } from './members/call-member.ts';
-export { healingText, healingsOf, isRejoining } from './members/damage.ts';
+export { damageIn, healingText, healingsOf, isRejoining } from './members/damage.ts';
 export { everStarted, lostReplicas, noteStarted } from './members/lost-replicas.ts';
 export { missingMajority } from './members/majority.ts';
 export { replicaRoles } from './members/replica-roles.ts';

@@ -1,7 +1,18 @@
-import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { sleep } from '../../base/clock.ts';
 import { silentLog } from '../../base/log.ts';
 import { readSurvivor } from '../../store/etcd/member/member.ts';
@@ -61,6 +72,62 @@ void t.test(
     t.strictSame(member.status().confState.voters, [member.id]);
   },
 );
+
+/** Returns the data directories of a stopped cluster with three members. */
+async function stoppedMembers(t: Test): Promise<string[]> {
+  const cluster = await TestCluster.start(3);
+  t.teardown(() => cluster.stop());
+  await cluster.settled();
+  await Promise.all([0, 1, 2].map((i) => cluster.stopMember(i)));
+  t.capture(process.stdout, 'write', () => true);
+  return [0, 1, 2].map((i) => cluster.optionsOf(i).dataDir);
+}
+
+void t.test('recover counts only missing or damaged data as lost, and stops at unreadable data', async (t) => {
+  const [intact = '', source = ''] = await stoppedMembers(t);
+  const dir = `${source}-changed`;
+  const remove = (part: string) => () => rmSync(join(dir, part), { recursive: true });
+  const write = (part: string, text: string) => () => writeFileSync(join(dir, part), text);
+  // a loop of links stands in for missing permissions, which do not stop root
+  const block = (part: string) => () => {
+    remove(part)();
+    symlinkSync(join(dir, part), join(dir, part));
+  };
+  const segment = join(
+    'raft/wal',
+    readdirSync(join(source, 'raft/wal')).find((name) => name.endsWith('.wal'))!,
+  );
+  const parts = ['.', 'raft', 'raft/wal', segment, 'store', 'store/db-1', 'store/db-1/CURRENT'];
+  const newer = JSON.stringify({ kuorum: '99.0.0', format: { log: 99, store: 99 } });
+  type Case = [name: string, change: () => void, isLost: boolean];
+  const cases: Case[] = [
+    ...parts.map((part): Case => [`${part} is missing`, remove(part), true]),
+    ...parts.map((part): Case => [`${part} is unreadable`, block(part), false]),
+    ['the log is damaged', write(segment, 'x'.repeat(1000)), true],
+    ['the store is damaged', write('store/current', 'x'), true],
+    ['the format is newer', write('version.json', newer), false],
+  ];
+  for (const [name, change, isLost] of cases) {
+    cpSync(source, dir, { recursive: true });
+    change();
+    const recovering = recover([intact, dir], true, true);
+    if (isLost) await t.resolves(recovering, name);
+    else await t.rejects(recovering, { message: /^Nothing was changed, .* cannot be read[^]* move .* away/ }, name);
+    rmSync(dir, { recursive: true, force: true });
+  }
+});
+
+void t.test('a dry run of recover changes no file', async (t) => {
+  const [dir = ''] = await stoppedMembers(t);
+  const files = () =>
+    readdirSync(dir, { recursive: true, encoding: 'utf8' })
+      .filter((name) => statSync(join(dir, name)).isFile())
+      .sort()
+      .map((name) => [name, readFileSync(join(dir, name), 'base64')]);
+  const before = files();
+  await recover([dir], true, true);
+  t.strictSame(files(), before);
+});
 
 void t.test('recover waits while another command is changing the cluster', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-recover-'));

@@ -1,12 +1,13 @@
 import { resolve } from 'node:path';
 import { silentLog } from '../../base/log.ts';
 import { print } from '../../base/print.ts';
-import { forceNewCluster, holdsMember, readSurvivor } from '../../store/etcd/member/member.ts';
+import { forceNewCluster, holdsMember, lacksMemberData, readSurvivor } from '../../store/etcd/member/member.ts';
 import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
 import { printDryRun } from '../print-dry-run.ts';
 import {
+  damageIn,
   everStarted,
   keepCopy,
   lostReplicas,
@@ -26,9 +27,19 @@ import type { Finding, ObservedForRecovery } from '../../cluster/machines/machin
 
 const unchanged = 'Nothing was changed';
 
+/** Only missing or provably damaged data counts as lost. Throws for other unreadable data: it may be intact. */
 async function finding(name: string, dataDir: string): Promise<Finding> {
-  if (!holdsMember(dataDir)) return { name, found: `${dataDir} does not contain the data of a member` };
-  return { name, found: await readSurvivor(dataDir, silentLog).catch((error: unknown) => messageOf(error)) };
+  try {
+    return { name, found: await readSurvivor(dataDir, silentLog) };
+  } catch (error) {
+    if (lacksMemberData(error) || damageIn(error) !== undefined) return { name, found: messageOf(error) };
+    throw new UserError(
+      `${unchanged}, because ${name} cannot be read, and its data may be intact: ${messageOf(error)}\n` +
+        `Fix that and try again. If the data is lost for good, move ${dataDir} away or unmount its disk, and run this command again`,
+      1,
+      { cause: error },
+    );
+  }
 }
 
 /** Reads a replica's data. Like `kuorum up`, it rejects data that belongs to another cluster or member. */
@@ -36,6 +47,13 @@ async function findingOf(layout: Layout, replica: ReplicaPlace): Promise<Finding
   const { name, found } = await finding(replica.name, replica.dir);
   if (typeof found === 'string' || replicaRoles(layout)[name] === 'joins') return { name, found };
   return { name, found: foreignData(layout, replica, { identity: found.identity, state: found }) ?? found };
+}
+
+/** Reads one member at a time, so that a failure leaves no temporary copy of another member's store behind. */
+async function readEach<T>(members: readonly T[], read: (member: T) => Promise<Finding>): Promise<Finding[]> {
+  const findings: Finding[] = [];
+  for (const member of members) findings.push(await read(member));
+  return findings;
 }
 
 async function confirm(yes: boolean): Promise<void> {
@@ -59,7 +77,7 @@ async function observe(layout: Layout): Promise<ObservedForRecovery> {
   const started = everStarted(layout);
   const known = { running, table, hasStarted: started.length > 0 || lostReplicas(layout, started).length > 0 };
   if (running.length > 0) return { ...known, findings: [], reports: new Map() };
-  const findings = await Promise.all(layout.replicas.map((replica) => findingOf(layout, replica)));
+  const findings = await readEach(layout.replicas, (replica) => findingOf(layout, replica));
   return { ...known, findings, reports: await askMachines(layout) };
 }
 
@@ -84,7 +102,7 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
 }
 
 async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRun: boolean): Promise<void> {
-  const findings = await Promise.all(dataDirs.map((dir) => finding(dir, dir)));
+  const findings = await readEach(dataDirs, (dir) => finding(dir, dir));
   const choice = chooseSurvivor(findings);
   const base = printReport(choice.report, choice.base);
   if (isDryRun) return printDryRun([`keep a copy of ${base.dataDir}, and make it the only member`]);

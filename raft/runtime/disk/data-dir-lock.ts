@@ -67,6 +67,19 @@ export async function lockDataDir(dir: string): Promise<DataDirLock> {
   }
 }
 
+/** Runs `read` under the lock, or without it if the directory is not writable: then no member can be using it. */
+export async function readLocked<T>(dir: string, read: () => Promise<T>): Promise<T> {
+  const lock = await lockDataDir(dir).catch((error: unknown) => {
+    if (error instanceof DataDirLockedError) throw error;
+    return undefined;
+  });
+  try {
+    return await read();
+  } finally {
+    await lock?.release();
+  }
+}
+
 async function claim(dir: string): Promise<Claim> {
   const nonce = randomBytes(8).toString('hex');
   const startTime = statOf(process.pid)?.startTime ?? '0';

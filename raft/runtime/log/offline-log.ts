@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isMissing } from '../../../base/files/is-missing.ts';
 import type { Log } from '../../../base/log.ts';
 import { changeConfiguration } from '../../core/conf-change.ts';
 import { decodeConfChange } from '../../core/conf-change-codec.ts';
@@ -76,16 +77,20 @@ function options(dataDir: string, metadata: WalMetadata, log: Log, disk: Disk): 
   return { dir: logDir(dataDir), metadata, initial, fsync: true, disk, log };
 }
 
+export class MissingLogError extends Error {
+  override name = 'MissingLogError';
+}
+
 async function lastWritten(dataDir: string): Promise<number> {
-  const segments = await listSegments(readOnlyDisk, logDir(dataDir));
+  const segments = isMissing(logDir(dataDir)) ? [] : await listSegments(readOnlyDisk, logDir(dataDir));
   const newest = segments.at(-1);
-  if (newest === undefined) throw new Error(`there is no log in ${logDir(dataDir)}`);
+  if (newest === undefined) throw new MissingLogError(`there is no log in ${logDir(dataDir)}`);
   return (await stat(newest.file)).mtimeMs;
 }
 
 /**
  * Reads the log in `dataDir` without changing it. Throws CorruptFileError or WrongDataDirError for an unusable log, and
- * also throws if there is no log.
+ * MissingLogError if there is no log.
  */
 export async function readOfflineLog(dataDir: string, metadata: WalMetadata, log: Log): Promise<OfflineLog> {
   const writtenAtMs = await lastWritten(dataDir);

@@ -7,7 +7,7 @@ import { lockDataDir } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import { appendToOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { type MemberChange, toConfChange } from '../state-machine/member-change.ts';
-import { readSurvivor } from './survivor.ts';
+import { readLockedSurvivor } from './survivor.ts';
 import type { Survivor } from './survivor.ts';
 
 const leaveJoint: ConfChange = { transition: 'auto', changes: [], data: new Uint8Array(0) };
@@ -47,7 +47,7 @@ export async function forceNewCluster(dataDir: string, log: Log, termAbove = 0):
   const raftDir = join(dataDir, 'raft');
   const lock = await lockDataDir(raftDir);
   try {
-    const survivor = await readSurvivor(dataDir, log);
+    const survivor = await readLockedSurvivor(dataDir, log);
     const { memberId, clusterId, log: offline } = survivor;
     const term = Math.max(offline.hardState.term, offline.lastTerm, termAbove) + 1;
     const entries = entriesForNewCluster(survivor, term, randomId64(systemRandom));

@@ -1,9 +1,15 @@
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { isMissing } from '../../../base/files/is-missing.ts';
 import type { Log } from '../../../base/log.ts';
 import type { ConfState } from '../../../raft/core/types.ts';
-import { type OfflineLog, confStateAt, readOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
-import { LevelBackend } from '../../backend/level-backend.ts';
+import { readLocked } from '../../../raft/runtime/disk/data-dir-lock.ts';
+import {
+  MissingLogError,
+  type OfflineLog,
+  confStateAt,
+  readOfflineLog,
+} from '../../../raft/runtime/log/offline-log.ts';
+import { readStoreCopy } from '../../backend/store-copy.ts';
 import type { Identity } from '../state-machine/identity.ts';
 import { checkDataVersion } from '../state-machine/data-version.ts';
 import { identityKey, parseJson, removedKey } from '../state-machine/records.ts';
@@ -36,29 +42,32 @@ export interface Survivor {
 const raftDir = (dataDir: string): string => join(dataDir, 'raft');
 const storeDir = (dataDir: string): string => join(dataDir, 'store');
 
-/** True if the directory contains a member's data. */
-export const holdsMember = (dataDir: string): boolean => existsSync(storeDir(dataDir)) && existsSync(raftDir(dataDir));
+/** False only if a member's store or log is missing from the directory. Unreadable data may still be there. */
+export const holdsMember = (dataDir: string): boolean => !isMissing(storeDir(dataDir)) && !isMissing(raftDir(dataDir));
 
-async function readStore(dataDir: string): Promise<{ identity: Identity; state: StoreState }> {
-  const backend = await LevelBackend.open(storeDir(dataDir));
-  try {
-    const value = await backend.get(identityKey);
-    if (value === undefined) throw new Error(`${storeDir(dataDir)} has no member ID: no member ever ran on it`);
-    const identity = parseJson<Identity>(value);
-    if ((await backend.get(removedKey)) !== undefined) {
-      throw new Error(`member ${identity.memberId} was removed from its cluster`);
-    }
-    return { identity, state: await loadState(backend, noSink) };
-  } finally {
-    await backend.close();
-  }
+/** The directory is readable, but holds no current member of a cluster. */
+class NoMemberError extends Error {
+  override name = 'NoMemberError';
 }
 
-/**
- * Reads all data of a stopped member. Rejects if the directory is damaged, is in use, or holds no member.
- * It writes nothing, apart from the side effects of opening the store.
- */
-export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor> {
+/** True if an error of `readSurvivor` proves that the directory lacks the data of a current member. */
+export const lacksMemberData = (error: unknown): boolean =>
+  error instanceof NoMemberError || error instanceof MissingLogError;
+
+function readStore(dataDir: string): Promise<{ identity: Identity; state: StoreState }> {
+  return readStoreCopy(storeDir(dataDir), async (backend) => {
+    const value = await backend.get(identityKey);
+    if (value === undefined) throw new NoMemberError(`${storeDir(dataDir)} has no member ID: no member ever ran on it`);
+    const identity = parseJson<Identity>(value);
+    if ((await backend.get(removedKey)) !== undefined) {
+      throw new NoMemberError(`member ${identity.memberId} was removed from its cluster`);
+    }
+    return { identity, state: await loadState(backend, noSink) };
+  });
+}
+
+/** Like `readSurvivor`, for a caller that has locked the directory. */
+export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Survivor> {
   checkDataVersion(dataDir);
   const { identity, state } = await readStore(dataDir);
   const { memberId, clusterId } = identity;
@@ -88,6 +97,15 @@ export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor>
     members: state.members,
     removed: state.removed,
   };
+}
+
+/**
+ * Reads all data of a stopped member without changing it. Rejects if the directory is damaged, unreadable or in use,
+ * or holds no member.
+ */
+export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor> {
+  if (!holdsMember(dataDir)) throw new NoMemberError(`${dataDir} does not contain the data of a member`);
+  return readLocked(raftDir(dataDir), () => readLockedSurvivor(dataDir, log));
 }
 
 /**

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { isMissing } from '../../../base/files/is-missing.ts';
 import { checkRaft } from '../../../raft/runtime/log/check-raft.ts';
 import type { RaftReport } from '../../../raft/runtime/log/check-raft.ts';
-import { DataDirLockedError, lockDataDir } from '../../../raft/runtime/disk/data-dir-lock.ts';
+import { readLocked } from '../../../raft/runtime/disk/data-dir-lock.ts';
 import { decodeImage } from '../../backend/image.ts';
 import type { Identity } from '../state-machine/identity.ts';
 import { checkDataVersion } from '../state-machine/data-version.ts';
@@ -133,13 +133,5 @@ export async function verifyDirectory(directory: string, kind: DirectoryKind): P
   const member = kind === 'member' ? directory : dirname(directory);
   const raftDir = kind === 'raft' ? directory : join(member, 'raft');
   if (!existsSync(raftDir)) return verifyKind(directory, kind);
-  const lock = await lockDataDir(raftDir).catch((error: unknown) => {
-    if (error instanceof DataDirLockedError) throw error;
-    return undefined; // the directory is not writable, so no Kuorum process can be using it
-  });
-  try {
-    return await verifyKind(directory, kind);
-  } finally {
-    await lock?.release();
-  }
+  return readLocked(raftDir, () => verifyKind(directory, kind));
 }
