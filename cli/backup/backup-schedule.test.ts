@@ -1,3 +1,4 @@
+import { execFile } from 'node:child_process';
 import {
   existsSync,
   mkdirSync,
@@ -10,12 +11,14 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
+import { promisify } from 'node:util';
 import t from 'tap';
 import type { Test } from 'tap';
 import { eventually } from '../../testing/eventually.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
+import { kuorumProgram } from '../../testing/local-cluster.ts';
 import { backUp, backUpEvery } from './backup-schedule.ts';
 import { saveSnapshot } from './save-snapshot.ts';
 import { sizeText, statusText } from './status-text.ts';
@@ -55,6 +58,30 @@ void t.test('backUp saves and verifies a backup, deletes old backups, and leaves
   }
   const found = readdirSync(to).sort();
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
+});
+
+void t.test('without --keep, a command deletes only its own backups', async (t) => {
+  const url = (await oneMember(t)).clientUrl(0);
+  const to = join(directory, 'history');
+  mkdirSync(to);
+  const history = Array.from({ length: 30 }, (_, i) => `kuorum-20200101T0000${10 + i}Z.db`);
+  for (const name of history) writeFileSync(join(to, name), '');
+  const once = (...flags: string[]): Promise<unknown> => {
+    const { command, args, env } = kuorumProgram(['backup', '--once', '--to', to, '--endpoints', url, ...flags]);
+    return promisify(execFile)(command, args, { env });
+  };
+  await once();
+  const before = readdirSync(to).sort();
+  t.strictSame(before.slice(0, -1), history);
+
+  const own = new Set<string>();
+  const options = { address: addressOf(url), directory: to, keep: undefined, signal: never };
+  const saved: string[] = [];
+  for (let i = 0; i < 26; i++) saved.push(basename((await backUp(options, own)).file));
+  t.strictSame(readdirSync(to).sort(), [...before, ...saved.slice(-24)].sort());
+
+  await once('--keep', '2');
+  t.equal(readdirSync(to).length, 2);
 });
 
 void t.test('concurrent backups get separate files, and concurrent snapshots to the same path succeed', async (t) => {

@@ -11,12 +11,14 @@ import { saveSnapshot } from './save-snapshot.ts';
 import { sizeText } from './status-text.ts';
 import type { StoreAddress } from './store-connection.ts';
 
+const defaultKeep = 24;
+
 export interface BackupOptions {
   readonly address: StoreAddress;
   readonly directory: string;
   readonly everyMs: number;
-  /** the number of files to keep */
-  readonly keep: number;
+  /** the number of files to keep. Without it, the command deletes only its own backups, and keeps `defaultKeep` */
+  readonly keep: number | undefined;
   /** true to make a single backup, and to throw if it fails */
   readonly once: boolean;
   readonly signal: AbortSignal;
@@ -70,14 +72,27 @@ async function verified(file: string): Promise<BackupStatus> {
   }
 }
 
-/** Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. */
-function prune(directory: string, saved: string, keep: number): Pick<Backup, 'removed' | 'ahead'> {
+/**
+ * Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. `own`
+ * holds the names of this command's earlier backups, and is updated.
+ */
+function prune(
+  directory: string,
+  saved: string,
+  keep: number | undefined,
+  own: Set<string>,
+): Pick<Backup, 'removed' | 'ahead'> {
   const names = readdirSync(directory)
     .filter((name) => namePattern.test(name))
     .sort(byTime);
   const behind = names.indexOf(saved) + 1;
-  const removed = names.slice(0, behind).slice(0, -keep);
-  for (const name of removed) rmSync(join(directory, name), { force: true });
+  own.add(saved);
+  const counted = names.slice(0, behind).filter((name) => keep !== undefined || own.has(name));
+  const removed = counted.slice(0, -(keep ?? defaultKeep));
+  for (const name of removed) {
+    rmSync(join(directory, name), { force: true });
+    own.delete(name);
+  }
   const now = currentStamp();
   return { removed, ahead: names.filter((name) => stampOf(name) > now) };
 }
@@ -90,7 +105,10 @@ const byTime = (a: string, b: string): number =>
   stampOf(a) === stampOf(b) ? numberOf(a) - numberOf(b) : stampOf(a) < stampOf(b) ? -1 : 1;
 
 /** Saves a backup, verifies it, and renames it to its final name. Only then removes old ones. */
-export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): Promise<Backup> {
+export async function backUp(
+  options: Omit<BackupOptions, 'everyMs' | 'once'>,
+  own = new Set<string>(),
+): Promise<Backup> {
   const { address, directory, keep, signal } = options;
   let claimed: ReturnType<typeof claimName>;
   try {
@@ -108,7 +126,7 @@ export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): 
   };
   await saveSnapshot({ address, file, part, upToDate: true, check, signal });
   if (status === undefined) throw new Error(`${file} was not verified`);
-  return { file, status, ...prune(directory, name, keep) };
+  return { file, status, ...prune(directory, name, keep, own) };
 }
 
 const say = (text: string): void => print(`${rfc3339(systemClock.nowMs())} ${text}`);
@@ -128,10 +146,11 @@ function report({ file, status, removed, ahead }: Backup, ms: number): void {
 /** Makes one backup, or one per interval until `signal` aborts. Errors of periodic backups are printed, not thrown. */
 export async function backUpEvery(options: BackupOptions): Promise<void> {
   const { everyMs, once, signal } = options;
+  const own = new Set<string>();
   do {
     const beganMs = systemClock.monotonicMs();
     try {
-      report(await backUp(options), systemClock.monotonicMs() - beganMs);
+      report(await backUp(options, own), systemClock.monotonicMs() - beganMs);
     } catch (error) {
       if (once) throw signal.aborted ? new UserError('interrupted; no backup was saved', 1, { cause: error }) : error;
       if (signal.aborted) return;

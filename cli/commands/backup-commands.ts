@@ -104,7 +104,7 @@ function registerSnapshot(program: Command): void {
 
 interface BackupFlags extends StoreOptions {
   readonly every: number;
-  readonly keep: number;
+  readonly keep?: number;
   readonly to: string;
   readonly once?: boolean;
 }
@@ -118,14 +118,18 @@ function registerBackup(program: Command): void {
         .default(3_600_000, '1h')
         .argParser((text) => durationMsOf('--every', text)),
     )
-    .option('--keep <n>', 'number of backups to keep', wholeNumber('--keep'), 24)
-    .option('--once', 'save one backup now and exit; the exit code is 1 if it fails')
+    .option(
+      '--keep <n>',
+      'delete all but the newest n backups in the directory (default: keep the newest 24 that this command saves, and all that it did not save)',
+      wholeNumber('--keep'),
+    )
+    .option('--once', 'save one backup now and exit, with 1 if it fails; deletes old backups only with --keep')
     .addHelpText(
       'after',
       '\nExamples:\n  kuorum backup --every 1h --keep 24 --to backups\n  kuorum backup --once --to backups --endpoints https://h1:2379,https://h2:2379 --cacert ca.crt --cert c.crt --key c.key',
     )
     .action(async ({ every, keep, to, once = false, ...store }: BackupFlags) => {
-      if (keep < 1) throw new UserError('--keep must be at least 1');
+      if (keep === 0) throw new UserError('--keep must be at least 1');
       const { backUpEvery } = await import('../backup/backup-schedule.ts');
       const address = await addressOf(store);
       await backUpEvery({ address, directory: homePath(to), everyMs: every, keep, once, signal: untilSignal() });
