@@ -19,9 +19,12 @@ import { eventually } from '../../testing/eventually.ts';
 import { bytes, TestClient } from '../../store/etcd/testing/test-client.ts';
 import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { kuorumProgram } from '../../testing/local-cluster.ts';
+import { parseClusterConfig } from '../../cluster/state/config/cluster-config.ts';
+import { saveState } from '../../cluster/state/layout/state.ts';
 import { backUp, backUpEvery } from './backup-schedule.ts';
 import { saveSnapshot } from './save-snapshot.ts';
 import { sizeText, statusText } from './status-text.ts';
+import { storeAddress } from './store-connection.ts';
 
 t.setTimeout(300_000);
 const directory = mkdtempSync(join(tmpdir(), 'kuorum-backup-'));
@@ -160,6 +163,30 @@ void t.test('backUpEvery reports a failed backup and continues', async (t) => {
     { name: 'UserError', exitCode: 1, message: /^interrupted; no backup was saved$/ },
   );
   t.equal(readdirSync(to).length, 3, 'a failed backup removes no older backup');
+});
+
+void t.test("each backup uses the local cluster's current replicas, and fails once the cluster is gone", async (t) => {
+  const dataDir = join(directory, 'scaled');
+  const config = { ...parseClusterConfig('replicas: 1', 'cluster.yaml'), dataDir };
+  mkdirSync(dataDir);
+  const { pkiDir } = saveState(config);
+  mkdirSync(pkiDir);
+  for (const name of ['etcd-ca.crt', 'apiserver-etcd-client.crt', 'apiserver-etcd-client.key']) {
+    writeFileSync(join(pkiDir, name), '');
+  }
+  const address = storeAddress({}, dataDir);
+  const { replicas } = saveState({ ...config, replicas: 3 });
+  t.strictSame(
+    address.latest?.().endpoints,
+    replicas.map(({ clientUrl }) => clientUrl),
+  );
+
+  const options = { directory: join(directory, 'of-scaled'), keep: 1, signal: never };
+  const moved = addressOf((await oneMember(t)).clientUrl(0));
+  await t.resolves(backUp({ ...options, address: { ...addressOf(gone), latest: () => moved } }));
+
+  rmSync(dataDir, { recursive: true });
+  t.throws(() => address.latest?.(), { message: /^no cluster in / });
 });
 
 void t.test('without a leader, saving a snapshot works but backUp fails', async (t) => {

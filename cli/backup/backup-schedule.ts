@@ -109,7 +109,8 @@ export async function backUp(
   options: Omit<BackupOptions, 'everyMs' | 'once'>,
   own = new Set<string>(),
 ): Promise<Backup> {
-  const { address, directory, keep, signal } = options;
+  const { directory, keep, signal } = options;
+  const address = options.address.latest?.() ?? options.address;
   let claimed: ReturnType<typeof claimName>;
   try {
     makeFolderSync(directory, 0o700);

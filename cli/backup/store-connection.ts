@@ -8,7 +8,7 @@ import { pemTls } from '../../wire/grpc/tls.ts';
 import type { SnapshotResponse } from '../../wire/proto/etcd-types.ts';
 import { callEtcd, streamFromEtcd } from '../../store/etcd/client/call-etcd.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
-import { findState, requireOwnStore } from '../../cluster/files.ts';
+import { type Layout, findState, loadState, requireOwnStore } from '../../cluster/files.ts';
 import { refuseWorker } from '../../cluster/cluster.ts';
 import { readPem } from '../flags/read-pem.ts';
 
@@ -22,6 +22,8 @@ export interface StoreAddress {
   readonly user?: { readonly name: string; readonly password: string };
   /** true if the endpoints are the replicas of a local cluster that `kuorum up` created */
   readonly isLocal?: boolean;
+  /** reads a local cluster's current replicas and certificates; throws if the cluster is gone */
+  readonly latest?: () => StoreAddress;
 }
 
 export interface StoreOptions {
@@ -49,6 +51,19 @@ function userOf({ user, password }: StoreOptions): StoreAddress['user'] {
   return { name: user.slice(0, colon), password: user.slice(colon + 1) };
 }
 
+function localAddress(layout: Layout, given: StoreAddress['tls'], user: StoreAddress['user']): StoreAddress {
+  requireOwnStore(layout.config, 'a backup or recording', 'Use `etcdctl snapshot save`');
+  refuseWorker(layout);
+  const pki = (name: string): string => readFileSync(join(layout.pkiDir, name), 'utf8');
+  const tls = {
+    ca: given.ca ?? pki('etcd-ca.crt'),
+    cert: given.cert ?? pki('apiserver-etcd-client.crt'),
+    key: given.key ?? pki('apiserver-etcd-client.key'),
+  };
+  const latest = (): StoreAddress => localAddress(loadState(layout.dataDir), given, user);
+  return { endpoints: layout.replicas.map(({ clientUrl }) => clientUrl), tls, user, isLocal: true, latest };
+}
+
 /**
  * Returns the address from `--endpoints`. Without that flag, returns the address and certificates of the cluster in
  * `dataDir`, or etcd's default address if there is no such cluster.
@@ -66,15 +81,7 @@ export function storeAddress(options: StoreOptions, dataDir: string): StoreAddre
   }
   const layout = findState(dataDir);
   if (layout === undefined) return { endpoints: [defaultEndpoint], tls: given, user };
-  requireOwnStore(layout.config, 'a backup or recording', 'Use `etcdctl snapshot save`');
-  refuseWorker(layout);
-  const pki = (name: string): string => readFileSync(join(layout.pkiDir, name), 'utf8');
-  const tls = {
-    ca: given.ca ?? pki('etcd-ca.crt'),
-    cert: given.cert ?? pki('apiserver-etcd-client.crt'),
-    key: given.key ?? pki('apiserver-etcd-client.key'),
-  };
-  return { endpoints: layout.replicas.map(({ clientUrl }) => clientUrl), tls, user, isLocal: true };
+  return localAddress(layout, given, user);
 }
 
 /** Adds a scheme to an endpoint such as `h:1`. With certificates, it also turns `unix:` into `unixs:`. */
