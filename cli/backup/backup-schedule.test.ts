@@ -5,6 +5,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -187,6 +188,36 @@ void t.test("each backup uses the local cluster's current replicas, and fails on
 
   rmSync(dataDir, { recursive: true });
   t.throws(() => address.latest?.(), { message: /^no cluster in / });
+});
+
+void t.test('a schedule does not recreate the folder of a moved project', async (t) => {
+  const project = join(directory, 'project');
+  const to = join(project, 'backups');
+  const abort = new AbortController();
+  // each backup fails and prints one line, so these changes happen between two backups
+  const changes = [
+    () => rmSync(to, { recursive: true }),
+    () => renameSync(project, `${project}-moved`),
+    () => abort.abort(),
+  ];
+  const said: string[] = [];
+  const write = (text: string): boolean => {
+    said.push(text);
+    queueMicrotask(changes.shift()!);
+    return true;
+  };
+  t.intercept(process.stderr, 'write', { value: write });
+  await backUpEvery({
+    address: addressOf(gone),
+    directory: to,
+    everyMs: 1,
+    keep: 1,
+    once: false,
+    signal: abort.signal,
+  });
+  t.ok(existsSync(`${project}-moved/backups`), 'it recreates its own folder');
+  t.notOk(existsSync(project));
+  t.match(said[2], /backup failed.*project was moved or deleted/);
 });
 
 void t.test('without a leader, saving a snapshot works but backUp fails', async (t) => {

@@ -1,3 +1,4 @@
+import { isMissing } from '../../base/files/is-missing.ts';
 import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { finalNameOf, newPartOf, removeDeadParts } from '../../base/files/part-file.ts';
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -144,13 +145,25 @@ function report({ file, status, removed, ahead }: Backup, ms: number): void {
   );
 }
 
+/**
+ * Throws if `home` is gone. A schedule creates its directory again, but not the folder around it: that may be a project
+ * that was moved, and the user would not find the backups.
+ */
+function requireHome(home: string): void {
+  if (!isMissing(home)) return;
+  throw new UserError(`${home} was moved or deleted. Bring it back, or start this command again in the new place`);
+}
+
 /** Makes one backup, or one per interval until `signal` aborts. Errors of periodic backups are printed, not thrown. */
 export async function backUpEvery(options: BackupOptions): Promise<void> {
-  const { everyMs, once, signal } = options;
+  const { directory, everyMs, once, signal } = options;
+  const home = directory === process.cwd() ? directory : dirname(directory);
+  let hadHome = false;
   const own = new Set<string>();
   do {
     const beganMs = systemClock.monotonicMs();
     try {
+      if (hadHome) requireHome(home);
       report(await backUp(options, own), systemClock.monotonicMs() - beganMs);
     } catch (error) {
       if (once) throw signal.aborted ? new UserError('interrupted; no backup was saved', 1, { cause: error }) : error;
@@ -160,6 +173,7 @@ export async function backUpEvery(options: BackupOptions): Promise<void> {
       );
     }
     if (once) return;
+    hadHome ||= !isMissing(home);
     const nextMs = beganMs + everyMs;
     await sleep(Math.max(0, nextMs - systemClock.monotonicMs()), systemClock, signal).catch(() => {});
   } while (!signal.aborted);
