@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { promisify } from 'node:util';
 import t from 'tap';
 import type { Test } from 'tap';
@@ -64,7 +64,7 @@ void t.test('backUp saves and verifies a backup, deletes old backups, and leaves
   t.strictSame(found, [...files.slice(2), `${files[0]}.${process.pid}-abcd.part`, 'mine.db'].sort());
 });
 
-void t.test('without --keep, a command deletes only its own backups', async (t) => {
+void t.test('without --keep, a new backup replaces only the oldest of a long history', async (t) => {
   const url = (await oneMember(t)).clientUrl(0);
   const to = join(directory, 'history');
   mkdirSync(to);
@@ -75,17 +75,11 @@ void t.test('without --keep, a command deletes only its own backups', async (t) 
     return promisify(execFile)(command, args, { env });
   };
   await once();
-  const before = readdirSync(to).sort();
-  t.strictSame(before.slice(0, -1), history);
-
-  const own = new Set<string>();
-  const options = { address: addressOf(url), directory: to, keep: undefined, signal: never };
-  const saved: string[] = [];
-  for (let i = 0; i < 26; i++) saved.push(basename((await backUp(options, own)).file));
-  t.strictSame(readdirSync(to).sort(), [...before, ...saved.slice(-24)].sort());
-
+  t.strictSame(readdirSync(to).sort().slice(0, -1), history.slice(1));
   await once('--keep', '2');
   t.equal(readdirSync(to).length, 2);
+  await once();
+  t.equal(readdirSync(to).length, 3, 'a short history grows');
 });
 
 void t.test('concurrent backups get separate files, and concurrent snapshots to the same path succeed', async (t) => {

@@ -18,7 +18,7 @@ export interface BackupOptions {
   readonly address: StoreAddress;
   readonly directory: string;
   readonly everyMs: number;
-  /** the number of files to keep. Without it, the command deletes only its own backups, and keeps `defaultKeep` */
+  /** the number of files to keep. Without it, each backup beyond `defaultKeep` replaces the oldest one */
   readonly keep: number | undefined;
   /** true to make a single backup, and to throw if it fails */
   readonly once: boolean;
@@ -73,27 +73,16 @@ async function verified(file: string): Promise<BackupStatus> {
   }
 }
 
-/**
- * Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. `own`
- * holds the names of this command's earlier backups, and is updated.
- */
-function prune(
-  directory: string,
-  saved: string,
-  keep: number | undefined,
-  own: Set<string>,
-): Pick<Backup, 'removed' | 'ahead'> {
+/** Deletes old backups, treating `saved` as the newest. Files with later timestamps stay: their age is unknown. */
+function prune(directory: string, saved: string, keep: number | undefined): Pick<Backup, 'removed' | 'ahead'> {
   const names = readdirSync(directory)
     .filter((name) => namePattern.test(name))
     .sort(byTime);
   const behind = names.indexOf(saved) + 1;
-  own.add(saved);
-  const counted = names.slice(0, behind).filter((name) => keep !== undefined || own.has(name));
-  const removed = counted.slice(0, -(keep ?? defaultKeep));
-  for (const name of removed) {
-    rmSync(join(directory, name), { force: true });
-    own.delete(name);
-  }
+  const surplus = names.slice(0, behind).slice(0, -(keep ?? defaultKeep));
+  // another schedule may keep a longer history here, which the default must not cut short
+  const removed = keep === undefined ? surplus.slice(0, 1) : surplus;
+  for (const name of removed) rmSync(join(directory, name), { force: true });
   const now = currentStamp();
   return { removed, ahead: names.filter((name) => stampOf(name) > now) };
 }
@@ -106,10 +95,7 @@ const byTime = (a: string, b: string): number =>
   stampOf(a) === stampOf(b) ? numberOf(a) - numberOf(b) : stampOf(a) < stampOf(b) ? -1 : 1;
 
 /** Saves a backup, verifies it, and renames it to its final name. Only then removes old ones. */
-export async function backUp(
-  options: Omit<BackupOptions, 'everyMs' | 'once'>,
-  own = new Set<string>(),
-): Promise<Backup> {
+export async function backUp(options: Omit<BackupOptions, 'everyMs' | 'once'>): Promise<Backup> {
   const { directory, keep, signal } = options;
   const address = options.address.latest?.() ?? options.address;
   let claimed: ReturnType<typeof claimName>;
@@ -128,7 +114,7 @@ export async function backUp(
   };
   await saveSnapshot({ address, file, part, upToDate: true, check, signal });
   if (status === undefined) throw new Error(`${file} was not verified`);
-  return { file, status, ...prune(directory, name, keep, own) };
+  return { file, status, ...prune(directory, name, keep) };
 }
 
 const say = (text: string): void => print(`${rfc3339(systemClock.nowMs())} ${text}`);
@@ -159,12 +145,11 @@ export async function backUpEvery(options: BackupOptions): Promise<void> {
   const { directory, everyMs, once, signal } = options;
   const home = directory === process.cwd() ? directory : dirname(directory);
   let hadHome = false;
-  const own = new Set<string>();
   do {
     const beganMs = systemClock.monotonicMs();
     try {
       if (hadHome) requireHome(home);
-      report(await backUp(options, own), systemClock.monotonicMs() - beganMs);
+      report(await backUp(options), systemClock.monotonicMs() - beganMs);
     } catch (error) {
       if (once) throw signal.aborted ? new UserError('interrupted; no backup was saved', 1, { cause: error }) : error;
       if (signal.aborted) return;

@@ -120,10 +120,10 @@ function registerBackup(program: Command): void {
     )
     .option(
       '--keep <n>',
-      'delete all but the newest n backups in the directory (default: keep the newest 24 that this command saves, and all that it did not save)',
+      'number of backups to keep (default: 24, or as many as the directory already has)',
       wholeNumber('--keep'),
     )
-    .option('--once', 'save one backup now and exit, with 1 if it fails; deletes old backups only with --keep')
+    .option('--once', 'save one backup now and exit; the exit code is 1 if it fails')
     .addHelpText(
       'after',
       '\nExamples:\n  kuorum backup --every 1h --keep 24 --to backups\n  kuorum backup --once --to backups --endpoints https://h1:2379,https://h2:2379 --cacert ca.crt --cert c.crt --key c.key',
