@@ -3,6 +3,7 @@ export {
   type AdmitKeys,
   type ComponentOptions,
   type ComponentSettings,
+  type FlagChecker,
   type FlagReader,
   type Flags,
   componentOptionsOf,

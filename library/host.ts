@@ -31,7 +31,7 @@ import {
   machineErrorText,
   readableErrorText,
 } from '../cluster/process.ts';
-import type { ComponentOptions, FlagReader } from '../cluster/process.ts';
+import type { ComponentOptions, FlagChecker, FlagReader } from '../cluster/process.ts';
 import { applyObjects } from './apply-objects.ts';
 import type { Answer, HostCalls, HostOptions, Place, Request, Warning } from './messages.ts';
 import { readManifests } from './read-manifests.ts';
@@ -70,9 +70,11 @@ class HostedCluster implements HostCalls {
   #controllers: readonly string[] = [];
 
   readonly #readFlags: FlagReader;
+  readonly #checkFlags: FlagChecker;
 
-  constructor(readFlags: FlagReader) {
+  constructor(readFlags: FlagReader, checkFlags: FlagChecker) {
     this.#readFlags = readFlags;
+    this.#checkFlags = checkFlags;
   }
 
   async create(options: HostOptions): Promise<Place> {
@@ -85,6 +87,7 @@ class HostedCluster implements HostCalls {
     const chosen = options.flags?.['kube-controller-manager']?.['controllers'] ?? '*';
     this.#controllers = options.controllers === false ? [] : (String(chosen).match(/[^,\s]+/g) ?? []);
     const components: ComponentOptions = { controllers: options.controllers, flags: options.flags };
+    if (components.flags) for (const note of await this.#checkFlags(this.#layout, components)) warn(note);
     if (options.isTemporary && options.separateProcesses !== true && fitsOneProcess(this.#layout)) {
       const layout = saveState(config);
       if (options.snapshot !== undefined) await beginWithSnapshotFile(config, options.snapshot);
@@ -286,10 +289,10 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
 }
 
 /** Serves the requests of the parent process, until the parent disconnects or exits. */
-export function hostCluster(readFlags: FlagReader): Promise<never> {
+export function hostCluster(readFlags: FlagReader, checkFlags: FlagChecker): Promise<never> {
   process.title = 'kuorum cluster';
   exitOnUncaughtError(createLog('cluster'));
-  const cluster = new HostedCluster(readFlags);
+  const cluster = new HostedCluster(readFlags, checkFlags);
   process.on('message', (request: Request) => {
     void answerTo(cluster, request).then((answer) => process.connected && process.send?.(answer));
   });

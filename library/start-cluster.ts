@@ -20,6 +20,15 @@ const optionNames = Object.keys({
   dataDir: true,
 } satisfies Record<keyof ClusterOptions, true>);
 
+/** Throws for a value that is not a boolean, because the cluster would ignore it. */
+function checkBoolean(name: string, value: unknown, advice = ''): void {
+  if (typeof (value ?? false) === 'boolean') return;
+  throw new TypeError(`startCluster(): ${name} must be true or false, not ${JSON.stringify(value)}${advice}`);
+}
+
+const controllersAdvice =
+  ". To choose controllers, write flags: { 'kube-controller-manager': { controllers: '*,-job' } }";
+
 /** Resolves paths in the caller's process, whose working directory may have changed since the cluster started. */
 const absolute = (manifest: Manifest): Manifest => (typeof manifest === 'string' ? resolve(manifest) : manifest);
 
@@ -161,6 +170,8 @@ function startHost(folder: string | undefined): { dataDir: string; logDir: strin
 export async function startCluster(options: ClusterOptions = {}): Promise<ReplicatedCluster> {
   checkOptions('startCluster', options, optionNames);
   checkOptions('startCluster', options.flags ?? {}, ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler']);
+  checkBoolean('controllers', options.controllers, controllersAdvice);
+  checkBoolean('separateProcesses', options.separateProcesses);
   const isTemporary = options.dataDir === undefined;
   const { dataDir, logDir, host } = startHost(options.dataDir === undefined ? undefined : resolve(options.dataDir));
   const end = async (keep: boolean): Promise<void> => {

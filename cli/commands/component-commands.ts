@@ -7,7 +7,7 @@ import { apiserverHelp } from '../apiserver/help.ts';
 import { readApiserverFlags } from '../apiserver/read-flags.ts';
 import { etcdHelp } from '../etcd/help.ts';
 import { readSettings } from '../etcd/read-settings.ts';
-import type { FlagReader } from '../../cluster/process.ts';
+import type { FlagChecker, FlagReader } from '../../cluster/process.ts';
 import { addFlags } from '../flags/flags.ts';
 import { foreignNames, type ForeignFlag } from '../flags/foreign-flag.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';
@@ -166,6 +166,8 @@ async function loadComponents(): Promise<void> {
 /** Imports the flag parsers lazily, because only clusters that set component flags need them. */
 const readFlags: FlagReader = async (...given) =>
   (await import('../components/cluster-flags.ts')).readClusterFlags(...given);
+const checkFlags: FlagChecker = async (...given) =>
+  (await import('../components/cluster-flags.ts')).checkFlagNames(...given);
 
 export function registerComponentCommands(program: Command): void {
   for (const component of selfParsingComponents) registerSelfParsing(program, component);
@@ -185,7 +187,7 @@ export function registerComponentCommands(program: Command): void {
   program
     .command('host-cluster', { hidden: true })
     .description('run a cluster for the JavaScript library, which sends requests to this process')
-    .action(async () => (await import('../../library/host.ts')).hostCluster(readFlags));
+    .action(async () => (await import('../../library/host.ts')).hostCluster(readFlags, checkFlags));
   program
     .command('shake-rig', { hidden: true })
     .description('run plans for `kuorum shake`, which sends them to this process')

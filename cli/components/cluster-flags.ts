@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import { readSchedulerFile } from '../../cluster/state/layout/scheduler-configuration.ts';
 import type { Layout } from '../../cluster/files.ts';
 import type { AdmitKeys, ComponentOptions, ComponentSettings, Flags } from '../../cluster/process.ts';
@@ -120,31 +120,39 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
 }
 
 /**
- * Throws for unknown flags and invalid values. Works even if the cluster's files do not exist yet.
+ * Throws for unknown flags and controllers, but does not open the API server's files.
  * Returns a message for each flag that has no effect.
  */
-export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {
+export async function checkFlagNames(layout: Layout, options: ComponentOptions): Promise<string[]> {
   const { loops } = readClusterFlags(layout, { flags: { ...options.flags, 'kube-apiserver': undefined } }, silentLog);
   if (loops?.controllers) {
     const { controllerNames } = await import('../../controllers/manager/controller-manager.ts');
     const { chosenControllers } = await import('../../controllers/manager/controller-names.ts');
-    try {
-      chosenControllers(loops.controllers, controllerNames);
-    } catch (error) {
-      throw new UserError(`flags.kube-controller-manager: ${messageOf(error)}`, 1, { cause: error });
-    }
+    chosenControllers(loops.controllers, controllerNames);
   }
-  const { notices } = apiserverFlagsOf(layout, options);
+  const notes = apiserverFlagsOf(layout, options).notices.map(
+    ({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`,
+  );
+  if (loops?.schedulerName && (loops.schedulerFile || layout.config.schedulerConfig))
+    notes.push('flags.kube-scheduler: scheduler-name has no effect with a configuration file; set it in a profile');
+  for (const component of ['kube-controller-manager', 'kube-scheduler'] as const) {
+    if (options.controllers === false && Object.keys(options.flags?.[component] ?? {}).length > 0)
+      notes.push(`flags.${component} has no effect with \`controllers: false\``);
+  }
+  return notes;
+}
+
+/**
+ * Throws for unknown flags and invalid values. Works even if the cluster's files do not exist yet.
+ * Returns a message for each flag that has no effect.
+ */
+export async function checkClusterFlags(layout: Layout, options: ComponentOptions): Promise<string[]> {
+  const notes = await checkFlagNames(layout, options);
   const flags = options.flags?.['kube-apiserver'] ?? {};
   const own = argsOf({ 'etcd-servers': 'http://127.0.0.1:2379', 'authorization-mode': ownAuthorizers(flags) });
   // skip token and kubelet flags: they depend on the cluster's own flags, whose files may not exist yet
   const userArgs = argsOf(flags).filter((arg) => !/^--(service-account|kubelet)-/.test(arg));
   serverSettings(readApiserverFlags([...own, ...userArgs]));
-  const notes = notices.map(
-    ({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`,
-  );
-  if (loops?.schedulerName && (loops.schedulerFile || layout.config.schedulerConfig))
-    notes.push('flags.kube-scheduler: scheduler-name has no effect with a configuration file; set it in a profile');
   return notes;
 }
 

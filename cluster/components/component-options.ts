@@ -37,6 +37,9 @@ export type FlagReader = (
   admitKeys?: AdmitKeys,
 ) => Promise<ComponentSettings>;
 
+/** Throws a UserError for an unknown flag or controller. Resolves with a message for each flag that has no effect. */
+export type FlagChecker = (layout: Layout, options: ComponentOptions) => Promise<string[]>;
+
 /** Components in separate processes read the options from this environment variable, as JSON. */
 export const componentOptionsVariable = 'KUORUM_COMPONENT_OPTIONS';
 

@@ -1,3 +1,5 @@
+import { UserError } from '../../base/user-error.ts';
+
 /** Aliases that `--controllers` also accepts. kubeadm uses them, as in `*,bootstrapsigner,tokencleaner`. */
 const shortNames: Readonly<Record<string, string>> = {
   attachdetach: 'persistentvolume-attach-detach-controller',
@@ -60,7 +62,7 @@ export function chosenControllers(list: readonly string[], known: readonly strin
   });
   for (const { name } of entries) {
     if (name === '*' || known.includes(name)) continue;
-    throw new Error(`"${name}" is not in the list of known controllers: ${known.join(', ')}`);
+    throw new UserError(`"${name}" is not in the list of known controllers: ${known.join(', ')}`);
   }
   const has = (name: string, out: boolean): boolean =>
     entries.some((entry) => entry.name === name && entry.isOut === out);

@@ -117,6 +117,29 @@ void t.test('startCluster refuses impossible options, and leaves no folder', asy
   });
 });
 
+void t.test('startCluster refuses a wrong choice of controllers or processes', async (t) => {
+  const start = async (options: object): Promise<void> => (await startCluster(options)).stop();
+  const flags = { 'kube-controller-manager': { controllers: '*,-jobs' } };
+  const unknown = { name: 'UserError', message: /^"jobs" is not in the list of known controllers: [\w, -]+$/ };
+  await t.rejects(start({ flags }), unknown);
+  await t.rejects(start({ flags, separateProcesses: true }), unknown);
+  await t.rejects(start({ controllers: '*,-job' }), /true or false, not "\*,-job"\. .*'kube-controller-manager'/);
+  await t.rejects(start({ separateProcesses: 'true' }), /separateProcesses must be true or false, not "true"$/);
+});
+
+void t.test('startCluster warns about flags that have no effect', async (t) => {
+  const warnings: string[] = [];
+  const collect = ({ message }: Error): void => void warnings.push(message);
+  process.on('warning', collect);
+  t.teardown(() => void process.off('warning', collect));
+  const flags = { 'kube-controller-manager': { controllers: 'job' }, 'kube-scheduler': { 'scheduler-name': 'mine' } };
+  await (await startCluster({ controllers: false, flags })).stop();
+  t.strictSame(warnings, [
+    'flags.kube-controller-manager has no effect with `controllers: false`',
+    'flags.kube-scheduler has no effect with `controllers: false`',
+  ]);
+});
+
 void t.test('a cluster of three replicas works while its leader is dead, paused or cut off', async (t) => {
   const cluster = await startCluster({ replicas: 3, nodes: 0 });
   t.teardown(() => cluster.stop());
