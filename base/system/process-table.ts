@@ -44,6 +44,11 @@ export function processStartOf(pid: number): string | undefined {
   return hasProc ? procStat(pid)?.[19] : ps(pid, 'lstart');
 }
 
+/** Returns the id of a process's group; undefined if there is no such process. */
+export function processGroupOf(pid: number): string | undefined {
+  return hasProc ? procStat(pid)?.[2] : ps(pid, 'pgid');
+}
+
 export function processStateOf(pid: number): 'running' | 'paused' | 'gone' {
   const letter = (hasProc ? procStat(pid)?.[0] : ps(pid, 'state'))?.[0];
   if (letter === undefined || letter === 'Z' || letter === 'X') return 'gone';

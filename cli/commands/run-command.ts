@@ -2,6 +2,8 @@ import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { startError } from '../../base/system/check-command.ts';
 import { endSignals } from '../../base/system/end-signals.ts';
+import { GroupSignals } from '../../base/system/group-signals.ts';
+import { processGroupOf } from '../../base/system/process-table.ts';
 
 /** A shell adds this to the number of the signal that ended a command. */
 const signalCode = 128;
@@ -13,21 +15,29 @@ export interface Ending {
   readonly isInterrupted: boolean;
 }
 
-/** Runs the command with `KUBECONFIG` set, and passes signals on to it. */
+/**
+ * Runs the command with `KUBECONFIG` set, and passes on the signals that it does not get itself.
+ * The command stays in this process group, so that it keeps the terminal and dies if the group is killed.
+ */
 export function runCommand(name: string, args: readonly string[], kubeconfig: string): Promise<Ending> {
-  return new Promise((resolve, reject) => {
+  const groupSignals = new GroupSignals();
+  return new Promise<Ending>((resolve, reject) => {
     const command = spawn(name, args, { stdio: 'inherit', env: { ...process.env, KUBECONFIG: kubeconfig } });
+    const maybeForward = async (signal: NodeJS.Signals): Promise<void> => {
+      const wasSentToGroup = await groupSignals.wasSentToGroup(signal);
+      // some commands, such as `timeout`, move to a group of their own
+      if (!wasSentToGroup || processGroupOf(command.pid!) !== processGroupOf(process.pid)) command.kill(signal);
+    };
     let isInterrupted = false;
     for (const signal of endSignals) {
       process.on(signal, () => {
         isInterrupted = true;
-        // on a terminal, do not forward SIGINT: Ctrl-C already sends it to the command
-        if (signal !== 'SIGINT' || !process.stdin.isTTY) command.kill(signal);
+        void maybeForward(signal);
       });
     }
     command.once('error', (error) => reject(startError(name, error)));
     command.once('exit', (exitCode, signal) => {
       resolve({ code: exitCode ?? signalCode + constants.signals[signal ?? 'SIGKILL'], isInterrupted });
     });
-  });
+  }).finally(() => groupSignals.close());
 }
