@@ -1,5 +1,6 @@
 import { strict as assert } from 'node:assert';
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
 import { missing } from './condition.ts';
 import { TestKit } from './test-kit.ts';
 import type { Condition } from './types.ts';
@@ -34,6 +35,12 @@ const cases: Readonly<Record<string, readonly [condition: Condition<never>, why:
     { spec: { template: { spec: { containers: [{ name: 'db' }] } } } },
     /^spec\.template\.spec\.containers is \[.*expected it to contain \{"name":"db"\}$/,
   ],
+  'an empty list and an absent one': [{ metadata: { finalizers: [] } }, undefined],
+  'an empty list and one with elements': [
+    { status: { conditions: [] } },
+    /^status\.conditions is \[.*, expected \[\]$/,
+  ],
+  'an empty list and a number': [{ spec: { replicas: [] } }, 'spec.replicas is 3, expected []'],
   'a function that returns false': [() => false, /^this is not true: \(/],
   'a function that throws': [({ spec }: typeof deployment) => assert.equal(spec.replicas, 4), /^Expected.*\n\n3 !== 4/],
 };
@@ -45,6 +52,19 @@ for (const [name, [condition, why]] of Object.entries(cases)) {
     else t.equal(found, why);
   });
 }
+
+void t.test('a list matches if it has the given elements, and an empty pattern only if it has none', async (t) => {
+  const random = seededRandom(1);
+  const someNames = (): string[] => ['a', 'b', 'c'].filter(() => random.next() < 0.4);
+  const objectWith = (args: string[] | undefined): object => ({ spec: { containers: [{ name: 'web', args }] } });
+  for (let round = 0; round < 100; round++) {
+    const actual = random.next() < 0.2 ? undefined : someNames();
+    const wanted = someNames().reverse();
+    const matches = wanted.length === 0 ? !actual?.length : wanted.every((name) => actual?.includes(name));
+    const why = await missing(objectWith(actual), objectWith(wanted));
+    t.equal(why === undefined, matches, JSON.stringify({ actual, wanted }));
+  }
+});
 
 void t.test('waitFor and waitUntil time out if the condition function never settles', async (t) => {
   const kit = new TestKit(({ call }) => Promise.resolve(call === 'observe' ? { object: deployment } : ''));

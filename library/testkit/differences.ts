@@ -23,6 +23,7 @@ const nameOf = (path: string, field: string): string => {
  *     result    status.readyReplicas is 1, expected 2
  *
  * The order of list elements is ignored, because conditions, containers and ports have no fixed order.
+ * An empty list matches only an empty or absent one, because the API omits empty lists.
  * With `isSecret`, the lines hide the values of the Secret, also the expected ones.
  */
 export function differences(actual: unknown, expected: unknown, path = '', isSecret = false): string[] {
@@ -35,6 +36,10 @@ export function differences(actual: unknown, expected: unknown, path = '', isSec
     return Object.entries(expected).flatMap(([field, value]) =>
       differences(actual[field], value, nameOf(path, field), isSecret),
     );
+  }
+  if (Array.isArray(expected) && expected.length === 0) {
+    const list = actual ?? [];
+    return Array.isArray(list) && list.length === 0 ? [] : [`${path} is ${shown(actual)}, expected []`];
   }
   if (Array.isArray(expected) && Array.isArray(actual)) {
     const absent = expected.filter((one) => !actual.some((other) => differences(other, one).length === 0));

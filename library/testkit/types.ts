@@ -75,7 +75,8 @@ export interface WaitOptions extends TargetOptions {
  * The condition to wait for:
  * - a condition in the object's status: `'Available'`, or `'Ready=False'`
  * - a part of the object: `{ status: { readyReplicas: 2 } }`.
- *   A list matches if it contains the given elements in any order, and `null` matches an absent field
+ *   A list matches if it contains the given elements in any order. `[]` matches only an empty or absent list, and
+ *   `null` an absent field
  * - a function. It is called after each change, and may throw (as `node:assert` does) instead of returning false
  */
 export type Condition<T = KubernetesObject> = string | object | ((object: T) => unknown);
