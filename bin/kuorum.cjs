@@ -2,7 +2,7 @@
 // Rebuilds if a source has changed, then runs the bundled command. An installed package already contains dist/. This
 // file is CommonJS, because the ES module loader would add 10 ms to each command.
 const { accessSync, constants, existsSync } = require('node:fs');
-const { dirname, join } = require('node:path');
+const { dirname, join, resolve } = require('node:path');
 const { pathToFileURL } = require('node:url');
 
 const oldestNode = '20.18.1';
@@ -19,6 +19,11 @@ if (process.platform === 'win32') {
 }
 process.env.UV_THREADPOOL_SIZE ??= '8'; // fsyncs must not queue behind the store's background writes
 process.env.GRPC_VERBOSITY ??= 'NONE'; // errors reach the user through our own messages
+// temporary paths must stay valid for programs in other working directories
+for (const name of ['TMPDIR', 'TMP', 'TEMP']) {
+  const folder = process.env[name];
+  if (folder && !folder.startsWith('/')) process.env[name] = resolve(folder);
+}
 const root = dirname(__dirname);
 const builder = join(root, 'tools', 'build.mjs');
 const { wholeProgram, mayWantHelp, run } = require('./run-bundle.cjs');

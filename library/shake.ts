@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { flagOf } from '../base/text/flag-of.ts';
 import { ownProgram } from '../cluster/process.ts';
 import type { ShakeOptions, ShakeResult } from './shake-types.ts';
@@ -27,7 +27,7 @@ export async function shake(options: ShakeOptions): Promise<ShakeResult> {
   const { command, env, plans = [], signal } = options;
   if (!Array.isArray(command)) throw new TypeError("shake() needs a command such as ['node', 'operator.js']");
   signal?.throwIfAborted();
-  const folder = mkdtempSync(join(tmpdir(), 'kuorum-shake-'));
+  const folder = mkdtempSync(resolve(tmpdir(), 'kuorum-shake-'));
   const json = join(folder, 'result.json');
   const given = flagNames.filter((name) => options[name] !== undefined);
   const args = [...given.map((name) => `${flagOf(name)}=${options[name]}`), ...plans.map((plan) => `--plan=${plan}`)];

@@ -141,7 +141,7 @@ function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unk
   const advice = /`kuorum logs ([\w-]+)`/g;
   if (!(error instanceof Error) || !existsSync(logDir)) return error;
   if (!error.message.includes(logDir) && !error.message.match(advice)) return error;
-  const kept = isTemporary ? mkdtempSync(join(tmpdir(), 'kuorum-logs-')) : logDir;
+  const kept = isTemporary ? mkdtempSync(resolve(tmpdir(), 'kuorum-logs-')) : logDir;
   if (isTemporary) cpSync(logDir, kept, { recursive: true });
   const message = error.message.replaceAll(logDir, () => kept).replace(advice, (_, name) => join(kept, `${name}.log`));
   return error instanceof UserError ? new UserError(message) : new Error(message);
@@ -150,7 +150,7 @@ function withKeptLogs(error: unknown, logDir: string, isTemporary: boolean): unk
 /** Creates the cluster's folder, by default a temporary one, and starts its process. */
 function startHost(folder: string | undefined): { dataDir: string; logDir: string; host: ClusterHost } {
   try {
-    const dataDir = folder ?? mkdtempSync(join(tmpdir(), 'kuorum-'));
+    const dataDir = folder ?? mkdtempSync(resolve(tmpdir(), 'kuorum-'));
     const logDir = join(dataDir, 'logs');
     mkdirSync(logDir, { recursive: true, mode: 0o700 });
     const logFile = join(logDir, 'cluster.log');

@@ -123,7 +123,7 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
     checkWritableFile(file);
     makeFolderSync(dirname(file));
   }
-  const folder = recordings === undefined ? mkdtempSync(join(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
+  const folder = recordings === undefined ? mkdtempSync(resolve(tmpdir(), 'kuorum-shake-')) : resolve(recordings);
   checkWritableFolder(folder);
   makeFolderSync(folder);
   const recordingOf = (plan: string): string => join(folder, `${plan.replace(/[^\w.]+/g, '-').slice(0, 200)}.tgz`);

@@ -172,6 +172,18 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(folders(), [name], 'only the recording is left');
   });
 
+  await t.test('KUBECONFIG is absolute in run and replay, even if TMPDIR is relative', async (t) => {
+    const cwd = t.testdir({ rel: {} });
+    const script = ['--', 'sh', '-c', 'cd /; test -f "$KUBECONFIG" && exit 3'];
+    for (const start of [
+      ['run', '--record', 'x.tgz'],
+      ['replay', 'x.tgz'],
+    ]) {
+      const { command, args, env } = kuorumProgram([...start, ...script]);
+      t.hasStrict(await execute(command, args, { cwd, env: { ...env, TMPDIR: 'rel' } }), { code: 3 }, start[0]!);
+    }
+  });
+
   await t.test('an unknown command gives the same exit code as in a shell', async (t) => {
     const { command, args, env } = kuorumProgram(['run', 'no-such-command']);
     const result = await execute(command, args, { env: { ...env, TMPDIR: temporary } });

@@ -198,6 +198,16 @@ void t.test('startCluster rejects if the cluster’s process is killed during th
   t.match(stdout, /^the cluster has ended: /);
 });
 
+void t.test('the paths of a cluster are absolute, even if TMPDIR is relative', async (t) => {
+  const program = `require(${JSON.stringify(path)}).startCluster({ controllers: false }).then(async (cluster) => {
+    process.chdir('/');
+    console.log([cluster.kubeconfig, cluster.dataDir].every((path) => fs.existsSync(path)));
+    await cluster.stop();
+  })`;
+  const options = { cwd: t.testdir({ rel: {} }), env: { TMPDIR: 'rel' } };
+  t.hasStrict(await execute(process.execPath, ['-e', program], options), { code: 0, stdout: 'true\n' });
+});
+
 void t.test('a cluster with an explicit dataDir keeps its data after it stops', async (t) => {
   const dataDir = join(t.testdir(), 'kept');
   const first = await startCluster({ dataDir, nodes: 0 });
