@@ -23,4 +23,6 @@ process.noDeprecation = true;
 process.stdout.on('error', () => {
   if (process.stdout.listenerCount('error') === 1) process.exit(0);
 });
+// a message that cannot be written, as in `kuorum run … 2>&1 | head -1`, must not change the exit code
+process.stderr.on('error', () => {});
 void main(process.argv);

@@ -74,6 +74,16 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(folders(), []);
   });
 
+  await t.test('the exit code is that of the command, even if nobody reads the messages', async (t) => {
+    const file = join(t.testdir(), 'x.tgz');
+    const { command, args, env } = kuorumProgram(['run', '--record', file, '--', 'sh', '-c', 'exit 3']);
+    const run = spawn(command, args, { env: { ...process.env, ...env, TMPDIR: temporary } });
+    run.stderr.destroy();
+    t.strictSame(await once(run, 'exit'), [3, null]);
+    t.ok(existsSync(file));
+    t.strictSame(folders(), []);
+  });
+
   await t.test('a mistake in --apply gets a message without a stack trace', async (t) => {
     const file = join(temporary, 'absent.yaml');
     const { command, args, env } = kuorumProgram(['run', '--apply', file, '--', 'true']);
