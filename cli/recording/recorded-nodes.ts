@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { join } from 'node:path';
+import { listenUnix } from '../../base/net/unix-socket.ts';
 import { logPath } from './pod-logs.ts';
 
 export interface LogQuery {
@@ -82,7 +83,7 @@ export interface RecordedNodesOptions {
  * Acts as the API server's egress proxy. All outgoing connections terminate here, so a replayed cluster never calls a
  * real webhook, extension server or node at an address from the recording.
  */
-export function serveRecordedNodes({ socketPath, folder, recordedAt, tls }: RecordedNodesOptions): Promise<void> {
+export async function serveRecordedNodes({ socketPath, folder, recordedAt, tls }: RecordedNodesOptions): Promise<void> {
   const kubelet = createTlsServer(tls, (request, response) => answer(folder, recordedAt, request, response));
   const proxy = createServer((_request, response) => response.writeHead(501).end());
   proxy.on('connect', (_request: IncomingMessage, socket: Duplex) => {
@@ -91,5 +92,5 @@ export function serveRecordedNodes({ socketPath, folder, recordedAt, tls }: Reco
     kubelet.emit('connection', socket);
   });
   proxy.unref();
-  return new Promise((resolve, reject) => proxy.once('error', reject).listen(socketPath, resolve));
+  await listenUnix(proxy, socketPath);
 }

@@ -1,11 +1,12 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
+import { socketPathBytesMax } from '../../base/net/socket-path.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { configMaps } from '../../client/resources.ts';
@@ -182,8 +183,11 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     t.strictSame(folders(), [name], 'only the recording is left');
   });
 
-  await t.test('KUBECONFIG is absolute in run and replay, even if TMPDIR is relative', async (t) => {
-    const cwd = t.testdir({ rel: {} });
+  await t.test('KUBECONFIG is absolute in run and replay, even if TMPDIR is relative and deep', async (t) => {
+    const top = mkdtempSync(join(temporary, 'top-'));
+    const deep = 'x'.repeat(socketPathBytesMax);
+    const cwd = join(top, deep);
+    mkdirSync(join(cwd, 'rel'), { recursive: true });
     const script = ['--', 'sh', '-c', 'cd /; test -f "$KUBECONFIG" && exit 3'];
     for (const start of [
       ['run', '--record', 'x.tgz'],
@@ -192,6 +196,7 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
       const { command, args, env } = kuorumProgram([...start, ...script]);
       t.hasStrict(await execute(command, args, { cwd, env: { ...env, TMPDIR: 'rel' } }), { code: 3 }, start[0]!);
     }
+    t.strictSame(readdirSync(top), [deep], 'no socket is left at a truncated path');
   });
 
   await t.test('an unknown command gives the same exit code as in a shell', async (t) => {
