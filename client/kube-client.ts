@@ -45,12 +45,21 @@ export function createKubeClient(config: ClientConfig, clock: Clock = systemCloc
 }
 
 function clientOf(transport: Transport, scope: AbortSignal | undefined, close: () => Promise<void>): KubeClient {
+  const holds = new Set<{ readonly seen: number }>();
+  const seenMax = (): number => Math.min(...Array.from(holds, ({ seen }) => seen));
   return {
     resource: <T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, options: ResourceOptions = {}) =>
-      new RestResource<T>(transport, ref, options, scope),
+      new RestResource<T>(transport, ref, options, scope, seenMax),
     async request<R>(method: string, path: string, body?: unknown, signal?: AbortSignal, accept?: string): Promise<R> {
       const text = body === undefined ? undefined : JSON.stringify(body);
-      return (await transport.request({ method, path, body: text, accept, signals: [scope, signal] })) as R;
+      return (await transport.request({
+        method,
+        path,
+        body: text,
+        accept,
+        signals: [scope, signal],
+        seenMax: seenMax(),
+      })) as R;
     },
     stream: (path, signal) =>
       transport.stream({ method: 'GET', path, accept: 'text/plain, */*', signals: [scope, signal] }),
@@ -58,6 +67,11 @@ function clientOf(transport: Transport, scope: AbortSignal | undefined, close: (
       // Every running request listens to this signal, so remove the limit on listeners.
       setMaxListeners(0, signal);
       return clientOf(transport, signal, async () => {});
+    },
+    holdSeen() {
+      const hold = { seen: transport.seen };
+      holds.add(hold);
+      return () => void holds.delete(hold);
     },
     close,
   };
@@ -68,8 +82,16 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
   readonly #transport: Transport;
   readonly #accept: { object?: string; list?: string };
   readonly #scope: AbortSignal | undefined;
+  readonly #seenMax: () => number;
 
-  constructor(transport: Transport, ref: ResourceRef, options: ResourceOptions, scope: AbortSignal | undefined) {
+  constructor(
+    transport: Transport,
+    ref: ResourceRef,
+    options: ResourceOptions,
+    scope: AbortSignal | undefined,
+    seenMax: () => number,
+  ) {
+    this.#seenMax = seenMax;
     this.#scope = scope;
     this.#transport = transport;
     this.ref = ref;
@@ -118,6 +140,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
       contentType: patchContentTypes[type],
       body: JSON.stringify(body),
       signals: [this.#scope],
+      seenMax: this.#seenMax(),
     })) as T;
   }
 
@@ -156,7 +179,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
 
   #send(method: string, path: string, body: unknown): Promise<unknown> {
     const text = body === undefined ? undefined : JSON.stringify(body);
-    return this.#transport.request({ method, path, body: text, signals: [this.#scope] });
+    return this.#transport.request({ method, path, body: text, signals: [this.#scope], seenMax: this.#seenMax() });
   }
 
   #path(namespace = '', name = '', subresource = ''): string {

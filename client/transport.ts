@@ -32,6 +32,8 @@ export interface TransportRequest {
   readonly body?: string;
   /** the request is aborted when any of these signals aborts */
   readonly signals?: readonly (AbortSignal | undefined)[];
+  /** a write reports at most this resource version as seen */
+  readonly seenMax?: number;
 }
 
 /** The body of a watch response. Iterating over it throws if the connection breaks or the request is aborted. */
@@ -147,6 +149,13 @@ export class Transport {
     return () => this.#seen.delete(seen);
   }
 
+  /** The lowest resource version that the informers have seen; Infinity if none is watching. */
+  get seen(): number {
+    let oldest = Infinity;
+    for (const seen of this.#seen) oldest = Math.min(oldest, seen());
+    return oldest;
+  }
+
   async close(): Promise<void> {
     this.#closed = true;
     await Promise.all(this.#servers.map((server) => server.close()));
@@ -235,7 +244,7 @@ export class Transport {
         'user-agent': this.#userAgent,
         ...this.#identity(),
         ...(token !== undefined && { authorization: `Bearer ${token}` }),
-        ...(request.method !== 'GET' && this.#seenHeader()),
+        ...(request.method !== 'GET' && this.#seenHeader(request)),
         accept: request.accept ?? 'application/json',
         ...(request.body === undefined ? {} : { 'content-type': request.contentType ?? 'application/json' }),
       },
@@ -244,8 +253,8 @@ export class Transport {
     };
   }
 
-  #seenHeader(): Record<string, string> {
-    const oldest = Math.min(...[...this.#seen].map((seen) => seen()));
+  #seenHeader({ seenMax = Infinity }: TransportRequest): Record<string, string> {
+    const oldest = Math.min(this.seen, seenMax);
     return oldest === Infinity ? {} : { [seenVersionHeader]: String(oldest) };
   }
 

@@ -127,6 +127,12 @@ export interface KubeClient {
   stream?(path: string, signal?: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** returns a client with the same connections, whose requests end when `signal` aborts. Its `close` does nothing */
   scoped?(signal: AbortSignal): KubeClient;
+  /**
+   * Until the returned function is called, writes report at most the resource version that the informers have seen now
+   * (see `tellSeen`). So the server refuses them after a restore, even once the informers have caught up. Clients from
+   * `scoped` do not share their holds.
+   */
+  holdSeen?(): () => void;
   close(): Promise<void>;
 }
 

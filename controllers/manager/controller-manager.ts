@@ -195,11 +195,11 @@ export async function runControllers(options: ControllersOptions, signal: AbortS
   const names = namesOf(options);
   const { factories = controllerFactories, log, clock = systemClock, random = systemRandom, queueMetrics } = options;
   // Cancel requests when the term ends, since another process may already lead.
-  const client = options.client.scoped?.(signal) ?? options.client;
-  const informers = new InformerFactory(client, { log, clock, random });
+  const newClient = (): KubeClient => options.client.scoped?.(signal) ?? options.client;
+  const informers = new InformerFactory(newClient(), { log, clock, random });
   const recorders: EventRecorder[] = [];
   const context = (name: string): ControllerContext => ({
-    client,
+    client: newClient(), // one each, so that a slow sync from before a restore delays no other controller
     informers,
     settings: { ...defaultSettings, ...options.settings },
     clock,

@@ -1,3 +1,4 @@
+import { asOneDecision } from '../../client/as-one-decision.ts';
 import { WorkQueue } from '../../client/work-queue.ts';
 import type { Reconcile, WorkQueueOptions } from '../../client/work-queue.ts';
 import type { Controller, ControllerContext } from './controller-context.ts';
@@ -21,7 +22,7 @@ export interface Reconciler extends Controller {
 
 /** Creates a controller with arbitrary keys. If the keys name objects of one kind, use `reconciler` instead. */
 export function keyReconciler(
-  { clock, log, queueMetrics: metrics, informers }: ControllerContext,
+  { client, clock, log, queueMetrics: metrics, informers }: ControllerContext,
   { watches = [], listKeys = () => [], resyncMs, reconcile, ...options }: KeyReconcilerOptions,
 ): Reconciler {
   const queue = new WorkQueue({ ...options, clock, log, metrics });
@@ -34,7 +35,7 @@ export function keyReconciler(
     start() {
       enqueueListed();
       if (resyncMs !== undefined) cancelResync = clock.every(resyncMs, enqueueListed);
-      queue.start(reconcile);
+      queue.start((key, signal) => asOneDecision(client, () => reconcile(key, signal)));
     },
     stop() {
       cancelResync?.();

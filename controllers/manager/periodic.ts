@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { sleepOrAdvance } from '../../base/clock.ts';
 import { messageOf } from '../../client/api-errors.ts';
+import { asOneDecision } from '../../client/as-one-decision.ts';
 import type { Controller, ControllerContext } from './controller-context.ts';
 
 export interface PeriodicController extends Controller {
@@ -12,7 +13,7 @@ export interface PeriodicController extends Controller {
  * Runs `action` now, then in a loop with pauses of `periodMs`. Advancing the clock ends a pause. Failures are logged.
  */
 export function periodicController(
-  { clock, log }: ControllerContext,
+  { client, clock, log }: ControllerContext,
   periodMs: number,
   action: (signal: AbortSignal) => Promise<void>,
 ): PeriodicController {
@@ -25,7 +26,7 @@ export function periodicController(
     while (!abort.signal.aborted) {
       pause = new AbortController();
       try {
-        await action(abort.signal);
+        await asOneDecision(client, () => action(abort.signal));
       } catch (error) {
         if (!abort.signal.aborted)
           log.warn({ error: messageOf(error) }, 'a periodic check failed; trying again in the next round');

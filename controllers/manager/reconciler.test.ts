@@ -25,7 +25,7 @@ const ownedBy = (name: string, uid: string) => ({
 });
 
 function contextFor(informers: FakeInformers, more: object = {}): ControllerContext {
-  return { informers, clock: systemClock, log: silentLog, ...more } as unknown as ControllerContext;
+  return { client: {}, informers, clock: systemClock, log: silentLog, ...more } as unknown as ControllerContext;
 }
 
 /** Starts a controller for Deployments. `runs(cause)` calls `cause`, and returns the keys reconciled as a result. */

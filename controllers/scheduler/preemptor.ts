@@ -5,6 +5,7 @@ import { rfc3339 } from '../../base/clock.ts';
 import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { isNotFound, messageOf } from '../../client/api-errors.ts';
+import { asOneDecision } from '../../client/as-one-decision.ts';
 import type { EventRecorder } from '../../client/events.ts';
 import { pods } from '../../client/resources.ts';
 import { keyOf } from '../../client/types.ts';
@@ -118,14 +119,18 @@ export class Preemptor {
 
   /** Deletes all victims. Rejects if one cannot be deleted. */
   async execute(pod: Pod, { node, victims }: Preemption): Promise<void> {
-    const { nominations } = this.#options;
-    for (const other of nominations.lowerOn(node, priorityOf(pod))) await this.#withdraw(other);
-    await this.#evict(victims, pod, { what: 'pod', uid: pod.metadata?.uid, node });
+    const { client, nominations } = this.#options;
+    await asOneDecision(client, async () => {
+      for (const other of nominations.lowerOn(node, priorityOf(pod))) await this.#withdraw(other);
+      await this.#evict(victims, pod, { what: 'pod', uid: pod.metadata?.uid, node });
+    });
   }
 
   /** Like `execute`, but for a group. `member` is one of the group's pods. */
   async executeForGroup({ metadata }: PodGroup, member: Pod, victims: readonly Pod[]): Promise<void> {
-    await this.#evict(victims, member, { what: 'podgroup', uid: metadata?.uid, node: 'cluster' });
+    await asOneDecision(this.#options.client, () =>
+      this.#evict(victims, member, { what: 'podgroup', uid: metadata?.uid, node: 'cluster' }),
+    );
   }
 
   async #evict(

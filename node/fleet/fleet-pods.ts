@@ -4,6 +4,7 @@ import type { Clock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { simulatedRuntimeName } from '../../api/extensions/simulated-runtime.ts';
 import { ifFound } from '../../client/api-errors.ts';
+import { asOneDecision } from '../../client/as-one-decision.ts';
 import type { InformerFactory } from '../../client/informer.ts';
 import { pods } from '../../client/resources.ts';
 import type { Informer, KubeClient } from '../../client/types.ts';
@@ -116,7 +117,7 @@ export class FleetPods {
   /** Starts the workers once the informer has synced, so that the IP addresses already in use are known. */
   async start(): Promise<void> {
     await this.#informer.synced();
-    this.#queue.start((key) => this.#reconcile(key));
+    this.#queue.start((key) => asOneDecision(this.#options.client, () => this.#reconcile(key)));
   }
 
   /** Returns the pod from the informer's cache. A settled pod lacks most of its fields there (see `slimmed`). */

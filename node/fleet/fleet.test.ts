@@ -151,3 +151,19 @@ void t.test(
     t.equal(statusOf('crashing')?.lastState?.terminated?.exitCode, 1);
   },
 );
+
+void t.test('a fleet deletes a pod under a hold, so that the API refuses the deletion after a restore', async (t) => {
+  const { server, client, create, get } = await start(t, 1);
+  create('a', 'node-0');
+  await eventually('the pod runs', () => get('a')?.status?.phase === 'Running');
+  let holds = 0;
+  client.holdSeen = () => {
+    holds++;
+    return () => holds--;
+  };
+  let wasHeld = false;
+  server.intercept = (method) => void (wasHeld ||= method === 'DELETE' && holds > 0);
+  server.store.delete(pods, 'x', 'a', { gracePeriodSeconds: 1 });
+  await eventually('the pod is gone', () => get('a') === undefined);
+  t.ok(wasHeld);
+});

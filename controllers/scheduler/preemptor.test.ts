@@ -1,0 +1,25 @@
+import t from 'tap';
+import { systemClock } from '../../base/clock.ts';
+import { silentLog } from '../../base/log.ts';
+import { Preemptor } from './preemptor.ts';
+import type { PreemptorOptions } from './preemptor.ts';
+
+void t.test('Preemptor deletes victims under a hold, so that a restore ends the preemption', async (t) => {
+  const calls: string[] = [];
+  const client = {
+    holdSeen: () => (calls.push('hold'), () => calls.push('release')),
+    resource: () => ({ patch: async () => calls.push('patch'), delete: async () => calls.push('delete') }),
+  };
+  const preemptor = new Preemptor({
+    client,
+    recorderOf: () => ({ event() {} }),
+    nominations: { lowerOn: () => [] },
+    clock: systemClock,
+    log: silentLog,
+  } as unknown as PreemptorOptions);
+  const victims = [{ metadata: { name: 'low' } }];
+  await preemptor.execute({}, { node: 'n1', victims });
+  t.strictSame(calls.splice(0), ['hold', 'patch', 'delete', 'release']);
+  await preemptor.executeForGroup({} as Parameters<Preemptor['executeForGroup']>[0], {}, victims);
+  t.strictSame(calls, ['hold', 'patch', 'delete', 'release']);
+});
