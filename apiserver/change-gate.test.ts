@@ -2,6 +2,10 @@ import t from 'tap';
 import { sleep } from '../base/clock.ts';
 import { changeGatePath } from './change-gate.ts';
 import { startTestServer } from '../testing/api-server.ts';
+import { eventually } from '../testing/eventually.ts';
+import type { EtcdClient } from './storage/etcd-client.ts';
+import { MemoryEtcd } from './storage/memory-etcd.ts';
+import { cronTabs, definitionsPath, waitServed } from './testing/custom-definitions.ts';
 
 const configMaps = '/api/v1/namespaces/default/configmaps';
 
@@ -51,3 +55,47 @@ void t.test('ChangeGate refuses writes that are based on the state before a rest
   const someone = await server.clientFor('CN=someone');
   t.equal((await someone.request('PUT', changeGatePath)).status, 403);
 });
+
+const definitionName = 'crontabs.stable.example.com';
+const cronTabsPath = '/apis/stable.example.com/v1/namespaces/default/crontabs';
+const series = { 'the clean-up of a CRD': `${definitionsPath}/${definitionName}`, deletecollection: cronTabsPath };
+
+for (const [title, path] of Object.entries(series)) {
+  void t.test(`${title} deletes no more objects after a restore`, async (t) => {
+    const store = new MemoryEtcd().client();
+    let resume = (): void => {};
+    const resumed = new Promise<void>((resolve) => (resume = resolve));
+    let deletes = 0;
+    const write: EtcdClient['write'] = async (request) => {
+      if (request.operations.some((each) => 'delete' in each && each.delete.key.includes('/crontabs/'))) {
+        deletes++;
+        await resumed;
+      }
+      return store.write(request);
+    };
+    const server = await startTestServer({ etcdClient: { ...store, write } });
+    t.teardown(() => server.stop());
+    const { admin } = server;
+    await admin.request('POST', definitionsPath, { body: cronTabs() });
+    await waitServed(admin, definitionName);
+    for (let i = 0; i < 20; i++) {
+      const body = { apiVersion: 'stable.example.com/v1', kind: 'CronTab', metadata: { name: `tab-${i}` } };
+      await admin.request('POST', cronTabsPath, { body });
+    }
+    const key = `/registry/apiextensions.k8s.io/customresourcedefinitions/${definitionName}`;
+    const { value } = (await store.range({ key })).kvs[0]!;
+
+    const deletion = admin.request('DELETE', path);
+    await eventually('all workers are deleting an object', () => deletes === 8);
+    await admin.request('PUT', changeGatePath);
+    const { revision } = await store.write({ guards: [], operations: [{ put: { key, value } }] });
+    await admin.request('DELETE', `${changeGatePath}?resourceVersion=${revision}`);
+    resume();
+    await deletion;
+    // the server handles one CRD at a time, so the clean-up has ended when it serves the next one
+    const next: unknown = JSON.parse(JSON.stringify(cronTabs()).replaceAll('stable.', 'next.'));
+    await admin.request('POST', definitionsPath, { body: next });
+    await waitServed(admin, 'crontabs.next.example.com');
+    t.equal(deletes, 8);
+  });
+}

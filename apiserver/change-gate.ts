@@ -5,7 +5,7 @@ import type { Storages } from './objects/storages.ts';
 import type { ResourceCatalog } from './registry/catalog.ts';
 import { isLongRunning } from './request/long-running.ts';
 import type { NonResourceRoute } from './request/non-resource-route.ts';
-import type { RequestContext } from './request/request-context.ts';
+import type { GatePass, RequestContext } from './request/request-context.ts';
 import type { RequestInfo } from './request/request-info.ts';
 import type { Stage } from './request/stage.ts';
 
@@ -41,7 +41,7 @@ const newRestoreConflict = (): StatusError =>
  * Refuses writes from clients that have not yet seen all of a restored snapshot.
  * Otherwise a controller that has seen a restored ReplicaSet, but not its pods yet, would create more pods.
  *
- *     close            new writes get 409; writes in flight may finish
+ *     close            new writes get 409; writes in flight may finish, but a series of writes ends
  *     (the store is written)
  *     open(42)         all watches get their events and a bookmark with at least version 42; then writes pass again,
  *                      except from clients whose informers have not seen version 42 yet
@@ -53,6 +53,7 @@ export class ChangeGate {
   #running = 0;
   readonly #drained = new Set<() => void>();
   #isClosed = false;
+  #closings = 0;
   #cancelOpening: () => void = () => {};
   #restoredAt = 0;
 
@@ -71,14 +72,15 @@ export class ChangeGate {
       for (const cache of this.#storages.caches()) cache.announceProgress();
       throw newRestoreConflict();
     }
-    this.#running++;
-    try {
-      await next();
-    } finally {
-      this.#running--;
-      if (this.#running === 0) for (const notify of this.#drained) notify();
-    }
+    if (ctx.info.verb === 'deletecollection') ctx.gatePass = this.newPass();
+    await this.#run(next);
   };
+
+  /** Returns a pass for a series of writes that begins now. It is valid only if the gate is open and stays open. */
+  newPass(): GatePass {
+    const closings = this.#isClosed ? undefined : this.#closings;
+    return (write) => (closings === this.#closings ? this.#run(write) : Promise.reject(newRestoreConflict()));
+  }
 
   get routes(): readonly NonResourceRoute[] {
     const handle = async (ctx: RequestContext): Promise<void> => {
@@ -93,6 +95,7 @@ export class ChangeGate {
   /** Closes the gate. Resolves when no write is in flight, or after `drainMsMax`. */
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#closings++;
     this.#cancelOpening();
     this.#cancelOpening = this.#clock.after(closedMsMax, () => (this.#isClosed = false));
     if (this.#running > 0) await this.#untilDrained();
@@ -113,6 +116,16 @@ export class ChangeGate {
     this.#restoredAt = Math.max(this.#restoredAt, version);
     this.#cancelOpening();
     this.#isClosed = false;
+  }
+
+  async #run(write: () => unknown): Promise<void> {
+    this.#running++;
+    try {
+      await write();
+    } finally {
+      this.#running--;
+      if (this.#running === 0) for (const notify of this.#drained) notify();
+    }
   }
 
   #hasStaleView({ headers }: RequestContext): boolean {

@@ -201,9 +201,8 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   const objects = new InternalObjectStore(() => services, catalog);
   const fairness = createFairness(options.limits, storages, log);
   const enables = enablement(options);
-  const local = onlyEnabled(() => catalog.served, enables);
-  const identity = options.proxyClient;
-  const aggregator = createAggregator({ storages, objects, egress, catalog, local, identity, log });
+  const parts = { storages, objects, egress, catalog, identity: options.proxyClient, log };
+  const aggregator = createAggregator({ ...parts, local: onlyEnabled(() => catalog.served, enables) });
   await nextTurn(); // yield, so that a store member on this event loop can send heartbeats
   const auth = createAuthFor({ ...options, egress }, objects, catalog, storages, fairness, log);
   const metrics = createMetrics(storages, catalog, fairness);
@@ -212,13 +211,14 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   let presence: Presence | undefined;
   const hooks = createHooks(storages, auth, aggregator, () => presence?.start() ?? Promise.resolve(), options, log);
   await nextTurn();
+  const gate = new ChangeGate(storages, catalog, systemClock);
   const server = createHttpServer(options, host, log, {
     auth,
     services,
     log,
     catalog,
     fairness,
-    gate: new ChangeGate(storages, catalog, systemClock),
+    gate,
     aggregator,
     objects,
     enables,
@@ -234,7 +234,7 @@ export async function startApiServer(options: ApiServerOptions): Promise<ApiServ
   presence = createPresence({ client, storages, objects, ranges, options, log, enables }, host, server.port);
   storages.start();
   const stopTasks = startTasks({ client, storages, objects, log }, services.features, enables);
-  const definitions = startDefinitions(storages, objects, log);
+  const definitions = startDefinitions(storages, objects, gate, log);
   const started = hooks.run(objects);
   fairness.start(objects);
   aggregator.start();
@@ -274,9 +274,14 @@ function startTasks(
   return tasks;
 }
 
-function startDefinitions(storages: Storages, objects: InternalObjectStore, log: Log): DefinitionController {
+function startDefinitions(
+  storages: Storages,
+  objects: InternalObjectStore,
+  gate: ChangeGate,
+  log: Log,
+): DefinitionController {
   const storage = storages.of(customResourceDefinition);
-  const definitions = new DefinitionController({ storage, objects, clock: systemClock, log });
+  const definitions = new DefinitionController({ storage, objects, gate, clock: systemClock, log });
   definitions.start();
   return definitions;
 }

@@ -16,6 +16,7 @@ import {
   withNames,
 } from '../../api/crd/definition-status.ts';
 import type { CustomResourceDefinition, CustomResourceDefinitionStatus } from '../../api/types/apiextensions-v1.ts';
+import type { GatePass } from '../request/request-context.ts';
 import { entryOfGroup } from '../registry/registry.ts';
 import type { Storage } from '../storage/storage.ts';
 import type { InternalObjectStore } from '../objects/internal-object-store.ts';
@@ -32,6 +33,7 @@ const parallelDeletes = 8;
 export interface DefinitionControllerOptions {
   readonly storage: Storage;
   readonly objects: InternalObjectStore;
+  readonly gate: { newPass(): GatePass };
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -94,15 +96,18 @@ export class DefinitionController {
    * definition changes.
    */
   async #pass(): Promise<number | undefined> {
-    const { storage } = this.#options;
+    const { storage, gate } = this.#options;
+    const gatePass = gate.newPass();
     const all = [...storage.store.cache.range(storage.prefix)].map(
       ({ object }) => object as unknown as CustomResourceDefinition,
     );
     let again: number | undefined;
     for (const definition of all) {
       try {
-        if (await this.#sync(definition, all)) again = cleanupPollMs;
+        if (await this.#sync(definition, all, gatePass)) again = cleanupPollMs;
       } catch (error) {
+        // A restore may refuse the clean-up without changing the definition, so no event would wake us.
+        if (definition.metadata?.deletionTimestamp !== undefined) again = cleanupPollMs;
         if (error instanceof StatusError && (error.code === 404 || error.code === 409)) continue;
         const { name } = definition.metadata ?? {};
         this.#options.log.warn(
@@ -116,7 +121,11 @@ export class DefinitionController {
   }
 
   /** Returns true if the definition needs another check. */
-  async #sync(definition: CustomResourceDefinition, all: CustomResourceDefinition[]): Promise<boolean> {
+  async #sync(
+    definition: CustomResourceDefinition,
+    all: CustomResourceDefinition[],
+    gatePass: GatePass,
+  ): Promise<boolean> {
     const now = rfc3339(this.#options.clock.nowMs());
     const named = areNamesAccepted(definition) ? undefined : withNames(definition, othersOfGroup(definition, all), now);
     if (named !== undefined) {
@@ -125,7 +134,7 @@ export class DefinitionController {
       await this.#writeStatus(definition, named);
       return false;
     }
-    if (definition.metadata?.deletionTimestamp !== undefined) return this.#finalize(definition, now);
+    if (definition.metadata?.deletionTimestamp !== undefined) return this.#finalize(definition, now, gatePass);
     const approval = approvalCondition(definition);
     const known = conditionOf(definition, approval?.type ?? '');
     if (approval !== undefined && (known?.status !== approval.status || known.message !== approval.message)) {
@@ -151,7 +160,7 @@ export class DefinitionController {
     )) as unknown as CustomResourceDefinition;
   }
 
-  async #finalize(definition: CustomResourceDefinition, now: string): Promise<boolean> {
+  async #finalize(definition: CustomResourceDefinition, now: string, gatePass: GatePass): Promise<boolean> {
     if (!definition.metadata?.finalizers?.includes(cleanupFinalizer)) return false;
     let current = definition;
     let ended = { reason: 'NeverEstablished', message: 'resource was never established' };
@@ -159,7 +168,7 @@ export class DefinitionController {
       const progress = { reason: 'InstanceDeletionInProgress', message: 'CustomResource deletion is in progress' };
       const marked = withCondition(current.status, { type: 'Terminating', status: 'True', ...progress }, now);
       current = await this.#writeStatus(current, marked);
-      if ((await this.#deleteInstances(current)) > 0) return true;
+      if ((await this.#deleteInstances(current, gatePass)) > 0) return true;
       ended = { reason: 'InstanceDeletionCompleted', message: 'removed all instances' };
     }
     const status = withCondition(current.status, { type: 'Terminating', status: 'False', ...ended }, now);
@@ -169,7 +178,7 @@ export class DefinitionController {
   }
 
   /** Deletes the objects of a definition. Returns the number of remaining ones, which wait for finalizers. */
-  async #deleteInstances({ spec, status }: CustomResourceDefinition): Promise<number> {
+  async #deleteInstances({ spec, status }: CustomResourceDefinition, gatePass: GatePass): Promise<number> {
     const { objects } = this.#options;
     const plural = status?.acceptedNames?.plural ?? spec.names.plural;
     // Skip a definition with the group and plural of a built-in resource, or we would delete the built-in objects.
@@ -178,7 +187,7 @@ export class DefinitionController {
     const worker = async (): Promise<void> => {
       for (let object = left.shift(); object !== undefined; object = left.shift()) {
         try {
-          await objects.remove(spec.group, plural, object);
+          await gatePass(() => objects.remove(spec.group, plural, object));
         } catch (error) {
           if (!(error instanceof StatusError) || error.code !== 404) throw error;
         }

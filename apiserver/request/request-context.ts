@@ -18,6 +18,9 @@ export interface UpgradeOffer {
   take(): { readonly request: IncomingMessage; readonly socket: Duplex; readonly head: Buffer };
 }
 
+/** Runs one write of a series. Rejects with 409 instead if a restore has run since the series began, or is running. */
+export type GatePass = (write: () => Promise<unknown>) => Promise<void>;
+
 export interface RequestContext {
   readonly info: RequestInfo;
   /** the method in upper case */
@@ -48,6 +51,8 @@ export interface RequestContext {
   user: User | undefined;
   /** set if the request is recorded in the audit log */
   audit?: AuditTrail;
+  /** set by the ChangeGate for a request that writes many objects */
+  gatePass?: GatePass;
   /** the time of arrival by the monotonic clock */
   readonly startedMs: number;
 }

@@ -21,8 +21,9 @@ export async function deleteCollection(request: ResourceRequest): Promise<void> 
   const worker = async (): Promise<void> => {
     for (let item = left.shift(); item !== undefined; item = left.shift()) {
       const { namespace = '', name = '' } = item.object.metadata ?? {};
+      const remove = () => deleteObject({ ...write, namespace, name }, options);
       try {
-        await deleteObject({ ...write, namespace, name }, options);
+        await (ctx.gatePass?.(remove) ?? remove());
       } catch (error) {
         if (!(error instanceof StatusError) || error.code !== 404) throw error;
       }
