@@ -355,7 +355,8 @@ export class PodWorkers {
     record.finished = true;
     await this.#options.actions.releaseVolumes(record.uid);
     if (!isDeleting || unreported !== undefined) return;
-    if (!deleted && pod) {
+    // check `deleted` again: a restore may have replaced the pod meanwhile, with the same uid
+    if (!record.deleted && pod) {
       const { name = '', namespace, uid } = pod.metadata ?? {};
       try {
         const options = { gracePeriodSeconds: 0, preconditions: { uid } };

@@ -5,6 +5,8 @@ import type { Pod } from '../../../api/types/core-v1.ts';
 import { pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startNode } from '../testing/node.ts';
+import { PodActions } from './pod-actions.ts';
+import { PodWorkers } from './pod-workers.ts';
 
 void t.test('a deleted simulated pod keeps its old containers if a snapshot restore brings it back', async (t) => {
   const { server, create, get, condition, reasons, dataDir } = await startNode(t);
@@ -33,4 +35,31 @@ void t.test('a deleted simulated pod keeps its old containers if a snapshot rest
     .slice(told)
     .filter((reason) => reason === 'Created');
   t.equal(created.length, 1, 'only the other pod has a new container');
+});
+
+void t.test('a kubelet does not delete a pod that a restore brought back during its clean-up', async (t) => {
+  const { server, create, get, condition } = await startNode(t);
+  create('a');
+  await eventually('the pod is ready', () => condition('a', 'Ready') === 'True');
+  const before = get('a') as Pod;
+  const gone = t.capture(PodWorkers.prototype, 'gone', Reflect.get(PodWorkers.prototype, 'gone'));
+  const set = t.capture(PodWorkers.prototype, 'set', Reflect.get(PodWorkers.prototype, 'set'));
+  let releases = 0;
+  t.capture(PodActions.prototype, 'releaseVolumes', async () => {
+    if (releases++ > 0) return;
+    set(); // drops the earlier calls
+    server.store.delete(pods, 'default', 'a', { gracePeriodSeconds: 0 });
+    server.store.create(pods, 'default', before);
+    await eventually('the kubelet has seen the restore', () => gone().length > 0);
+  });
+  const asked = server.requests.length;
+  server.store.delete(pods, 'default', 'a', { gracePeriodSeconds: 1 });
+  let sets = 0;
+  const deletes = (): string[] => server.requests.slice(asked).filter((line) => line.startsWith('DELETE'));
+  // `set` gets the restored pod from the watch, and again after the clean-up
+  await eventually('the clean-up has ended', () => {
+    if (releases > 0) sets += set().filter(({ args: [pod] }) => !pod.metadata?.deletionTimestamp).length;
+    return sets >= 2 || deletes().length > 0;
+  });
+  t.strictSame(deletes(), []);
 });
