@@ -1,3 +1,4 @@
+import type { CustomResourceDefinition } from '../api/types/apiextensions-v1.ts';
 import { decodeResourceList } from '../client/resource-list.ts';
 import { isObject } from '../base/json-object.ts';
 import { sleep, systemClock } from '../base/clock.ts';
@@ -48,6 +49,25 @@ async function resourceOf(client: KubeClient, { object }: FoundObject, mayAppear
   }
 }
 
+/**
+ * Waits until discovery lists the kind of a CRD, and returns false if it does not by `deadlineMs`. One API server is
+ * enough, because the others read the latest CRDs before they answer that a kind is unknown.
+ */
+async function untilServed(
+  client: KubeClient,
+  { spec }: CustomResourceDefinition,
+  deadlineMs: number,
+): Promise<boolean> {
+  const version = spec.versions.find(({ served }) => served);
+  if (version === undefined) return true;
+  for (;;) {
+    const found = await findResource(client, `${spec.group}/${version.name}`, spec.names.kind);
+    if (found?.resource === spec.names.plural) return true;
+    if (systemClock.monotonicMs() >= deadlineMs) return false;
+    await sleep(pollMs);
+  }
+}
+
 /** Drops server-set metadata, so that an object read from the API can be applied even if it has changed there since. */
 const withoutIdentity = (object: KubeObject): KubeObject => ({
   ...object,
@@ -91,7 +111,8 @@ async function applyOne(client: KubeClient, { object: given }: FoundObject, ref:
 
 /**
  * Applies namespaces and CRDs first, then the other objects in the given order. Errors and warnings name the object and
- * its file. `connect` returns a client that passes the API's warnings to `onWarning`.
+ * its file. Resolves when the API serves the kinds of the CRDs. `connect` returns a client that passes the API's
+ * warnings to `onWarning`.
  */
 export async function applyObjects(
   connect: (onWarning: (text: string) => void) => KubeClient,
@@ -100,6 +121,7 @@ export async function applyObjects(
 ): Promise<void> {
   const hasDefinitions = objects.some(({ object }) => object.kind === 'CustomResourceDefinition');
   const known = new Map<string, ResourceRef>();
+  const definitions = new Map<string, CustomResourceDefinition>();
   let title = '';
   const client = connect((text) => warn(`${title}: ${text}`));
   try {
@@ -110,9 +132,16 @@ export async function applyObjects(
       const ref = known.get(id) ?? (await resourceOf(client, found, hasDefinitions));
       known.set(id, ref);
       const stored = await applyOne(client, found, ref);
+      if (ref.group === 'apiextensions.k8s.io') definitions.set(title, stored as CustomResourceDefinition);
       // warn only about objects defined in code, because those from files or the API often have a leftover status
       if (found.source === '' && metadata.uid === undefined && lacksStatus(stored, found.object))
         warn(`${title}: ${statusAdvice}`);
+    }
+    const deadlineMs = systemClock.monotonicMs() + servedWithinMs;
+    for (const [name, definition] of definitions) {
+      title = name;
+      if (!(await untilServed(client, definition, deadlineMs)))
+        warn(`${title}: the API does not serve its kind. Its status.conditions say why`);
     }
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
