@@ -1,6 +1,8 @@
 import t from 'tap';
+import { dayMs } from '../../base/clock.ts';
+import { seededRandom } from '../../base/random.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
-import { historyText, revisionAt } from './history.ts';
+import { changesIn, historyText, revisionAt } from './history.ts';
 
 /** Returns the history lines for an object's states, without time and revision. An undefined state means deletion. */
 function markedLinesOf(marks: string, ...states: (object | undefined)[]): string[] {
@@ -75,6 +77,50 @@ void t.test('a time of day selects the last change up to that time, even across 
     [0, 1, 2, 2, 3, 4, 1],
   );
   t.strictSame([at('23:57:59', 3), at('23:59:59', 3), at('23:59:59', 0)], [undefined, 2, undefined]);
+});
+
+/** Returns a store in which one object was created at each time. The revisions begin with 1. */
+function createdAt(times: readonly number[], compacted = 0): BackupFile {
+  const records = times.map((atMs, index) => {
+    const metadata = { name: `shop-${index}`, creationTimestamp: new Date(atMs).toISOString() };
+    const value = Buffer.from(JSON.stringify({ kind: 'Shop', metadata }));
+    return { main: index + 1, tombstone: false, kv: { key: Buffer.from(metadata.name), value } };
+  });
+  return { compactRevision: () => compacted, records: () => records } as unknown as BackupFile;
+}
+const startMs = Date.parse('2026-01-01T10:45:44Z');
+
+void t.test('a time copied from a history selects the change on its line', async (t) => {
+  const random = seededRandom(1);
+  const steps = [1000, 4000, dayMs / 24, dayMs / 2, dayMs - 600_000, dayMs - 1000, dayMs, 30 * dayMs];
+  const wrong: string[] = [];
+  for (let round = 0; round < 300; round++) {
+    let atMs = startMs + 1000 * random.below(86_400);
+    const times = Array.from({ length: 2 + random.below(3) }, () => (atMs += steps[random.below(steps.length)]!));
+    const store = createdAt(times, random.below(2));
+    for (const line of historyText(store)) {
+      const [time = '', revision] = line.split(/ +/);
+      if (revisionAt(changesIn(store), time) !== Number(revision)) wrong.push(line);
+    }
+  }
+  t.strictSame(wrong, []);
+});
+
+void t.test('a time needs a date if the changes since the last compaction span a day', async (t) => {
+  const times = [startMs, startMs + dayMs, startMs + dayMs + 4000];
+  t.throws(() => revisionAt(changesIn(createdAt(times)), '10:45:46'), {
+    name: 'UserError',
+    message: /^--at 10:45:46 needs a date, .* from 2026-01-01 to 2026-01-02\. Write it as in 2026-01-01T10:45:46Z/,
+  });
+  t.equal(revisionAt(changesIn(createdAt(times, 2)), '10:45:46'), 2);
+});
+
+void t.test('a date and time without a zone is in UTC', async (t) => {
+  const zone = process.env['TZ'];
+  t.teardown(() => void (zone === undefined ? delete process.env['TZ'] : (process.env['TZ'] = zone)));
+  process.env['TZ'] = 'America/New_York';
+  const store = createdAt([startMs, startMs + 4000]);
+  for (const moment of ['2026-01-01T10:45:46', '2026-01-01 10:45:46']) t.equal(revisionAt(changesIn(store), moment), 1);
 });
 
 void t.test('a history escapes control characters in names and fields', async (t) => {

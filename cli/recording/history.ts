@@ -3,6 +3,7 @@ import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
 import type { KubeObject } from '../../client/types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { printable } from '../../base/readable-log.ts';
+import { UserError } from '../../base/user-error.ts';
 import { fieldChanges } from './field-changes.ts';
 
 /** One write to an object. */
@@ -115,18 +116,48 @@ function withoutNoise({ metadata, ...rest }: KubeObject): object {
 const shownChanges = (before: KubeObject, after: KubeObject): string[] =>
   fieldChanges(withoutNoise(before), withoutNoise(after));
 
+/** The width of a line's revision, with the spaces around it. */
+const revisionWidth = 10;
+
+interface TimeColumn {
+  readonly width: number;
+  text(time: string): string;
+}
+const clockColumn: TimeColumn = { width: 8, text: (time) => time.slice(11, 19) };
+const datedColumn: TimeColumn = { width: 20, text: (time) => time.replace(/\.\d+Z$/, 'Z') };
+const indentOf = ({ width }: TimeColumn): string => ' '.repeat(width + revisionWidth);
+
+/** A change's revision and verb, with its time rounded down to a second. */
+type DatedChange = Pick<ObjectChange, 'revision' | 'verb'> & { readonly atMs: number };
+
+const wholeSecond = (ms: number): number => Math.floor(ms / 1000) * 1000;
+
+/** Returns the changes that have a time. Their times never decrease. */
+const datedChanges = (changes: Iterable<ObjectChange>): DatedChange[] =>
+  Array.from(changes, ({ revision, verb, time }) => ({ revision, verb, atMs: wholeSecond(Date.parse(time)) })).filter(
+    ({ atMs }) => !Number.isNaN(atMs),
+  );
+
+/** True if a time of day can occur twice between the first and the last change. */
+const spansDay = (dated: readonly DatedChange[]): boolean =>
+  dated.length > 0 && dated.at(-1)!.atMs - dated[0]!.atMs >= dayMs;
+
 /**
  * Returns a line such as `04:37:10  318  Deployment shop/web changed by kubectl: spec.replicas`. With `isDetailed`, the
  * fields and their values follow on the next lines.
  */
-export function changeText({ revision, time, verb, object, before, by }: ObjectChange, isDetailed: boolean): string {
+function changeText(
+  { revision, time, verb, object, before, by }: ObjectChange,
+  isDetailed: boolean,
+  column: TimeColumn,
+): string {
   const { kind, metadata } = object;
   const name = `${metadata?.namespace ? `${metadata.namespace}/` : ''}${metadata?.name}`;
   const actor = by === undefined || verb === 'was there' ? '' : ` by ${by}`;
   // the write that removes the last finalizer is stored as a deletion
   const finalizers = (verb === 'deleted' && metadata?.finalizers?.join(', ')) || '';
   const what = `${kind} ${name} ${verb}${actor}${finalizers && `, on the removal of ${finalizers} from its finalizers`}`;
-  const line = `${time.slice(11, 19).padEnd(8)}  ${String(revision).padStart(6)}  ${printable(what)}`;
+  const line = `${column.text(time).padEnd(column.width)}  ${String(revision).padStart(6)}  ${printable(what)}`;
   if (verb !== 'changed' || before === undefined) return line;
   const fields = shownChanges(before, object).map(printable);
   if (!isDetailed) {
@@ -135,55 +166,66 @@ export function changeText({ revision, time, verb, object, before, by }: ObjectC
     return paths.length === 0 ? line : `${line}: ${paths.join(', ')}${relevant.length > pathsMax ? ', …' : ''}`;
   }
   const more = fields.length > fieldsMax ? [`… and ${fields.length - fieldsMax} more fields`] : [];
-  return [line, ...[...fields.slice(0, fieldsMax), ...more].map((field) => `${' '.repeat(18)}${field}`)].join('\n');
+  return [line, ...[...fields.slice(0, fieldsMax), ...more].map((field) => `${indentOf(column)}${field}`)].join('\n');
 }
 
 /**
  * Yields the history of `target` with field values or, without a target, of all objects without field values. `marks`
  * has two kinds of lines: `318 fault: crash` adds a message after the change at that revision, and `320 by the
- * operator` names the author of a deletion.
+ * operator` names the author of a deletion. Times have a date if the recording spans a day or more.
  */
 export function* historyText(backup: BackupFile, target?: string, marks = ''): Generator<string> {
+  const column = spansDay(datedChanges(changesIn(backup))) ? datedColumn : clockColumn;
   const waiting = [...marks.matchAll(/^(\d+) (?!by )(.+)$/gm)];
   const authors = new Map(
     [...marks.matchAll(/^(\d+) by (.+)$/gm)].map(([, revision, name]) => [Number(revision), name]),
   );
   function* marksBefore(revision: number): Generator<string> {
-    while (Number(waiting[0]?.[1]) < revision) yield `${' '.repeat(18)}--- ${waiting.shift()![2]}`;
+    while (Number(waiting[0]?.[1]) < revision) yield `${indentOf(column)}--- ${waiting.shift()![2]}`;
   }
   let isFound = target === undefined;
   for (const change of changesIn(backup)) {
     if (target === undefined ? isNoise(change) : !isNamed(change.object, target)) continue;
     isFound = true;
     yield* marksBefore(change.revision);
-    yield changeText({ ...change, by: authors.get(change.revision) ?? change.by }, target !== undefined);
+    yield changeText({ ...change, by: authors.get(change.revision) ?? change.by }, target !== undefined, column);
   }
   if (isFound) yield* marksBefore(Infinity);
 }
 
 /**
  * Returns the revision for `--at`. The value is a revision, or a time such as `04:37:10` or `2026-01-02T04:37:10Z`,
- * which selects the last change up to that time. Undefined if the value is neither, or is earlier than all changes.
+ * which selects the last change up to that time. A time without a zone is in UTC. Undefined if the value is neither, or
+ * is earlier than all changes. Throws a UserError if a time needs a date.
  */
 export function revisionAt(changes: Iterable<ObjectChange>, moment: string): number | undefined {
   if (/^\d+$/.test(moment)) return Number(moment);
   const isClock = /^\d\d:\d\d:\d\d$/.test(moment);
-  if (!isClock && Number.isNaN(Date.parse(moment))) return undefined;
-  const dated = Array.from(changes, ({ revision, time }) => ({ revision, atMs: Date.parse(time) }));
-  const times = dated.map(({ atMs }) => atMs).filter((atMs) => !Number.isNaN(atMs));
-  if (times.length === 0) return undefined;
-  const untilMs = isClock ? onRecordedDay(moment, times) : Date.parse(moment);
-  return dated.findLast(({ atMs }) => Math.floor(atMs / 1000) <= Math.floor(untilMs / 1000))?.revision;
+  const givenMs = Date.parse(/^\d{4}-\d\d-\d\d[T ][\d:.]+$/.test(moment) ? `${moment}Z` : moment);
+  if (!isClock && Number.isNaN(givenMs)) return undefined;
+  const dated = datedChanges(changes);
+  if (dated.length === 0) return undefined;
+  const untilMs = isClock ? onRecordedDay(moment, dated) : givenMs;
+  return dated.findLast(({ atMs }) => atMs <= untilMs)?.revision;
 }
 
+const dayOf = ({ atMs }: DatedChange): string => new Date(atMs).toISOString().slice(0, 10);
+
 /**
- * Converts a time of day to a timestamp on the day of the newest change. If the result is over an hour after that
- * change, uses the previous day instead, provided that the recording goes back that far.
+ * Converts a time of day to a timestamp on the day of the newest change. If the result is after that change, uses the
+ * previous day instead, provided that the recording goes back that far.
  */
-function onRecordedDay(clock: string, times: readonly number[]): number {
-  const newestMs = times.reduce((a, b) => Math.max(a, b));
-  const sameDayMs = Date.parse(`${new Date(newestMs).toISOString().slice(0, 11)}${clock}Z`);
-  const dayBeforeMs = sameDayMs - dayMs;
-  const isDayBefore = sameDayMs > newestMs + dayMs / 24 && times.some((atMs) => atMs < dayBeforeMs + 1000);
-  return isDayBefore ? dayBeforeMs : sameDayMs;
+function onRecordedDay(clock: string, dated: readonly DatedChange[]): number {
+  // A cluster may be days old, but the moments before its last compaction cannot be opened.
+  const compacted = dated.findLastIndex(({ verb }) => verb === 'was there');
+  const kept = spansDay(dated) ? dated.slice(Math.max(0, compacted)) : dated;
+  const first = kept[0]!;
+  const newest = kept.at(-1)!;
+  if (spansDay(kept)) {
+    throw new UserError(
+      `--at ${clock} needs a date, because the recording runs from ${dayOf(first)} to ${dayOf(newest)}. Write it as in ${dayOf(first)}T${clock}Z, or give a revision; \`--history\` lists both`,
+    );
+  }
+  const sameDayMs = Date.parse(`${dayOf(newest)}T${clock}Z`);
+  return sameDayMs - dayMs >= first.atMs ? sameDayMs - dayMs : sameDayMs;
 }
