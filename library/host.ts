@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { advanceWallClock, dayMs, sleep, systemClock } from '../base/clock.ts';
 import { ownDurationMs } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
-import { UserError } from '../base/user-error.ts';
+import { UserError, messageOf } from '../base/user-error.ts';
 import { ApiError } from '../client/types.ts';
 import type { KubeClient } from '../client/types.ts';
 import {
@@ -162,7 +162,15 @@ class HostedCluster implements HostCalls {
   }
 
   async restoreSnapshot(id: number): Promise<void> {
-    await this.#snapshots.restore(this.#contentOf(id));
+    const content = this.#contentOf(id);
+    await this.#snapshots.restore(content).catch((cause: unknown) => {
+      throw new UserError(
+        'restore() did not finish, so the cluster may be partly restored. Call restore() again to finish it, once ' +
+          `the cluster has a leader. The cause: ${machineErrorText(cause) ?? messageOf(cause)}`,
+        1,
+        { cause },
+      );
+    });
   }
 
   async saveSnapshot(id: number, file: string): Promise<void> {

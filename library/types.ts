@@ -97,6 +97,7 @@ export interface RunningCluster extends ObjectHelpers {
    * Brings back the objects of a snapshot. Programs that watch see ordinary events: objects are deleted, changed, or
    * created again with their old `uid`. Resolves when the API shows the old state. The API refuses writes that are
    * based on the state before the restore, with 409 (Conflict). The clock and the files in volumes are not restored.
+   * If it rejects, the cluster may be partly restored; call it again to finish.
    */
   restore(snapshot: Snapshot): Promise<void>;
   /**
