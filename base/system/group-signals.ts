@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { systemClock } from '../clock.ts';
 
-/** A parent such as npx gets the group's signal too, and passes it on. Within this time, a repeat counts as that copy. */
+/** A parent such as npx gets the group's signal too, and passes it on. A repeat within this time is that copy. */
 const copyWithinMs = 500;
 
 /** A `cat` in this process group. A signal to the group kills it; otherwise it echoes its input. */

@@ -21,7 +21,7 @@ import {
 import { resolveDataDir, findFolder, findState, loadState, otherMachines, ownMachine } from '../../cluster/files.ts';
 import type { ClusterPlace, Layout } from '../../cluster/files.ts';
 import * as machines from '../../cluster/machines/machines.ts';
-import { componentOptionsOf } from '../../cluster/process.ts';
+import { checkFlags } from '../components/check-flags.ts';
 import { ask, canAsk } from '../ask.ts';
 import { changeCluster, notice, reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
@@ -69,11 +69,6 @@ export async function invite(dataDir: string, flags: InviteFlags): Promise<void>
       pc.dim(`Run this on the other machine. It works once, within ${flags.ttl}, and grants cluster admin rights:`),
     );
   print(`${commandName()} join ${token}`);
-}
-
-async function checkFlags(layout: Layout): Promise<void> {
-  const components = componentOptionsOf(layout.config);
-  if (components.flags) await (await import('../components/cluster-flags.ts')).checkClusterFlags(layout, components);
 }
 
 /**

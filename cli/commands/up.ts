@@ -28,7 +28,7 @@ import {
 import type { Plan, UpOptions } from '../../cluster/cluster.ts';
 import { clusterFolderFault, componentsOf, findState, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
 import type { FoundFolder } from '../../cluster/files.ts';
-import { componentOptionsOf } from '../../cluster/process.ts';
+import { checkFlags } from '../components/check-flags.ts';
 import { reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { printDryRun } from '../print-dry-run.ts';
@@ -126,11 +126,7 @@ async function startAll(plan: Plan): Promise<Running> {
 async function planFor(options: UpOptions, place: FoundFolder, dataDir: string): Promise<Plan> {
   const { config, origin, notes } = wantedFor(options, place, dataDir);
   for (const note of notes) print(note);
-  const components = componentOptionsOf(config);
-  if (components.flags) {
-    const { checkClusterFlags } = await import('../components/cluster-flags.ts');
-    for (const note of await checkClusterFlags(layoutOf(config), components)) print(note);
-  }
+  for (const note of await checkFlags(layoutOf(config))) print(note);
   return Cluster.plan({ config: await onWantedPorts(config, options), origin }, print);
 }
 

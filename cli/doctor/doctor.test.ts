@@ -132,6 +132,10 @@ void t.test('doctor reports the settings that up refuses', async (t) => {
     ['nodes: {runtime: simulated, kubeletConfig: typo.yaml}', /maxPod/],
     ['nodes: {runtime: simulated, kubeletConfig: none.yaml}', /none\.yaml/],
     ['nodes: {runtime: simulated}\nschedulerConfig: none.yaml', /none\.yaml/],
+    [
+      'nodes: {runtime: simulated}\nflags: {kube-apiserver: {audit-policy-file: none.yaml, audit-log-path: a.log}}',
+      /none\.yaml/,
+    ],
   ] as const)
     t.match(await descriptionWith(settings), { state: /^fault$/, text }, settings);
   t.strictSame(readdirSync(project).sort(), ['cluster.yaml', 'typo.yaml']);

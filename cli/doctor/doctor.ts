@@ -19,6 +19,7 @@ import type { UpOptions } from '../../cluster/cluster.ts';
 import { componentsOf, removalReasonOf, findState, layoutOf } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../../cluster/files.ts';
 import { reportLongWaits } from '../choice/change-cluster.ts';
+import { checkFlags } from '../components/check-flags.ts';
 import { colors as pc } from '../colors.ts';
 import { counted } from '../../base/text/counted.ts';
 import { shellQuote } from '../../base/text/shell-quote.ts';
@@ -87,11 +88,15 @@ export async function subjectOf(options: UpOptions): Promise<Subject> {
   }
 }
 
-const refusalOfUp = (config: ClusterConfig): Promise<Finding | undefined> =>
-  Cluster.plan({ config }).then(
-    () => undefined,
-    (error: unknown) => faultOf('description', messageOf(error)),
-  );
+async function refusalOfUp(config: ClusterConfig): Promise<Finding | undefined> {
+  try {
+    await checkFlags(layoutOf(config));
+    await Cluster.plan({ config });
+    return undefined;
+  } catch (error) {
+    return faultOf('description', messageOf(error));
+  }
+}
 
 /** Finds all problems that affect this cluster, first on the machine and then in the cluster. Changes nothing. */
 export async function examine(subject: Subject): Promise<Finding[]> {
