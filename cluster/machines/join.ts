@@ -51,7 +51,7 @@ export interface JoinOptions extends MachineChoices {
   /** this machine's cluster.yaml and flags */
   readonly own: Wanted;
   /** the caller's additional checks; throws if the cluster's settings cannot work on this machine */
-  check(layout: Layout): Promise<void>;
+  check(layout: Layout): Promise<unknown>;
 }
 
 const dialMs = 10_000;
