@@ -24,6 +24,9 @@ export interface RunOptions {
   readonly record?: string;
 }
 
+/** Long enough for a busy machine. */
+const nodeTimeoutMs = 180_000;
+
 /** Returns the default recording path. Each user has one such file, and the next failed run overwrites it. */
 function defaultFile(): string {
   const uid = process.getuid?.() ?? 0;
@@ -73,6 +76,9 @@ export async function run(command: readonly string[], options: RunOptions): Prom
   const cluster = await startCluster(choices);
   try {
     await cluster.apply(...apply);
+    // a cluster in one process starts its nodes last, and `kubectl wait node --all` fails if there is none yet
+    for (const node of loadState(cluster.dataDir).nodes)
+      await cluster.waitFor(`node/${node.name}`, 'Ready', { timeoutMs: nodeTimeoutMs });
     const { code, isInterrupted } = await runCommand(name, args, cluster.kubeconfig);
     if (code === 0 || isInterrupted) return code;
     await showProblems(cluster.kubeconfig);

@@ -6,10 +6,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import t from 'tap';
+import { isReady } from '../../api/meta/conditions.ts';
 import { socketPathBytesMax } from '../../base/net/socket-path.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
-import { configMaps } from '../../client/resources.ts';
+import { configMaps, nodes } from '../../client/resources.ts';
 import { execute, kuorumProgram } from '../../testing/local-cluster.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -67,6 +68,7 @@ void t.test('kuorum run gives a command a cluster of its own', async (t) => {
     const [line] = (await once(run.stdout, 'data')) as [Buffer];
     const kubeconfig = line.toString().trim();
     const client = createKubeClient(loadKubeconfig(kubeconfig));
+    t.strictSame((await client.resource(nodes).list()).items.map(isReady), [true], 'the node is ready');
     t.strictSame((await client.resource(configMaps).get('hello', 'shop')).data, { greeting: 'good day' });
     await client.close();
     run.kill('SIGTERM');
