@@ -18,6 +18,7 @@ import {
 import type { UpOptions } from '../../cluster/cluster.ts';
 import { componentsOf, removalReasonOf, findState, layoutOf } from '../../cluster/files.ts';
 import type { ClusterConfig, Layout } from '../../cluster/files.ts';
+import { readableErrorText } from '../../cluster/process.ts';
 import { reportLongWaits } from '../choice/change-cluster.ts';
 import { checkFlags } from '../components/check-flags.ts';
 import { colors as pc } from '../colors.ts';
@@ -94,7 +95,7 @@ async function refusalOfUp(config: ClusterConfig): Promise<Finding | undefined> 
     await Cluster.plan({ config });
     return undefined;
   } catch (error) {
-    return faultOf('description', messageOf(error));
+    return faultOf('description', readableErrorText(error));
   }
 }
 
