@@ -212,8 +212,8 @@ export function revisionAt(changes: Iterable<ObjectChange>, moment: string): num
 const dayOf = ({ atMs }: DatedChange): string => new Date(atMs).toISOString().slice(0, 10);
 
 /**
- * Converts a time of day to a timestamp on the day of the newest change. If the result is after that change, uses the
- * previous day instead, provided that the recording goes back that far.
+ * Converts a time of day to a timestamp on the day of the newest change. Uses the previous day instead if the
+ * recording goes back to that time of it.
  */
 function onRecordedDay(clock: string, dated: readonly DatedChange[]): number {
   // A cluster may be days old, but the moments before its last compaction cannot be opened.

@@ -1,5 +1,5 @@
 import { restartPolicyOf } from '../../../api/pods/restart-policy.ts';
-import type { Container, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import type { Container, ContainerStateTerminated, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
 import { counted } from '../../../base/text/counted.ts';
 import { ageText } from '../age.ts';
 import { bad, causeByRules, guess, lastEvent, warning } from './cause.ts';
@@ -141,13 +141,16 @@ function hookCause({ container, path }: PodContainer, why: string): Cause {
   });
 }
 
+const lastExitOf = ({ state, lastState }: ContainerStatus): Partial<ContainerStateTerminated> =>
+  state?.terminated ?? lastState?.terminated ?? {};
+
 /**
  * Estimates when a container began to crash. The API does not record that: a status keeps only the last run, and
  * conditions change with each run. Returns the pod's start time if the container has restarted often enough to have
  * been crashing ever since. Otherwise returns the time of the last exit minus the sum of the restart back-offs.
  */
 function crashingSince({ pod, status }: PodContainer): string | undefined {
-  const { startedAt, finishedAt } = status.state?.terminated ?? status.lastState?.terminated ?? {};
+  const { startedAt, finishedAt } = lastExitOf(status);
   const livedMs = Date.parse(startedAt ?? '') > 0 ? msBetween(startedAt, finishedAt) : 0;
   if (!finishedAt || livedMs >= crashMsMax) return finishedAt ?? undefined;
   const { restartCount } = status;
@@ -186,7 +189,7 @@ const stopCodes = [0, 137, 143];
  * the node has started again and replaced the pod's sandbox.
  */
 function wasRestartedOnPurpose({ pod, container, status, cluster }: PodContainer): boolean {
-  const { exitCode = 0, startedAt, finishedAt } = status.state?.terminated ?? status.lastState?.terminated ?? {};
+  const { exitCode = 0, startedAt, finishedAt } = lastExitOf(status);
   const events = cluster.events(pod, container.name);
   const isEdit = ({ reason, message, lastAt }: EventNote): boolean =>
     reason === 'Killing' && /definition changed|resize requires/.test(message) && msBetween(startedAt, lastAt) > 0;
@@ -197,7 +200,7 @@ function wasRestartedOnPurpose({ pod, container, status, cluster }: PodContainer
 
 function lastExitCause(own: PodContainer): Cause {
   const { pod, container, path, status, cluster } = own;
-  const { exitCode = 0, reason = '', message = '' } = status.state?.terminated ?? status.lastState?.terminated ?? {};
+  const { exitCode = 0, reason = '', message = '' } = lastExitOf(status);
   const { name } = container;
   const events = cluster.events(pod, container.name);
   const log = { container: name, previous: status.state?.terminated === undefined };
