@@ -207,15 +207,15 @@ function lastExitCause(own: PodContainer): Cause {
   const restarts = status.restartCount > 0 ? ` It was restarted ${counted(status.restartCount, 'time')}.` : '';
   const subject = `The ${path.includes('init') ? 'init ' : ''}container "${name}"`;
   if (reason === 'OOMKilled') return memoryCause(own, subject, restarts, log);
-  if (wasRestartedOnPurpose(own)) {
-    const why = `${subject} was stopped with its node, or because its image or resources changed.`;
-    return warning('restarts', why, 'Wait; the node starts it again.');
-  }
   if (reason === 'Unknown' || reason === 'ContainerStatusUnknown') {
     const why = `${subject} was lost, as happens when its node stops or loses power.`;
     if (restartPolicyOf(container, pod.spec) === 'Never')
       return bad('stopped with its node', why, 'Start it again, unless another pod has replaced it.');
     return warning('restarts after its node was stopped', why, 'Wait; the node starts it again.');
+  }
+  if (wasRestartedOnPurpose(own)) {
+    const why = `${subject} was stopped with its node, or because its image or resources changed.`;
+    return warning('restarts', why, 'Wait; the node starts it again.');
   }
   if (reason === 'StartError' || reason === 'ContainerCannotRun') return startCause(own, message);
   const hook = container.lifecycle?.postStart && lastEvent(events, 'FailedPostStartHook');

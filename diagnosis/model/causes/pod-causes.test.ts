@@ -259,6 +259,12 @@ const cases: readonly Case[] = [
     what: 'runs out of memory',
     field: 'spec.resources.limits.memory',
   },
+  {
+    name: 'a container that was lost with its node, whose sandbox is already replaced',
+    state: { terminated: { exitCode: 137, reason: 'Unknown', finishedAt: ago(40) } },
+    events: [event('SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.')],
+    what: 'restarts after its node was stopped',
+  },
   { name: 'a finished pod', pod: { status: { phase: 'Succeeded' } }, state: ended(0), what: undefined },
 ];
 
