@@ -15,6 +15,9 @@ import { replicaRoles, votersElsewhere, votersOf } from './replica-roles.ts';
  */
 export const hasLog = ({ dir }: ReplicaPlace): boolean => existsSync(join(dir, 'raft'));
 
+/** Neither this nor `hasLog` is true if the replica's folder is inaccessible. */
+export const hasNoLog = ({ dir }: ReplicaPlace): boolean => isMissing(join(dir, 'raft'));
+
 /** Returns the replicas that have or ever had a log. */
 export function everStarted(layout: Layout): readonly string[] {
   const have = layout.replicas.filter(hasLog).map(({ name }) => name);
@@ -45,7 +48,7 @@ export function lostReplicas(layout: Layout, started = noteStarted(layout)): Rep
   return layout.replicas.filter(
     (replica) =>
       roles[replica.name] === undefined &&
-      isMissing(join(replica.dir, 'raft')) &&
+      hasNoLog(replica) &&
       (started.includes(replica.name) || hasLostStore(layout, replica)) &&
       stateOf(layout, replica.name).pid === undefined,
   );

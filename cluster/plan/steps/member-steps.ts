@@ -15,7 +15,7 @@ import { doWork } from '../../members/changes/unfinished-work.ts';
 import { type Layout, type ReplicaPlace, everyPlace, replicaNamed } from '../../state/layout/layout.ts';
 import { loadState, updateState } from '../../state/layout/state.ts';
 import { type Healing, healingText, healingsOf, isRejoining, noteHealing } from '../../members/damage.ts';
-import { damagesOf, everStarted, hasLog, noteStarted } from '../../members/lost-replicas.ts';
+import { damagesOf, everStarted, hasLog, hasNoLog, noteStarted } from '../../members/lost-replicas.ts';
 import { replicaRoles, setReplicaRole, staysLearner } from '../../members/replica-roles.ts';
 import { keepCopy, setAside } from '../../members/set-aside.ts';
 import { StoreAdmin, hexId, memberOf } from '../../members/store-admin.ts';
@@ -65,7 +65,7 @@ export const addLearner: StepKind<{ replica: string }> = {
     const place = placeOf(layout, replica);
     const admin = new StoreAdmin(layout);
     const known = memberOf(await admin.list(), place);
-    if (known !== undefined && known.name !== '' && !hasLog(place)) {
+    if (known !== undefined && known.name !== '' && hasNoLog(place)) {
       throw new UserError(
         `${replica} is a member, but its data is gone. Replace it with \`kuorum replace ${replica}\``,
       );
