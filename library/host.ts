@@ -70,11 +70,11 @@ class HostedCluster implements HostCalls {
   #controllers: readonly string[] = [];
 
   readonly #readFlags: FlagReader;
-  readonly #checkFlags: FlagChecker;
+  readonly #checkFlagNames: FlagChecker;
 
-  constructor(readFlags: FlagReader, checkFlags: FlagChecker) {
+  constructor(readFlags: FlagReader, checkFlagNames: FlagChecker) {
     this.#readFlags = readFlags;
-    this.#checkFlags = checkFlags;
+    this.#checkFlagNames = checkFlagNames;
   }
 
   async create(options: HostOptions): Promise<Place> {
@@ -87,7 +87,7 @@ class HostedCluster implements HostCalls {
     const chosen = options.flags?.['kube-controller-manager']?.['controllers'] ?? '*';
     this.#controllers = options.controllers === false ? [] : (String(chosen).match(/[^,\s]+/g) ?? []);
     const components: ComponentOptions = { controllers: options.controllers, flags: options.flags };
-    if (components.flags) for (const note of await this.#checkFlags(this.#layout, components)) warn(note);
+    if (components.flags) for (const note of await this.#checkFlagNames(this.#layout, components)) warn(note);
     if (options.isTemporary && options.separateProcesses !== true && fitsOneProcess(this.#layout)) {
       const layout = saveState(config);
       if (options.snapshot !== undefined) await beginWithSnapshotFile(config, options.snapshot);
@@ -297,10 +297,10 @@ async function answerTo(cluster: HostedCluster, { id, call, args }: Request): Pr
 }
 
 /** Serves the requests of the parent process, until the parent disconnects or exits. */
-export function hostCluster(readFlags: FlagReader, checkFlags: FlagChecker): Promise<never> {
+export function hostCluster(readFlags: FlagReader, checkFlagNames: FlagChecker): Promise<never> {
   process.title = 'kuorum cluster';
   exitOnUncaughtError(createLog('cluster'));
-  const cluster = new HostedCluster(readFlags, checkFlags);
+  const cluster = new HostedCluster(readFlags, checkFlagNames);
   process.on('message', (request: Request) => {
     void answerTo(cluster, request).then((answer) => process.connected && process.send?.(answer));
   });

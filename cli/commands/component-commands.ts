@@ -166,7 +166,7 @@ async function loadComponents(): Promise<void> {
 /** Imports the flag parsers lazily, because only clusters that set component flags need them. */
 const readFlags: FlagReader = async (...given) =>
   (await import('../components/cluster-flags.ts')).readClusterFlags(...given);
-const checkFlags: FlagChecker = async (...given) =>
+const checkFlagNames: FlagChecker = async (...given) =>
   (await import('../components/cluster-flags.ts')).checkFlagNames(...given);
 
 export function registerComponentCommands(program: Command): void {
@@ -187,7 +187,7 @@ export function registerComponentCommands(program: Command): void {
   program
     .command('host-cluster', { hidden: true })
     .description('run a cluster for the JavaScript library, which sends requests to this process')
-    .action(async () => (await import('../../library/host.ts')).hostCluster(readFlags, checkFlags));
+    .action(async () => (await import('../../library/host.ts')).hostCluster(readFlags, checkFlagNames));
   program
     .command('shake-rig', { hidden: true })
     .description('run plans for `kuorum shake`, which sends them to this process')
