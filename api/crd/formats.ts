@@ -1,6 +1,7 @@
 /** The OpenAPI string formats that we check in custom resources. Other formats are ignored. */
 import { parseIp } from '../meta/ip.ts';
 import { isRequestUri } from '../meta/request-uri.ts';
+import { isDate } from '../meta/time.ts';
 
 const whole = (pattern: RegExp) => (text: string) => pattern.test(text);
 
@@ -12,15 +13,6 @@ const anyQuad = `${hex}{4}`;
 function isHostname(text: string): boolean {
   const label = /^[a-z0-9\p{S}\p{L}](?:[a-z0-9\p{S}\p{L}-]{0,61}[a-z0-9\p{S}\p{L}])?$/iu;
   return text.length <= 255 && text.split('.').every((part) => label.test(part));
-}
-
-function isDate(text: string): boolean {
-  const match = /^(\d{4})-(\d{2})-(\d{2})$/.exec(text);
-  if (match === null) return false;
-  const [year, month, day] = match.slice(1).map(Number) as [number, number, number];
-  const leap = (year % 4 === 0 && year % 100 !== 0) || year % 400 === 0;
-  const days = [31, leap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31];
-  return month >= 1 && month <= 12 && day >= 1 && day <= (days[month - 1] as number);
 }
 
 function isDateTime(text: string): boolean {

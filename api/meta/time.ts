@@ -123,6 +123,19 @@ export function parseTime(text: string, layout = '2006-01-02T15:04:05Z07:00'): I
   return { seconds, nanos: Number((fraction?.[1] ?? '').slice(0, 9).padEnd(9, '0')) };
 }
 
+/** Milliseconds since 1970; NaN unless `text` is RFC 3339. `Date.parse` also accepts February 30 and other formats. */
+export function timeMsOf(text: string): number {
+  try {
+    const { seconds, nanos } = parseTime(text);
+    return seconds * 1000 + Math.floor(nanos / 1e6);
+  } catch {
+    return NaN;
+  }
+}
+
+/** True for a day that exists, written as `2026-01-02`. */
+export const isDate = (text: string): boolean => !Number.isNaN(timeMsOf(`${text}T00:00:00Z`));
+
 export const parseMicroTime = (text: string): Instant => parseTime(text, '2006-01-02T15:04:05.000000Z07:00');
 
 const two = (n: number): string => String(n).padStart(2, '0');

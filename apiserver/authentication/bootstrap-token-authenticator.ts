@@ -1,5 +1,6 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
+import { timeMsOf } from '../../api/meta/time.ts';
 import type { ObjectStore } from '../objects/object-store.ts';
 import type { User } from '../../api/meta/user.ts';
 import type { TokenAuthenticator } from './bearer-authenticator.ts';
@@ -57,6 +58,6 @@ export class BootstrapTokenAuthenticator implements TokenAuthenticator {
   /** An invalid time counts as expired. */
   #isExpired(secret: KubeObject): boolean {
     const text = textOf(secret, 'expiration');
-    return text !== '' && !(Date.parse(text) > this.#nowMs());
+    return text !== '' && !(timeMsOf(text) > this.#nowMs());
   }
 }

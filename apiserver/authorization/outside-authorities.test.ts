@@ -315,6 +315,7 @@ void t.test('a bootstrap token is accepted only with a matching, valid Secret', 
   const bad: [string, Record<string, string>, string?][] = [
     ['expired', { ...good, expiration: '2025-12-31T00:00:00Z' }],
     ['an invalid expiration', { ...good, expiration: 'soon' }],
+    ['an expiration that is not RFC 3339', { ...good, expiration: '2099-01-01' }],
     ['not enabled for authentication', { ...good, 'usage-bootstrap-authentication': 'false' }],
     ['another id', { ...good, 'token-id': 'bbbbbb' }],
     ['system:masters as an extra group', { ...good, 'auth-extra-groups': 'system:masters' }],

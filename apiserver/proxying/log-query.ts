@@ -1,6 +1,8 @@
 /** Parses and validates the query of pods/log (PodLogOptions) like kube-apiserver. */
 import { forbidden, invalid, type FieldError } from '../../api/meta/field-error.ts';
 import { newBadRequest, newInvalid } from '../../api/meta/status.ts';
+import { formatMicroTime, parseTime } from '../../api/meta/time.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { isTrue } from '../request/request-info.ts';
 
 export interface LogQuery {
@@ -20,11 +22,11 @@ function wholeNumber(query: URLSearchParams, name: string): number | undefined {
 function timeOf(query: URLSearchParams): string | undefined {
   const text = query.get('sinceTime');
   if (text === null || text === '') return undefined;
-  const isTime =
-    /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/.test(text) && !Number.isNaN(Date.parse(text));
-  if (isTime) return text;
-  const quoted = JSON.stringify(text);
-  throw newBadRequest(`parsing time ${quoted} as "2006-01-02T15:04:05Z07:00": cannot parse ${quoted} as "2006"`);
+  try {
+    return formatMicroTime(parseTime(text));
+  } catch (error) {
+    throw newBadRequest(messageOf(error));
+  }
 }
 
 /** Throws 400 for values that cannot be parsed, and 422 for values that fail validation. */

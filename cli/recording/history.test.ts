@@ -123,6 +123,10 @@ void t.test('a date and time without a zone is in UTC', async (t) => {
   for (const moment of ['2026-01-01T10:45:46', '2026-01-01 10:45:46']) t.equal(revisionAt(changesIn(store), moment), 1);
 });
 
+void t.test('a day that does not exist selects no revision', async (t) => {
+  t.equal(revisionAt(changesIn(createdAt([startMs])), '2026-02-30T10:45:46Z'), undefined);
+});
+
 void t.test('a history escapes control characters in names and fields', async (t) => {
   const role = (value: number) => ({ kind: 'Role', metadata: { name: 'a\u001b[2J' }, 'b\n': value });
   t.equal(linesOf(role(1), role(2))[1], String.raw`Role a\u001b[2J changed: b\u000a`);

@@ -1,4 +1,5 @@
 import { dayMs } from '../../base/clock.ts';
+import { isDate } from '../../api/meta/time.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
 import type { KubeObject } from '../../client/types.ts';
 import type { BackupFile } from '../../store/etcd/backup/backup-file.ts';
@@ -202,7 +203,8 @@ export function revisionAt(changes: Iterable<ObjectChange>, moment: string): num
   if (/^\d+$/.test(moment)) return Number(moment);
   const isClock = /^\d\d:\d\d:\d\d$/.test(moment);
   const givenMs = Date.parse(/^\d{4}-\d\d-\d\d[T ][\d:.]+$/.test(moment) ? `${moment}Z` : moment);
-  if (!isClock && Number.isNaN(givenMs)) return undefined;
+  const day = /^\d{4}-\d\d-\d\d/.exec(moment)?.[0];
+  if (!isClock && (Number.isNaN(givenMs) || (day !== undefined && !isDate(day)))) return undefined;
   const dated = datedChanges(changes);
   if (dated.length === 0) return undefined;
   const untilMs = isClock ? onRecordedDay(moment, dated) : givenMs;

@@ -1,3 +1,4 @@
+import { timeMsOf } from '../../api/meta/time.ts';
 import type { Secret } from '../../api/types/core-v1.ts';
 
 export const bootstrapTokenType = 'bootstrap.kubernetes.io/token';
@@ -12,7 +13,7 @@ const secretText = ({ data }: Secret, key: string): string =>
 export function remainingMs(secret: Secret, nowMs: number): number {
   const expiration = secretText(secret, 'expiration');
   if (expiration === '') return Number.POSITIVE_INFINITY;
-  const endMs = /^\d{4}-\d\d-\d\dT/.test(expiration) ? Date.parse(expiration) : Number.NaN;
+  const endMs = timeMsOf(expiration);
   return Number.isNaN(endMs) ? 0 : Math.max(0, endMs - nowMs);
 }
 

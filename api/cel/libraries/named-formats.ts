@@ -10,6 +10,7 @@ import { parseTimestamp } from '../time-text.ts';
 import { opaqueType } from '../types.ts';
 import { ArrayList, CelOpaque, CelOptional, sizeOf, type CelValue } from '../values.ts';
 import { isRequestUri } from '../../meta/request-uri.ts';
+import { isDate } from '../../meta/time.ts';
 
 const formatType = opaqueType('kubernetes.NamedFormat');
 
@@ -47,9 +48,7 @@ const formats: Readonly<Record<string, NamedFormat>> = {
   ),
   uuid: new NamedFormat(71, (text) => errorUnless(uuid.test(text), 'does not match the UUID format')),
   byte: new NamedFormat(84, (text) => errorUnless(base64.test(text), 'invalid base64')),
-  date: new NamedFormat(72, (text) =>
-    errorUnless(/^\d{4}-\d{2}-\d{2}$/.test(text) && parseTimestamp(`${text}T00:00:00Z`) !== undefined, 'invalid date'),
-  ),
+  date: new NamedFormat(72, (text) => errorUnless(isDate(text), 'invalid date')),
   datetime: new NamedFormat(72, (text) => errorUnless(parseTimestamp(text) !== undefined, 'invalid datetime')),
 };
 

@@ -1,17 +1,15 @@
 import { dateOf, invalidSinceLabel, lastUsedLabel } from '../../../api/meta/legacy-tokens.ts';
+import { isDate } from '../../../api/meta/time.ts';
 import type { Secret, ServiceAccount } from '../../../api/types/core-v1.ts';
 
 const dayMs = 24 * 3_600_000;
-
-const isDate = (text: string | undefined): text is string =>
-  text !== undefined && /^\d{4}-\d\d-\d\d$/.test(text) && !Number.isNaN(Date.parse(text));
 
 /**
  * True once the API servers have tracked token usage for at least `periodMs`. `since` is the date on which tracking
  * began.
  */
 export const isTrackedLongEnough = (since: string | undefined, periodMs: number, nowMs: number): boolean =>
-  isDate(since) && nowMs >= Date.parse(since) + dayMs + periodMs;
+  since !== undefined && isDate(since) && nowMs >= Date.parse(since) + dayMs + periodMs;
 
 export interface TokenUse {
   /** the Secret's service account, if that exists */
@@ -34,7 +32,7 @@ export function planTokenCleanup(secret: Secret, use: TokenUse): 'keep' | 'inval
   if (lastUsed !== undefined && (!isDate(lastUsed) || lastUsed >= dateOf(oldestMs))) return 'keep';
   const isAutomatic = use.account?.secrets?.some((listed) => listed.name === name) ?? false;
   if (!isAutomatic || use.isMounted) return 'keep';
-  const invalidSince = labels?.[invalidSinceLabel];
+  const invalidSince = labels?.[invalidSinceLabel] ?? '';
   if (!isDate(invalidSince)) return 'invalidate';
   return invalidSince >= dateOf(oldestMs) ? 'keep' : 'delete';
 }

@@ -1,0 +1,26 @@
+import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
+import { isDate, timeMsOf } from './time.ts';
+
+void t.test('timeMsOf agrees with Date on every day that exists, and refuses the others', async (t) => {
+  const random = seededRandom(1);
+  const digits = (below: number, width = 2) => String(random.below(below)).padStart(width, '0');
+  const wrong = [];
+  let refused = 0;
+  for (let round = 0; round < 5000; round++) {
+    const day = `${digits(10_000, 4)}-${digits(14)}-${digits(33)}`;
+    const zone = round % 2 === 0 ? 'Z' : `-${digits(13)}:${digits(60)}`;
+    const text = `${day}T${digits(24)}:${digits(60)}:${digits(60)}.${digits(1000, 3)}${zone}`;
+    const exists = new Date(day).toJSON()?.startsWith(day) ?? false;
+    if (!exists) refused++;
+    if (isDate(day) !== exists || !Object.is(timeMsOf(text), exists ? Date.parse(text) : NaN)) wrong.push(text);
+  }
+  t.strictSame(wrong, []);
+  t.ok(refused > 500 && refused < 2500, 'both kinds of days were tried');
+});
+
+void t.test('timeMsOf refuses formats that only Date.parse knows', async (t) => {
+  for (const text of ['2099-01-01', '2099-01-01T00:00:00', '2099-01-01 00:00:00Z', 'Jan 1 2099', '99', '']) {
+    t.ok(Number.isNaN(timeMsOf(text)), text);
+  }
+});
