@@ -12,10 +12,10 @@ import { logFolderFault, refuse } from '../../cluster/files.ts';
 export function linkWalDir(dataDir: string, walDir: string): void {
   const inside = join(dataDir, 'raft', 'wal');
   const wanted = resolve(walDir);
-  makeFolderSync(wanted, 0o700);
   mkdirSync(join(dataDir, 'raft'), { recursive: true, mode: 0o700 });
   const found = lstatSync(inside, { throwIfNoEntry: false });
   if (found === undefined) {
+    makeFolderSync(wanted, 0o700);
     refuse(logFolderFault(wanted));
     symlinkSync(wanted, inside);
     return;
@@ -26,7 +26,7 @@ export function linkWalDir(dataDir: string, walDir: string): void {
     );
   }
   const target = existsSync(inside) ? realpathSync(inside) : readlinkSync(inside);
-  if (target !== realpathSync(wanted)) {
+  if (target !== (existsSync(wanted) ? realpathSync(wanted) : wanted)) {
     throw new UserError(
       `--wal-dir is ${wanted}, but ${dataDir} already keeps its log in ${target}. If you have moved the log, delete the link ${inside}`,
     );

@@ -2,7 +2,7 @@ import { constants, fdatasync, writev } from 'node:fs';
 import { mkdir, open, readdir, readFile, rename, unlink } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { syncDirectory } from '../../../base/files/sync-directory.ts';
-import { lockDataDir } from './data-dir-lock.ts';
+import { lockRaftDir } from './raft-dir-lock.ts';
 import type { DataDirLock } from './data-dir-lock.ts';
 
 /** The part of Node's FileHandle that the log and the snapshot files need. */
@@ -127,5 +127,5 @@ export const systemDisk: Disk = {
   rename,
   unlink,
   syncDir: syncDirectory,
-  lock: lockDataDir,
+  lock: lockRaftDir,
 };

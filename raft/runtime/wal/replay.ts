@@ -58,7 +58,7 @@ export class WalReplay {
     if (metadata.clusterId !== clusterId) {
       throw new WrongDataDirError(
         `${file} belongs to cluster ${metadata.clusterId}, but this member belongs to cluster ${clusterId}. ` +
-          'Specify the data directory of this cluster, or an empty one for a new member.',
+          'Specify the data directory of this cluster, or an empty one for a new member. The same holds for --wal-dir.',
       );
     }
     if (metadata.nodeId !== nodeId) {
