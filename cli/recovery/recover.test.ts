@@ -73,6 +73,37 @@ void t.test(
   },
 );
 
+void t.test('recover gets back the writes of a majority that an outdated member has removed', async (t) => {
+  const cluster = await TestCluster.start(3);
+  t.teardown(() => cluster.stop());
+  await cluster.settled();
+  await cluster.stopMember(2);
+  await cluster.leader();
+  const client = new TestClient(cluster.clientUrl(0));
+  await client.call('KV/Put', { key: bytes('only on the majority') });
+  client.close();
+  await Promise.all([0, 1].map((i) => cluster.stopMember(i)));
+  cluster.change(2, { forceNewCluster: true });
+  await cluster.startMember(2);
+  await cluster.leader();
+  for (const i of [0, 1]) {
+    t.match((await (await cluster.startMember(i)).failed).message, /its data may be the newest/);
+    await cluster.stopMember(i);
+  }
+  await cluster.stopMember(2);
+  const said = t.capture(process.stdout, 'write', () => true);
+  const dirs = [0, 1, 2].map((i) => cluster.optionsOf(i).dataDir);
+  await t.rejects(recover(dirs, true), /Nothing was changed/, 'a current member comes first');
+  await recover(dirs.slice(0, 2), true);
+  const output = said().map(({ args }) => String(args[0]));
+  const chosen = dirs.findIndex((dir) => output.some((line) => line.startsWith(`${dir} is now a cluster`)));
+  await cluster.startMember(chosen);
+  await cluster.leader();
+  const reader = new TestClient(cluster.clientUrl(chosen));
+  t.teardown(() => reader.close());
+  t.hasStrict(await reader.call('KV/Range', { key: bytes('only on the majority') }), { count: 1 });
+});
+
 /** Returns the data directories of a stopped cluster with three members. */
 async function stoppedMembers(t: Test): Promise<string[]> {
   const cluster = await TestCluster.start(3);

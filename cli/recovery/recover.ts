@@ -1,7 +1,13 @@
 import { resolve } from 'node:path';
 import { silentLog } from '../../base/log.ts';
 import { print } from '../../base/print.ts';
-import { forceNewCluster, holdsMember, lacksMemberData, readSurvivor } from '../../store/etcd/member/member.ts';
+import {
+  forceNewCluster,
+  holdsMember,
+  lacksMemberData,
+  readSurvivor,
+  removalText,
+} from '../../store/etcd/member/member.ts';
 import { ask } from '../ask.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { changeCluster, reportLongWaits } from '../choice/change-cluster.ts';
@@ -42,9 +48,14 @@ async function finding(name: string, dataDir: string): Promise<Finding> {
   }
 }
 
+const unlessRejected = ({ name, found }: Finding): Finding => ({
+  name,
+  found: typeof found !== 'string' && found.isRejected ? removalText(found.memberId) : found,
+});
+
 /** Reads a replica's data. Like `kuorum up`, it rejects data that belongs to another cluster or member. */
 async function findingOf(layout: Layout, replica: ReplicaPlace): Promise<Finding> {
-  const { name, found } = await finding(replica.name, replica.dir);
+  const { name, found } = unlessRejected(await finding(replica.name, replica.dir));
   if (typeof found === 'string' || replicaRoles(layout)[name] === 'joins') return { name, found };
   return { name, found: foreignData(layout, replica, { identity: found.identity, state: found }) ?? found };
 }
@@ -102,7 +113,10 @@ async function recoverCluster(layout: Layout, yes: boolean, isDryRun: boolean): 
 }
 
 async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRun: boolean): Promise<void> {
-  const findings = await readEach(dataDirs, (dir) => finding(dir, dir));
+  const all = await readEach(dataDirs, (dir) => finding(dir, dir));
+  // prefer current members: after an earlier recovery, the log of a rejected member can seem newer than theirs
+  const hasCurrent = all.some(({ found }) => typeof found !== 'string' && !found.isRejected);
+  const findings = hasCurrent ? all.map(unlessRejected) : all;
   const choice = chooseSurvivor(findings);
   const base = printReport(choice.report, choice.base);
   if (isDryRun) return printDryRun([`keep a copy of ${base.dataDir}, and make it the only member`]);

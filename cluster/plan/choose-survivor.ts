@@ -95,7 +95,7 @@ export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
   const all = survivorsOf(findings);
   const base = bestSurvivor(all);
   if (base === undefined) return { base, report: [...found, 'No member has usable data. Restore a backup instead.'] };
-  const working = workingCluster(all);
+  const working = workingCluster(all.filter(({ isRejected }) => !isRejected));
   if (working !== undefined) {
     const voters = plural(working.confState.voters.length, 'voter');
     const text = `A quorum of the ${voters} survives, so no data is lost and no recovery is needed. Start these members.`;
@@ -108,7 +108,8 @@ export function chooseSurvivor(findings: readonly Finding[]): SurvivorChoice {
   }
   const left = new Set(all.map(({ memberId }) => memberId));
   const name = findings.find(({ found: one }) => one === base)!.name;
-  return { base, report: [...found, ...losses(base, name, left)] };
+  const warning = `Another member said that ${name} was removed. Stop that member's cluster first: its later writes are lost.`;
+  return { base, report: [...found, ...(base.isRejected ? [warning] : []), ...losses(base, name, left)] };
 }
 
 export const highestTermOf = (findings: readonly Finding[]): number =>

@@ -13,7 +13,8 @@ export class MemberRemovedError extends Error {
   constructor(id: string, dataDir: string) {
     super(
       `the member has been permanently removed from the cluster: member ${id} cannot rejoin. ` +
-        `Delete ${dataDir}, and add a new member in its place`,
+        `Move ${dataDir} away, and add a new member in its place. If --force-new-cluster removed it by mistake, ` +
+        'its data may be the newest: see docs/guides/recovery.md',
     );
   }
 }

@@ -3,10 +3,12 @@ import type { Log } from '../../../base/log.ts';
 import { randomId64, systemRandom } from '../../../base/random.ts';
 import { encodeConfChange } from '../../../raft/core/conf-change-codec.ts';
 import type { ConfChange, ConfState, Entry } from '../../../raft/core/types.ts';
-import { lockDataDir } from '../../../raft/runtime/disk/data-dir-lock.ts';
+import { lockRaftDir } from '../../../raft/runtime/disk/raft-dir-lock.ts';
 import { appendToOfflineLog } from '../../../raft/runtime/log/offline-log.ts';
+import { LevelBackend } from '../../backend/level-backend.ts';
 import { idToHex } from '../options/member-ids.ts';
 import { type MemberChange, toConfChange } from '../state-machine/member-change.ts';
+import { removedKey } from '../state-machine/records.ts';
 import { readLockedSurvivor } from './survivor.ts';
 import type { Survivor } from './survivor.ts';
 
@@ -38,6 +40,16 @@ export function entriesForNewCluster(survivor: Survivor, term: number, session: 
   }));
 }
 
+async function forgetRemoval(dataDir: string): Promise<void> {
+  const backend = await LevelBackend.open(join(dataDir, 'store'));
+  try {
+    await backend.write([{ key: removedKey, value: undefined }]);
+    await backend.sync();
+  } finally {
+    await backend.close();
+  }
+}
+
 /**
  * Makes a stopped member the only one of its cluster: marks its whole log as committed, and removes the other members
  * permanently. The new term exceeds `termAbove`: set that to the highest term of the other surviving members, so that
@@ -45,7 +57,7 @@ export function entriesForNewCluster(survivor: Survivor, term: number, session: 
  */
 export async function forceNewCluster(dataDir: string, log: Log, termAbove = 0): Promise<Survivor> {
   const raftDir = join(dataDir, 'raft');
-  const lock = await lockDataDir(raftDir);
+  const lock = await lockRaftDir(raftDir);
   try {
     const survivor = await readLockedSurvivor(dataDir, log);
     const { memberId, clusterId, log: offline } = survivor;
@@ -53,11 +65,13 @@ export async function forceNewCluster(dataDir: string, log: Log, termAbove = 0):
     const entries = entriesForNewCluster(survivor, term, randomId64(systemRandom));
     const last = entries.at(-1);
     const commit = last?.index ?? offline.lastIndex;
-    if (last === undefined && offline.hardState.commit >= commit) return survivor;
-    const hardState = { term, vote: memberId, commit };
-    await appendToOfflineLog(raftDir, { nodeId: memberId, clusterId }, entries, hardState, log);
-    const removed = [...survivor.members.keys()].filter((id) => id !== memberId);
-    log.warn({ member: memberId, removed, index: commit, term }, 'this is now the only member of its cluster');
+    if (last !== undefined || offline.hardState.commit < commit) {
+      const hardState = { term, vote: memberId, commit };
+      await appendToOfflineLog(raftDir, { nodeId: memberId, clusterId }, entries, hardState, log);
+      const removed = [...survivor.members.keys()].filter((id) => id !== memberId);
+      log.warn({ member: memberId, removed, index: commit, term }, 'this is now the only member of its cluster');
+    }
+    if (survivor.isRejected) await forgetRemoval(dataDir);
     return survivor;
   } finally {
     await lock.release();

@@ -12,7 +12,7 @@ import { holdsMember } from './survivor.ts';
 export type { EtcdMemberOptions } from '../options/member-options.ts';
 export type { EtcdMember } from './etcd-member.ts';
 export { forceNewCluster } from './force-new-cluster.ts';
-export { bestSurvivor, holdsMember, lacksMemberData, readSurvivor } from './survivor.ts';
+export { bestSurvivor, holdsMember, lacksMemberData, readSurvivor, removalText } from './survivor.ts';
 export type { Survivor } from './survivor.ts';
 export type { MemberDescription } from '../services/describe.ts';
 export { etcdVersion } from '../options/version.ts';

@@ -37,6 +37,11 @@ export interface Survivor {
   readonly members: ReadonlyMap<string, MemberRecord>;
   /** ids of former members */
   readonly removed: ReadonlySet<string>;
+  /**
+   * true if a peer said that this member was removed, but its own log has no such entry. That peer may be an outdated
+   * member that was started with --force-new-cluster by mistake, so this data may still be the newest
+   */
+  readonly isRejected: boolean;
 }
 
 const raftDir = (dataDir: string): string => join(dataDir, 'raft');
@@ -50,26 +55,26 @@ class NoMemberError extends Error {
   override name = 'NoMemberError';
 }
 
+export const removalText = (memberId: string): string => `member ${memberId} was removed from its cluster`;
+
 /** True if an error of `readSurvivor` proves that the directory lacks the data of a current member. */
 export const lacksMemberData = (error: unknown): boolean =>
   error instanceof NoMemberError || error instanceof MissingLogError;
 
-function readStore(dataDir: string): Promise<{ identity: Identity; state: StoreState }> {
+function readStore(dataDir: string): Promise<{ identity: Identity; state: StoreState; isRejected: boolean }> {
   return readStoreCopy(storeDir(dataDir), async (backend) => {
     const value = await backend.get(identityKey);
     if (value === undefined) throw new NoMemberError(`${storeDir(dataDir)} has no member ID: no member ever ran on it`);
     const identity = parseJson<Identity>(value);
-    if ((await backend.get(removedKey)) !== undefined) {
-      throw new NoMemberError(`member ${identity.memberId} was removed from its cluster`);
-    }
-    return { identity, state: await loadState(backend, noSink) };
+    const isRejected = (await backend.get(removedKey)) !== undefined;
+    return { identity, state: await loadState(backend, noSink), isRejected };
   });
 }
 
 /** Like `readSurvivor`, for a caller that has locked the directory. */
 export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Survivor> {
   checkDataVersion(dataDir);
-  const { identity, state } = await readStore(dataDir);
+  const { identity, state, isRejected } = await readStore(dataDir);
   const { memberId, clusterId } = identity;
   const offline = await readOfflineLog(raftDir(dataDir), { nodeId: memberId, clusterId }, log);
   const { mark, entries, hardState, lastIndex, confState } = offline;
@@ -83,6 +88,7 @@ export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Sur
   for (const entry of entries) if (entry.index <= commit) applyEntry(state, entry);
   const commitRevision = state.mvcc.revision;
   for (const entry of entries) applyEntry(state, entry);
+  if (isRejected && !state.members.has(memberId)) throw new NoMemberError(removalText(memberId));
   return {
     dataDir,
     memberId,
@@ -96,6 +102,7 @@ export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Sur
     commitConfState: confStateAt(offline, commit),
     members: state.members,
     removed: state.removed,
+    isRejected,
   };
 }
 
