@@ -2,7 +2,7 @@ import t from 'tap';
 import { silentLog } from '../../../base/log.ts';
 import { type Random, seededRandom } from '../../../base/random.ts';
 import { MemoryBackend } from '../../backend/memory-backend.ts';
-import { type MemberIdentity, identifyMember } from './member-identity.ts';
+import { type MemberIdentity, checkOwner, identifyMember } from './member-identity.ts';
 import { newMemberId } from '../options/member-ids.ts';
 import { applyChange } from '../state-machine/member-change.ts';
 import { type EtcdMemberOptions, bootstrapOf } from '../options/member-options.ts';
@@ -198,3 +198,15 @@ for (const like010 of [false, true]) {
     },
   );
 }
+
+void t.test('checkOwner refuses a joined member only with both the name and the URLs of another member', async (t) => {
+  const members = new Map(places.map((i) => [`id${i}`, { name: `m${i}`, peerUrls: [peerUrls[i]!], clientUrls: [] }]));
+  const check = (name: string, url: string) => () => {
+    const options = optionsOf(0, { name, initialAdvertisePeerUrls: [url], initialClusterState: 'existing' });
+    checkOwner(options, { memberId: 'id0' }, members);
+  };
+  t.throws(check('m1', peerUrls[1]!), { message: /^\/data\/m0 holds data of member id0, and m1 is id1: / });
+  t.doesNotThrow(check('m0', peerUrls[0]!));
+  t.doesNotThrow(check('m1', peerUrls[0]!), 'a new name');
+  t.doesNotThrow(check('m0', peerUrls[1]!), 'the URL of a member that was removed while this one was down');
+});

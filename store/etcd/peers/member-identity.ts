@@ -128,18 +128,23 @@ async function checkFound(
   );
 }
 
-/** Throws if the data directory belongs to another member, judging by the peer URLs in the store. */
+/**
+ * Throws if the data directory belongs to another member, judging by the members in the store. A joined member may have
+ * got a new name or new peer URLs since it last ran, so it is refused only if both are those of another member.
+ */
 export function checkOwner(
   options: BootstrapOptions & Pick<EtcdMemberOptions, 'dataDir' | 'initialClusterState'>,
   { memberId }: Pick<MemberIdentity, 'memberId'>,
   members: ReadonlyMap<string, MemberRecord>,
 ): void {
-  if (joins(options)) return;
-  const flags = bootstrapOf(options).memberId;
+  const { name, initialAdvertisePeerUrls: urls } = options;
+  const flags = joins(options)
+    ? [...members].find(([, other]) => other.name === name && sameUrls(other.peerUrls, urls))?.[0]
+    : bootstrapOf(options).memberId;
   const own = members.get(memberId);
-  if (flags === memberId || own === undefined || sameUrls(own.peerUrls, options.initialAdvertisePeerUrls)) return;
+  if (flags === undefined || flags === memberId || own === undefined || sameUrls(own.peerUrls, urls)) return;
   throw new Error(
-    `${options.dataDir} holds data of member ${memberId}, and ${options.name} is ${flags}: ` +
+    `${options.dataDir} holds data of member ${memberId}, and ${name} is ${flags}: ` +
       'each member needs a data directory of its own',
   );
 }
