@@ -29,7 +29,7 @@ import type { Layout } from '../../cluster/files.ts';
 import { notice } from '../choice/change-cluster.ts';
 import { plainName } from '../../cluster/state/layout/component-names.ts';
 import { storeFlagsOf } from '../../cluster/state/layout/store-flags.ts';
-import { fromLogText, withUserErrors } from './snapshot-actions.ts';
+import { reportEtcdLog, withUserErrors } from './snapshot-actions.ts';
 
 export interface RestoreClusterOptions {
   readonly file?: string;
@@ -96,7 +96,7 @@ export async function restoreCluster(backup: string, options: RestoreClusterOpti
     print(
       `restored ${backup} into ${counted(count, 'replica')}: revision ${revision}, ${records} records, ${leases} leases`,
     );
-    if (fromLog > 0) print(fromLogText(fromLog));
+    reportEtcdLog(backup, fromLog);
     print('`kuorum up` starts the cluster with the restored data.');
   };
   await withClusterFolder(place, restore, notice);

@@ -1,4 +1,9 @@
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { print } from '../../base/print.ts';
+import { counted } from '../../base/text/counted.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
+import { logFolderOf } from '../../store/etcd/backup/real-etcd-log.ts';
 import { BackupFile } from '../../store/etcd/backup/backup-file.ts';
 import { bootstrapOf } from '../../store/etcd/options/member-options.ts';
 import { restoreBackup } from '../../store/etcd/backup/restore.ts';
@@ -28,9 +33,20 @@ export async function save(file: string, address: StoreAddress, signal: AbortSig
   if (version !== '') print(`Server version ${version}`);
 }
 
-/** Returns the notice that changes were recovered from the write-ahead log of a killed etcd. */
-export const fromLogText = (count: number): string =>
-  `Recovered ${count} ${count === 1 ? 'change' : 'changes'} that etcd had written to its write-ahead log but not yet to its database`;
+/** If `file` is the database of an etcd, says what its write-ahead log has added, or that the log is missing. */
+export function reportEtcdLog(file: string, recovered: number): void {
+  const folder = logFolderOf(resolve(file));
+  if (recovered > 0) {
+    print(
+      `Recovered ${counted(recovered, 'change')} that etcd had written to its write-ahead log but not yet to its database`,
+    );
+  } else if (folder !== undefined && !existsSync(folder)) {
+    print(
+      `Warning: ${folder} is missing. If etcd was killed, the restored data may lack its last acknowledged writes. ` +
+        `If etcd ran with --wal-dir DIR, run \`ln -s DIR ${shellQuote(folder)}\` with an absolute DIR, and restore again`,
+    );
+  }
+}
 
 /** Wraps backup errors in a UserError. Their messages are clear without a stack trace. */
 export async function withUserErrors<T>(action: () => Promise<T>): Promise<T> {
@@ -66,14 +82,15 @@ export async function restore(file: string, flags: RestoreFlags): Promise<void> 
   }
   checkBackupFile(file);
   const dataDir = flags.dataDir ?? `${name}.etcd`;
-  const initialCluster = parseInitialCluster(flags.initialCluster ?? `${name}=http://localhost:2380`);
   const initialAdvertisePeerUrls = flags.initialAdvertisePeerUrls.split(',');
+  const alone = initialAdvertisePeerUrls.map((url) => `${name}=${url}`).join();
+  const initialCluster = parseInitialCluster(flags.initialCluster ?? alone);
   await withUserErrors(async () => {
     const bootstrap = bootstrapOf({ name, initialCluster, initialClusterToken, initialAdvertisePeerUrls });
     const restored = await restoreBackup({ file, dataDir, bootstrap, skipHashCheck, bumpRevision });
     const { memberId, clusterId, revision, records, leases, fromLog } = restored;
     print(`restored ${file} into ${dataDir}: revision ${revision}, ${records} records, ${leases} leases`);
-    if (fromLog > 0) print(fromLogText(fromLog));
+    reportEtcdLog(file, fromLog);
     print(`member ${memberId} of the new cluster ${clusterId}`);
   });
 }

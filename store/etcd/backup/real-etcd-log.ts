@@ -142,14 +142,18 @@ function commandOf(request: Request): LooseCommand | undefined {
   return leaseRevoke && { ...caller, leaseRevoke: { id: leaseRevoke.ID } };
 }
 
+/** Returns where etcd keeps its log by default, if `file` is the database in an etcd's data directory. */
+export const logFolderOf = (file: string): string | undefined =>
+  basename(file) === 'db' && basename(dirname(file)) === 'snap' ? join(dirname(file), '..', 'wal') : undefined;
+
 /**
  * Returns the changes of keys and leases that are in a real etcd's log but not yet in its database `file`, whose
  * applied index is `applied`. Returns none if the file is a snapshot or was copied without the log. Throws if an
  * unapplied entry changes users or roles: etcd must then be started and stopped once, to apply that entry.
  */
 export function unappliedChanges(file: string, applied: number): readonly LooseCommand[] {
-  const folder = join(dirname(file), '..', 'wal');
-  if (basename(file) !== 'db' || basename(dirname(file)) !== 'snap' || !existsSync(folder)) return [];
+  const folder = logFolderOf(file);
+  if (folder === undefined || !existsSync(folder)) return [];
   return entriesAfter(folder, applied).flatMap(({ Type: type, Data: data }) => {
     if (type !== normalEntry || data.length === 0) return [];
     const request = etcdLog.request.decode(data);
