@@ -236,3 +236,8 @@ void t.test('an empty retention turns compaction off, as in etcd', (t) => {
   });
   t.end();
 });
+
+void t.test('a variable from a file with Windows line endings causes a warning', async (t) => {
+  const { notices } = readSettings([], { ETCD_DATA_DIR: 'd\r' });
+  t.match(notices[0]?.text, /^ETCD_DATA_DIR ends with a carriage return/);
+});

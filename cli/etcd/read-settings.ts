@@ -69,6 +69,10 @@ function fromEnvironment(environment: Environment, line: readonly GivenFlag[], n
         `conflicting environment variable ${variable} is shadowed by the flag --${name}: unset it, or leave the flag out`,
       );
     }
+    if (text.endsWith('\r')) {
+      const warning = `${variable} ends with a carriage return. Save the file that sets it with Unix line endings`;
+      notices.push({ level: 'warn', fields: { variable }, text: warning });
+    }
     given.push({ name, text });
   }
   return given;

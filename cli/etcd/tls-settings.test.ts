@@ -1,12 +1,14 @@
 import t from 'tap';
 import { silentLog } from '../../base/log.ts';
+import { CertificateFolder } from '../../testing/certificate-folder.ts';
 import { readSettings } from './read-settings.ts';
 import { tlsFrom } from './tls-settings.ts';
 
-async function warningsOf(prefix: '' | 'peer-', args: readonly string[]): Promise<string[]> {
+async function warningsOf(prefix: '' | 'peer-', args: readonly string[], scheme = 'http'): Promise<string[]> {
   const warnings: string[] = [];
-  const log = { ...silentLog, warn: (_: unknown, text: string) => void warnings.push(text) };
-  await tlsFrom(readSettings(args, {}).values, { prefix, urls: ['http://127.0.0.1:1'], dataDir: 'unused' }, log);
+  const note = (_: unknown, text: string) => void warnings.push(text);
+  const log = { ...silentLog, warn: note, error: note };
+  await tlsFrom(readSettings(args, {}).values, { prefix, urls: [`${scheme}://127.0.0.1:1`], dataDir: 'unused' }, log);
   return warnings;
 }
 
@@ -17,4 +19,19 @@ void t.test('the log warns about a plain URL that ignores the TLS flags of its p
   ]);
   t.strictSame(await warningsOf('peer-', ['--peer-auto-tls']), [`${warning} --peer-auto-tls`]);
   t.strictSame(await warningsOf('peer-', ['--client-cert-auth']), []);
+});
+
+void t.test('the log names an expired certificate, and flags that need a CA file', async (t) => {
+  const folder = await CertificateFolder.create(t.testdir(), 'ca');
+  await folder.issue('good', { commonName: 'm', usages: ['server'] });
+  await folder.issue('old', { commonName: 'm', usages: ['server'] }, -1);
+  const said = async (name: string, ...flags: string[]) => {
+    const pair = [`--cert-file=${folder.path(`${name}.crt`)}`, `--key-file=${folder.path(`${name}.key`)}`];
+    return (await warningsOf('', [...pair, ...flags], 'https')).join('\n');
+  };
+  t.equal(await said('good'), '');
+  t.match(await said('old'), /old\.crt has expired/);
+  t.match(await said('good', '--client-cert-auth'), /^without --trusted-ca-file, --client-cert-auth accepts only/);
+  t.match(await said('good', '--client-cert-allowed-hostname=a'), /callers need no certificate/);
+  t.equal(await said('good', '--client-cert-allowed-hostname=a', `--trusted-ca-file=${folder.path('ca.crt')}`), '');
 });

@@ -87,6 +87,18 @@ function warnOfPlainUrls(values: FlagValues, { prefix, urls }: Port, log: Log): 
   }
 }
 
+/** Without a CA file, a port either asks for no certificates or trusts only public CAs. */
+function warnOfMissingCa(values: FlagValues, prefix: Port['prefix'], log: Log): void {
+  const without = `without --${prefix}trusted-ca-file`;
+  if (values.boolean(`${prefix}client-cert-auth`)) {
+    return log.warn({}, `${without}, --${prefix}client-cert-auth accepts only certificates of the system's CAs`);
+  }
+  const hasList = values.optional(prefix === '' ? 'client-crl-file' : 'peer-crl-file') !== undefined;
+  if (hasList || Object.values(allowedFrom(values, prefix)).flat().length > 0) {
+    log.warn({}, `${without}, callers need no certificate, so revocation lists and allowed names do not restrict them`);
+  }
+}
+
 /**
  * Returns the port's TLS settings, or undefined without TLS. As in etcd, setting a trusted CA makes client certificates
  * mandatory. Rejects with a UserError if a file is unusable or flags contradict each other.
@@ -99,6 +111,7 @@ export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise
   if (paths === undefined) return undefined;
   const { isSelfSigned, ...files } = paths;
   const tls = await tlsFromFiles(files, log, allowed);
+  if (files.ca === undefined && !isSelfSigned) warnOfMissingCa(values, port.prefix, log);
   const requireClientCert = files.ca !== undefined || values.boolean(`${port.prefix}client-cert-auth`);
   return { ...tls, ...protocol, requireClientCert, ...(isSelfSigned && { trustsAnybody: true }) };
 }

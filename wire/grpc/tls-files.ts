@@ -4,6 +4,7 @@ import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { checkServerIdentity } from 'node:tls';
 import type { PeerCertificate } from 'node:tls';
+import { machineTimeMs, systemClock } from '../../base/clock.ts';
 import type { Log } from '../../base/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { TlsPem, TlsSettings } from './tls.ts';
@@ -91,6 +92,9 @@ export async function tlsFromFiles(
         : withErrorPrefix(`cannot use the revocation list ${crl}`, () => lists!.revokedSerials(readFileSync(crl)));
     const { subject, validTo } = new X509Certificate(pem.cert);
     log.info({ cert, subject: subject.replaceAll('\n', ','), validTo }, 'using certificate');
+    if (Date.parse(validTo) < machineTimeMs(systemClock)) {
+      log.error({ cert, validTo }, `${cert} has expired, so connections will fail. Replace it`);
+    }
     return { pem, revoked };
   };
   let stamp = stampOf(files);
