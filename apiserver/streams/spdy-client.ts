@@ -11,7 +11,7 @@ import type { Duplex } from 'node:stream';
 import {
   controlBit,
   controlFrame,
-  dataFrame,
+  dataFrames,
   flagFin,
   frameBytesMax,
   frameType,
@@ -56,8 +56,8 @@ export class SpdyClient {
     start.writeUInt32BE(id, 0);
     this.#socket.write(controlFrame(frameType.synStream, Buffer.concat([start, headerBlock(headers, id === 1)])));
     return {
-      write: (data) => this.#socket.write(dataFrame(id, 0, data)),
-      end: () => void this.#socket.write(dataFrame(id, flagFin, Buffer.alloc(0))),
+      write: (data) => this.#socket.write(dataFrames(id, 0, data)),
+      end: () => void this.#socket.write(dataFrames(id, flagFin, Buffer.alloc(0))),
     };
   }
 

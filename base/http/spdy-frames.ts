@@ -34,8 +34,15 @@ export function uint32s(...values: number[]): Buffer {
 export const lengthPrefixed = (text: string): Buffer =>
   Buffer.concat([uint32s(Buffer.byteLength(text)), Buffer.from(text)]);
 
-export const dataFrame = (id: number, flags: number, data: Uint8Array): Buffer =>
-  Buffer.concat([uint32s(id, (flags << 24) | data.length), data]);
+/** Encodes data in as many frames as `frameBytesMax` requires. Only the last one has the flags. */
+export function dataFrames(id: number, flags: number, data: Uint8Array): Buffer {
+  const parts: Uint8Array[] = [];
+  let rest = data;
+  for (; rest.length > frameBytesMax; rest = rest.subarray(frameBytesMax)) {
+    parts.push(uint32s(id, frameBytesMax), rest.subarray(0, frameBytesMax));
+  }
+  return Buffer.concat([...parts, uint32s(id, (flags << 24) | rest.length), rest]);
+}
 
 export const controlFrame = (type: number, payload: Buffer): Buffer =>
   Buffer.concat([uint32s(controlBit | (version << 16) | type, payload.length), payload]);

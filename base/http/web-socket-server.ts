@@ -3,8 +3,8 @@ import type { Duplex } from 'node:stream';
 import { WebSocketServer, type WebSocket } from 'ws';
 import { lastBytesMs } from './http-limits.ts';
 
-/** the maximum size of a client's message */
-const messageBytesMax = 4 * 1024 * 1024;
+/** the maximum size of a client's message, as in Kubernetes. Some clients send a whole file in one */
+const messageBytesMax = 32 * 1024 * 1024;
 /** Above this many unsent bytes, pings get no pong. This bounds the buffer for clients that ping but never read. */
 const unreadPongBytesMax = 64 * 1024;
 const options = {

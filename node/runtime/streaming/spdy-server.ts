@@ -7,7 +7,7 @@ import { Duplex } from 'node:stream';
 import {
   controlBit,
   controlFrame,
-  dataFrame,
+  dataFrames,
   flagFin,
   frameBytesMax,
   frameType,
@@ -77,7 +77,7 @@ export class SpdyStream extends Duplex {
       done(new Error('the connection is closed'));
       return;
     }
-    this.#socket.write(dataFrame(this.id, flags, data), done);
+    this.#socket.write(dataFrames(this.id, flags, data), done);
   }
 }
 
