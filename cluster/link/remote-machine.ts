@@ -95,7 +95,7 @@ export class RemoteMachine {
     }
     this.#updatePresence();
     this.#presence.tick(giveUpTicks);
-    if (this.isUp) return;
+    if (this.isUp) return this.#dropDeadPaths();
     if (this.#presence.ticks === giveUpTicks) {
       this.#epoch = newSecret();
       this.#endStreams();
@@ -167,6 +167,20 @@ export class RemoteMachine {
 
   #endStreams(isKept: (path: string) => boolean = () => false): void {
     for (const [socket, path] of this.#streams) if (!isKept(path)) socket.destroy();
+  }
+
+  /**
+   * Closes silent channels and the streams on their paths, while another channel answers. After a change of address,
+   * both sides may have a channel on the old path, and a new one replaces only that of the side that dialed it.
+   */
+  #dropDeadPaths(): void {
+    const live = this.#live();
+    for (const channel of this.#channels) {
+      if (live.includes(channel)) continue;
+      this.#channels.delete(channel);
+      channel.socket.destroy();
+      if (live.every(({ path }) => path !== channel.path)) this.#endStreams((path) => path !== channel.path);
+    }
   }
 
   /**
@@ -265,6 +279,7 @@ export class RemoteMachine {
       this.#options.onNews(hello);
       if (typeof hello['epoch'] !== 'string' || this.#isStopped) return;
       this.#add(channel, hello['epoch']);
+      this.#send(channel, this.#options.news()); // `tell` has not used this channel since our first message
       while (this.#channels.has(channel)) {
         channel.missedTicks = 0;
         this.#updatePresence();
