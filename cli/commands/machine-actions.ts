@@ -114,6 +114,7 @@ export async function join(text: string, flags: JoinFlags): Promise<void> {
   }
   const start = async (dataDir: string): Promise<{ layout: Layout; faults: readonly string[] }> => {
     const layout = joinedCluster(dataDir) ?? (await machines.joinCluster(optionsFor(dataDir), print));
+    await machines.changeListening(layout, flags);
     const { name, machines: table } = layout.config;
     print(`${pc.bold(name)}: this machine is ${table && ownMachine(table)?.name}, data in ${dataDir}`);
     const plan = await Cluster.plan({ config: layout.config });

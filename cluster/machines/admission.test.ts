@@ -7,7 +7,7 @@ import { ensurePki, leafCertificatesOf } from '../state/pki/cluster-pki.ts';
 import { checkClock, checkRanges, joinedConfig } from '../plan/plan-join.ts';
 import { type Host, offer, pkiFilesFor } from './admission.ts';
 import { saveInvitation } from './invitations.ts';
-import { listeningOf, machineName } from './invite.ts';
+import { checkLinkPort, listeningOf, machineName } from './invite.ts';
 import { mirroredOf } from './mirror.ts';
 import { signForWorker } from './worker-certificates.ts';
 
@@ -92,3 +92,11 @@ void t.test(
     t.end();
   },
 );
+
+void t.test('the port for other machines must not be one that the cluster needs, now or with more replicas', (t) => {
+  const config = parseClusterConfig('replicas: 1', 'c');
+  for (const port of [6443, 6444, 6453, 6455, 6513, 6515])
+    t.throws(() => checkLinkPort({ port }, config), /needs port/);
+  for (const port of [undefined, 6445, 6456, 6523]) t.doesNotThrow(() => checkLinkPort({ port }, config));
+  t.end();
+});

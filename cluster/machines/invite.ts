@@ -6,14 +6,15 @@ import { UserError } from '../../base/user-error.ts';
 import { ifFound } from '../../client/api-errors.ts';
 import { nodes } from '../../client/resources.ts';
 import { linkName, linkPortOffset, machineLabel, ownMachine, saveTable } from '../state/config/machine-table.ts';
-import type { Layout } from '../state/layout/layout.ts';
+import type { ClusterConfig } from '../state/config/config-schema.ts';
+import { type Layout, replicaPlace } from '../state/layout/layout.ts';
 import { hasNodeNetwork } from '../state/layout/node-network.ts';
 import { loadState, saveState } from '../state/layout/state.ts';
 import { hostsOf, readAddressFile, writeAddressFile } from '../link/addresses.ts';
 import type { Listening } from '../link/addresses.ts';
 import { ensureIdentity, hashOf, newSecret } from '../link/identity.ts';
 import { addressFileOf } from '../link/link.ts';
-import { isHost, isMachineName, isPort } from '../link/shapes.ts';
+import { isHost, isMachineName, isPort, replicaNumberMax } from '../link/shapes.ts';
 import { tokenText } from '../link/token.ts';
 import { replicaRoles } from '../members/replica-roles.ts';
 import type { ReportProgress } from '../members/set-aside.ts';
@@ -62,6 +63,30 @@ export function listeningOf({ port, address }: MachineChoices, apiPort: number, 
   return { port: port ?? before?.port ?? apiPort + linkPortOffset, named };
 }
 
+const isSameListening = (a: Listening | undefined, b: Listening): boolean =>
+  a?.port === b.port && a.named.join() === b.named.join();
+
+/** Refuses a --port that the balancer or a present or future replica needs on each machine. */
+export function checkLinkPort({ port }: MachineChoices, config: ClusterConfig): void {
+  const replicas = Array.from({ length: replicaNumberMax }, (_, i) => replicaPlace(config, i + 1));
+  const needed = replicas.flatMap(({ apiPort, clientPort, peerPort }) => [apiPort, clientPort, peerPort]);
+  if (port === undefined || ![config.port, config.port + 1, ...needed].includes(port)) return;
+  throw new UserError(
+    `the cluster itself needs port ${port}. Here, --port is the port for other machines; leave it out to use ${config.port + linkPortOffset}`,
+  );
+}
+
+/** Applies --port and --address to a machine that has joined. If they are new, stops its link, which then needs a start. */
+export async function changeListening(layout: Layout, choices: MachineChoices): Promise<void> {
+  const path = addressFileOf(layout.dataDir);
+  const known = readAddressFile(path);
+  const listening = listeningOf(choices, layout.config.port, known);
+  if (isSameListening(known, listening)) return;
+  checkLinkPort(choices, layout.config);
+  await stopComponents(layout, [linkName]);
+  writeAddressFile(path, { addresses: [], ...known, ...listening });
+}
+
 async function checkCanInvite(layout: Layout): Promise<void> {
   checkCanLink(layout);
   const { machines } = layout.config;
@@ -99,13 +124,12 @@ export function revertToSingleMachine({ dataDir, config }: Layout): void {
 async function ensureLink(before: Layout, key: string, listening: Listening, options: InviteOptions): Promise<Layout> {
   const path = addressFileOf(before.dataDir);
   const known = readAddressFile(path);
-  const isSame = known?.port === listening.port && known.named.join() === listening.named.join();
   const own = before.config.machines && ownMachine(before.config.machines);
   if (own !== undefined && options.name !== undefined && machineName(options) !== own.name) {
     throw new UserError(`this machine is named ${own.name}, which cannot change. Leave out --name`);
   }
   const layout = own === undefined ? beginTable(before, key, machineName(options)) : before;
-  if (isSame && stateOf(layout, linkName).pid !== undefined) return layout;
+  if (isSameListening(known, listening) && stateOf(layout, linkName).pid !== undefined) return layout;
   await stopComponents(layout, [linkName]);
   writeAddressFile(path, { addresses: [], ...known, ...listening });
   try {
@@ -142,6 +166,7 @@ async function labelNodes(layout: Layout): Promise<void> {
 export async function invite(before: Layout, options: InviteOptions, say: ReportProgress): Promise<string> {
   const { dataDir, config } = before;
   const listening = listeningOf(options, config.port, readAddressFile(addressFileOf(dataDir)));
+  checkLinkPort(options, config);
   const hosts = hostsOf(listening);
   if (hosts.length === 0) {
     throw new UserError(

@@ -6,7 +6,7 @@
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
@@ -42,7 +42,7 @@ import { noteOrigin } from '../state/project/origin.ts';
 import { configuredKeys } from '../members/status/shared-settings.ts';
 import { pkiFilesFor } from './admission.ts';
 import type { Admission, Offer } from './admission.ts';
-import { listeningOf, machineName } from './invite.ts';
+import { checkLinkPort, listeningOf, machineName } from './invite.ts';
 import type { MachineChoices } from './invite.ts';
 import { renewWorkerCertificates } from './worker-certificates.ts';
 
@@ -101,7 +101,8 @@ async function checkOffer(
   const overridden = Object.entries(own.origin?.given ?? {}).flatMap(([key, value]) =>
     isOwnKey(key) || isDeepStrictEqual(value, valueAt(config, key)) ? [] : key,
   );
-  if (overridden.length > 0) say(`The cluster's settings override ${own.origin?.file}: ${overridden.join(', ')}`);
+  if (overridden.length > 0)
+    say(`The cluster's settings override ${basename(own.origin?.file ?? '')}: ${overridden.join(', ')}`);
   const layout = layoutOf({ ...config, machines: { ...table, own: identity.key } });
   const steps = planJoin({
     config: layout.config,
@@ -112,6 +113,7 @@ async function checkOffer(
     ownKeys: await configuredKeys(config),
     invitersKeys: offer.keys,
   });
+  checkLinkPort(options, config);
   await checkConfig(layout, undefined, say);
   await options.check(layout);
   return { layout, config, founders: offer.founders, listening: listeningOf(options, config.port), steps };

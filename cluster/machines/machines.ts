@@ -3,7 +3,7 @@
  * A cluster of one machine never loads this module.
  */
 export { parseToken } from '../link/token.ts';
-export { type MachineChoices, invite } from './invite.ts';
+export { type MachineChoices, changeListening, invite } from './invite.ts';
 export { type JoinOptions, describeJoin, joinCluster } from './join.ts';
 export { checkResumesJoin } from '../plan/plan-join.ts';
 export { planLeave, planRemoval } from './remove-machine.ts';

@@ -67,7 +67,7 @@ export interface Layout {
 
 const host = '127.0.0.1';
 
-function replicaPlace(config: ClusterConfig, number: number): ReplicaPlace {
+export function replicaPlace(config: ClusterConfig, number: number): ReplicaPlace {
   const apiPort = config.port + 10 * number;
   return {
     name: `replica-${number}`,
