@@ -22,6 +22,7 @@ void t.test('the status says which machine losses the cluster survives, using on
     ['A B C', `${serve('ab')} c:learns`, /^The cluster does not survive the loss of a or b/],
     ['A B C', 'c:stopped', /^This machine cannot tell if the cluster serves, because no answer comes from a, b\./],
     ['A B C', 'a:waits b:stopped', /^The machines that answer have no majority, because no answer comes from c/],
+    ['A B C', 'a:leads b:stopped c:stopped', /^The cluster has no majority/],
     ['A B C', 'a:serves', /^The cluster serves, but some voters are unreachable from here/],
     [
       'A B C d',

@@ -13,6 +13,7 @@ import { disagreements } from '../members/status/disagreements.ts';
 import { askMachines, ownFacts } from '../members/status/machine-report.ts';
 import type { MachineReport, Reports } from '../members/status/machine-report.ts';
 import { lossesText, newestTable } from '../members/status/losses.ts';
+import { versionOf } from '../processes/processes.ts';
 import { splitBrainWarnings } from './rivals.ts';
 
 const noProcess = { state: 'unknown', stopReason: null, pid: null, residentBytes: 0 } as const;
@@ -70,7 +71,14 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     askMachines(layout),
     splitBrainWarnings(layout),
   ]);
-  const own = { replicas: local.replicas, nodes: local.nodes, facts: await ownFacts(layout, false) };
+  const link = processStatus(layout, linkName);
+  // like the other machines, report the version that runs; this command may be newer
+  const running = link.pid !== null && { version: versionOf(layout, linkName) };
+  const own = {
+    replicas: local.replicas,
+    nodes: local.nodes,
+    facts: { ...(await ownFacts(layout, false)), ...running },
+  };
   const reports: Reports = new Map([...others, [known.own, { state: 'answered', answer: own }]]);
   const table = newestTable(known, reports);
   const all = table.machines.map((machine) => {
@@ -102,7 +110,7 @@ export async function statusOfMachines(layout: Layout): Promise<ClusterStatus> {
     replicas,
     nodes: all.flatMap(({ nodes }) => nodes.map(withApi)).sort(byNumber),
     lastLeaderChange: lastChangeOf(replicas),
-    link: processStatus(layout, linkName),
+    link,
     machines,
     losses: dismissal?.replace(/^t/, 'T') ?? lossesText(table, reports),
     warnings: [...rivals, ...copyWarnings(reports), ...disagreements(table.machines, reports)],

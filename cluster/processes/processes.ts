@@ -15,6 +15,7 @@ import type { Layout } from '../state/layout/layout.ts';
 import { childrenOf, processStartOf, processStateOf } from '../../base/system/process-table.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { componentEnvironment, postponedCaCerts } from './component-environment.ts';
+import { version } from '../../base/version.ts';
 import { ownBuild, ownProgram } from '../state/layout/own-program.ts';
 
 /**
@@ -37,6 +38,8 @@ interface RunFile {
   readonly restarts?: boolean;
   /** identifies the process's Kuorum build (see `ownBuild`); absent if `layout.programs` chose another version */
   readonly build?: string | undefined;
+  /** the release of that build; older releases did not record it */
+  readonly version?: string | undefined;
   /** true once a replica has stopped its API server and controllers, and runs only its store member */
   readonly hasNoClients?: boolean;
   /** the old values of the cluster.yaml keys that have changed since the process started */
@@ -193,7 +196,7 @@ export function noteStart(
 ): void {
   const started = pid === undefined ? undefined : processStartOf(pid);
   const build = layout.programs?.[component] === undefined ? ownBuild() : undefined;
-  const run: RunFile = { pid: pid ?? 0, started: started ?? '', logBytes, restarts, build };
+  const run: RunFile = { pid: pid ?? 0, started: started ?? '', logBytes, restarts, build, version: build && version };
   try {
     writeWholeSync(runFileOf(layout, component), JSON.stringify(run), { isDurable: false });
   } catch (error) {
@@ -231,6 +234,10 @@ export function noteOldSettings(layout: Layout, replaced: KeyValues): void {
 
 /** Returns the build that a component runs. Undefined if an older version of Kuorum started the component. */
 export const buildOf = (layout: Layout, component: string): string | undefined => readRun(layout, component)?.build;
+
+/** Returns the release that a component runs, if it is known. */
+export const versionOf = (layout: Layout, component: string): string | undefined =>
+  buildOf(layout, component) === ownBuild() ? version : readRun(layout, component)?.version;
 
 export const hasNoClients = (layout: Layout, replica: string): boolean =>
   readRun(layout, replica)?.hasNoClients === true;

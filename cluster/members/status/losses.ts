@@ -31,8 +31,9 @@ export function lossesText({ machines }: MachineTable, reports: Reports): string
   const silent = voting.filter((machine) => replicasOf(machine) === undefined);
   const down = voting.filter((machine) => votesOf(machine) < machine.replicas.length);
   const bringBack = `Bring back the replicas of ${namesOf(down)} with \`kuorum up\` there`;
+  // a leader that has just lost its majority still calls itself the leader
   const serves = machines.some((machine) =>
-    replicasOf(machine)?.some(({ role, apiReady }) => role === 'leader' || apiReady),
+    replicasOf(machine)?.some(({ role, apiReady }) => apiReady || (role === 'leader' && leftAfter(0) >= majority)),
   );
   if (!serves && leftAfter(0) >= majority) {
     return 'A majority of the replicas runs, but none of them serves now. If that lasts, check the network between their machines';

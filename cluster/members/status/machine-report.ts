@@ -35,7 +35,8 @@ export interface MachineReport {
 }
 
 export interface MachineFacts {
-  readonly version: string;
+  /** undefined for a release that does not record it */
+  readonly version: string | undefined;
   readonly nowMs: number;
   readonly table: MachineTable;
   /** true if this machine is a worker and can reach a ready API server */

@@ -21,6 +21,7 @@ export function tableOf(text: string): MachineTable {
 const replicaStates: Readonly<Record<string, Partial<ReplicaStatus>>> = {
   serves: { role: 'follower', apiReady: true, appliedIndex: 10 },
   waits: { role: 'follower', appliedIndex: 10 },
+  leads: { role: 'leader', appliedIndex: 10 },
   learns: { role: 'follower', isLearner: true, apiReady: true, appliedIndex: 10 },
   stopped: {},
   damaged: { damage: { cause: 'its data was lost', repair: null } },
