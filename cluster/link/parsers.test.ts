@@ -20,7 +20,13 @@ const token = {
 
 void t.test('a token still parses after mail or chat has added line breaks and quotes', (t) => {
   const text = tokenText(token);
-  const pasted = [text, ` "${text}"\r\n`, `npx kuorum join ${text}`, `\uFEFF${text.replace(/.{60}/g, '$&\r\n  ')}`];
+  const pasted = [
+    text,
+    `“${text}”`,
+    ` "${text}"\r\n`,
+    `npx kuorum join ${text}`,
+    `\uFEFF${text.replace(/.{60}/g, '$&\r\n  ')}`,
+  ];
   for (const each of pasted) t.strictSame(parseToken(each), token);
   const wrong = [
     '',

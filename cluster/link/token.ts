@@ -32,7 +32,7 @@ export const tokenText = ({ hosts, port, key, secret, isReplica, untilMs }: Toke
 
 /** Parses a token, or a whole `kuorum join TOKEN` command. Ignores line breaks and quotes that mail or chat added. */
 export function parseToken(text: string): Token {
-  const bare = text.length > lengthMax ? '' : text.replace(/[\s'"`]/g, '').replace(/^(npx)?kuorumjoin/, '');
+  const bare = text.length > lengthMax ? '' : text.replace(/[\s'"`‘’“”„«»]/g, '').replace(/^(npx)?kuorumjoin/, '');
   try {
     const fields = JSON.parse(Buffer.from(bare.slice(prefix.length), 'base64url').toString()) as unknown[];
     const [hosts, port, key, secret, isReplica, untilMs] = fields;

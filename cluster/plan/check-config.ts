@@ -80,6 +80,12 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   if (existing?.config.machines !== undefined && !isDeepStrictEqual(existing.config.tls, config.tls)) {
     say('New tls settings affect only certificates that this machine signs. Workers keep theirs until renewal');
   }
+  if (existing?.config.machines !== undefined && existing.config.network.nodeCidr !== config.network.nodeCidr) {
+    say(
+      'API servers reach only the nodes of machines with the same network.nodeCidr. Change it on all machines now, ' +
+        'because this command may wait for them',
+    );
+  }
   checkMachinePaths(config);
   await checkApiAddress(config);
   if (config.network.vxlan && process.getuid?.() !== 0) {

@@ -5,6 +5,7 @@ import { parseClusterConfig } from '../state/config/cluster-config.ts';
 import { tableFileOf } from '../state/config/machine-table.ts';
 import { layoutOf } from '../state/layout/layout.ts';
 import { saveState } from '../state/layout/state.ts';
+import { noteOrigin } from '../state/project/origin.ts';
 import { folderToStart, wantedFor } from './wanted.ts';
 
 void t.test('up and doctor warn about a Service CIDR that has no address for kube-dns', (t) => {
@@ -66,5 +67,16 @@ void t.test('up says so if a new dataDir leaves the project’s cluster behind',
   t.match(notes(), /new, empty cluster in .*data\. The cluster in \.kuorum keeps its data/);
   create('data');
   t.notMatch(notes(), /new, empty/);
+  t.end();
+});
+
+void t.test('up says that the cluster keeps the settings of a deleted cluster.yaml', (t) => {
+  const dataDir = t.testdir();
+  t.chdir(dataDir);
+  saveState({ ...parseClusterConfig('', 'c'), dataDir });
+  const notes = () => wantedFor({ dataDir }, folderToStart({ dataDir }), dataDir).notes.join();
+  t.equal(notes(), '');
+  noteOrigin(dataDir, { file: 'cluster.yaml', given: { 'network.openOn': ['eth0'] } });
+  t.match(notes(), /keeps the settings of a file that is gone: network\.openOn\./);
   t.end();
 });

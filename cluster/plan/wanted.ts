@@ -118,7 +118,12 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   // a file that -f names, now or at the last start, is what the user means
   if (options.file === undefined && file === place.file && fileIn('.') === undefined)
     warnings.push(...misnamedFileNotes());
-  if (file === undefined) return { config, origin: { given: last.given ?? {} }, notes: warnings };
+  if (file === undefined) {
+    const { given = {} } = last;
+    const keys = existing === undefined ? '' : Object.keys(given).join(', ');
+    const gone = `The cluster keeps the settings of a file that is gone: ${keys}. An empty cluster.yaml resets them`;
+    return { config, origin: { given }, notes: keys === '' ? warnings : [...warnings, gone] };
+  }
   const kept = keptFromFlags(config, now.given, options);
   const notes = [
     ...warnings,

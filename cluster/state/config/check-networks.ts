@@ -38,7 +38,7 @@ function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: nu
     const bits = nodeBits[block.family];
     if (count <= 1 || count < block.countOf(bits)) continue;
     throw new UserError(
-      `network.podCidr (${String(block)}) is too small for ${count} nodes: each needs a /${bits} of its own. Choose a larger range`,
+      `network.podCidr (${String(block)}) is too small for ${count} nodes: each needs a /${bits} of its own, and the first one stays unused. Choose a larger range`,
     );
   }
   for (const block of blocksOf(nodeCidr)) {

@@ -93,7 +93,10 @@ export function refuseOnMachines(
   what: string,
   advice: string,
 ): void {
-  if (machines !== undefined) throw new UserError(`${what} does not work on a cluster of several machines. ${advice}`);
+  if (machines === undefined) return;
+  const isAlone = otherMachines(machines).length === 0 && ownMachine(machines)?.isFirst === true;
+  const alone = isAlone ? '. Without other machines, the cluster counts as such until its invitations expire' : '';
+  throw new UserError(`${what} does not work on a cluster of several machines. ${advice}${alone}`);
 }
 
 /**

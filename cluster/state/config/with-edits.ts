@@ -37,6 +37,7 @@ export function keptFromFlags(config: ClusterConfig, given: KeyValues, choices: 
   return changedKeys(valuesOf(config, Object.keys(given)), given).flatMap((key) => {
     const choice = choiceOf[key];
     if (choice === undefined || choices[choice] !== undefined || key === 'network.nodeCidr') return [];
+    if (config.machines !== undefined && !/^(otlp\.|nodes\.runtime)/.test(key)) return []; // no flag can change it
     return [`${flagOf(choice)} ${text(valueAt(config, key))} (the file has ${text(given[key]) || 'none'})`];
   });
 }
