@@ -1,5 +1,7 @@
 import { dirname, isAbsolute, join } from 'node:path';
 import { lookupTable } from '../base/lookup-table.ts';
+import { decodeShape, type Decoded } from '../base/json-shape.ts';
+import { JsonSyntaxError } from '../api/codec/json-scanner.ts';
 import { parseYaml } from '../api/codec/yaml.ts';
 import { mebibyte, readText } from '../base/files/read-text.ts';
 import { execCredential } from './exec-credential.ts';
@@ -8,40 +10,60 @@ import { oidcCredential } from './oidc-credential.ts';
 import type { OidcSettings } from './oidc-refresh.ts';
 import type { ClientConfig } from './types.ts';
 
-interface Cluster {
-  server?: string;
-  'certificate-authority'?: string;
-  'certificate-authority-data'?: string;
-  'tls-server-name'?: string;
-  'insecure-skip-tls-verify'?: boolean;
-  'proxy-url'?: string;
-  'disable-compression'?: boolean;
-  extensions?: { name: string; extension?: unknown }[] | null;
-}
+const clusterShape = {
+  server: 'string',
+  'certificate-authority': 'string',
+  'certificate-authority-data': 'string',
+  'tls-server-name': 'string',
+  'insecure-skip-tls-verify': 'boolean',
+  'proxy-url': 'string',
+  'disable-compression': 'boolean',
+  extensions: { '[]': { name: 'string', extension: true } },
+} as const;
+type Cluster = Decoded<typeof clusterShape>;
 
 interface AuthProvider {
   name?: string;
-  config?: OidcSettings | null;
+  config?: OidcSettings;
   /** the kubeconfig file that defines this provider, if several files were merged */
   file?: string;
 }
 
-interface User {
-  'client-certificate'?: string;
-  'client-certificate-data'?: string;
-  'client-key'?: string;
-  'client-key-data'?: string;
-  token?: string;
-  tokenFile?: string;
-  as?: string;
-  'as-uid'?: string;
-  'as-groups'?: string[];
-  'as-user-extra'?: Record<string, string[]>;
+const userShape = {
+  'client-certificate': 'string',
+  'client-certificate-data': 'string',
+  'client-key': 'string',
+  'client-key-data': 'string',
+  token: 'string',
+  tokenFile: 'string',
+  as: 'string',
+  'as-uid': 'string',
+  'as-groups': { '[]': 'string' },
+  'as-user-extra': { '*': { '[]': 'string' } },
+  exec: {
+    apiVersion: 'string',
+    command: 'string',
+    args: { '[]': 'string' },
+    env: { '[]': { name: 'string', value: 'string' } },
+    installHint: 'string',
+    interactiveMode: 'string',
+    provideClusterInfo: 'boolean',
+  },
+  'auth-provider': { name: 'string', config: { '*': 'string' } },
+  username: 'string',
+  password: 'string',
+} as const;
+type User = Omit<Decoded<typeof userShape>, 'exec' | 'auth-provider'> & {
   exec?: ExecSpec;
   'auth-provider'?: AuthProvider;
-  username?: string;
-  password?: string;
-}
+};
+
+const kubeconfigShape = {
+  'current-context': 'string',
+  clusters: { '[]': { name: 'string', cluster: clusterShape } },
+  contexts: { '[]': { name: 'string', context: { cluster: 'string', user: 'string', namespace: 'string' } } },
+  users: { '[]': { name: 'string', user: userShape } },
+} as const;
 
 export interface Kubeconfig {
   'current-context'?: string;
@@ -102,9 +124,10 @@ const resolveCommand = (command: string, path: string): string =>
 
 function kubeconfigIn(text: string, path: string): Kubeconfig {
   try {
-    return parseYaml(text).value ?? {};
+    return decodeShape(parseYaml(text).value, kubeconfigShape) as Kubeconfig;
   } catch (error) {
-    throw new KubeconfigError(`kubeconfig ${path}: not YAML: ${(error as Error).message}`, { cause: error });
+    const what = error instanceof JsonSyntaxError ? 'not YAML: ' : '';
+    throw new KubeconfigError(`kubeconfig ${path}: ${what}${(error as Error).message}`, { cause: error });
   }
 }
 
