@@ -1,6 +1,7 @@
 /** Reads audit policy files and batches writes to audit logs, for `kuorum apiserver` and the log export. */
 import { readFileSync } from 'node:fs';
 import { readYamlFile } from '../api/codec/yaml.ts';
+import { auditPolicyShape } from '../api/meta/configuration-shapes.ts';
 import type { Log } from '../base/log.ts';
 import { yamlText } from '../base/text/yaml-text.ts';
 import { messageOf, UserError } from '../base/user-error.ts';
@@ -14,8 +15,9 @@ import type { FileSink } from './audit/file-sink.ts';
 export function readPolicyFile(setting: string, path: string, log: Log): ReturnType<typeof readAuditPolicy> {
   try {
     const document = readYamlFile(yamlText(readFileSync(path)));
-    warnOfUnknownFields('audit-policy-file', document, log, setting.replace(/^--/, ''));
-    return readAuditPolicy(document);
+    const policy = readAuditPolicy(document);
+    warnOfUnknownFields(setting.replace(/^--/, ''), document, auditPolicyShape, log);
+    return policy;
   } catch (error) {
     throw new UserError(`${setting} ${path}: ${messageOf(error)}`);
   }

@@ -93,6 +93,6 @@ export function decodeShape<const S extends Shape>(value: unknown, shape: S, { i
   const mistyped: Mistyped[] = [];
   const decoded = read(value, shape, '', { mistyped, ignoresCase }) ?? zeroOf(shape);
   const [first] = mistyped;
-  if (first !== undefined) throw new Error(`${first.field || 'the JSON value'} must be a ${first.expected}`);
+  if (first !== undefined) throw new Error(`${first.field || 'the document'} must be a ${first.expected}`);
   return decoded as Decoded<S>;
 }

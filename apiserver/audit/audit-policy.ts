@@ -1,4 +1,6 @@
 /** Reads a Policy (audit.k8s.io/v1), which says in how much detail each request is logged. */
+import { auditPolicyShape } from '../../api/meta/configuration-shapes.ts';
+import { decodeShape } from '../../base/json-shape.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../api/meta/field-error.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { User } from '../../api/meta/user.ts';
@@ -23,7 +25,7 @@ interface Rule {
   readonly namespaces?: readonly string[];
   readonly nonResourceURLs?: readonly string[];
   readonly omitStages?: readonly AuditStage[];
-  readonly omitManagedFields?: boolean | null;
+  readonly omitManagedFields?: boolean;
 }
 
 /** In how much detail one request is logged. */
@@ -70,9 +72,8 @@ function matchesRule(rule: Rule, user: User | undefined, info: RequestInfo): boo
   return !info.isResourceRequest && (rule.nonResourceURLs?.some((url) => matchesPath(info.path, url)) ?? false);
 }
 
-function stageErrors(stages: unknown, at: string): FieldError[] {
-  const list: readonly unknown[] = Array.isArray(stages) ? stages : [];
-  return list.flatMap((stage, i) =>
+function stageErrors(stages: readonly string[], at: string): FieldError[] {
+  return stages.flatMap((stage, i) =>
     auditStages.some((known) => known === stage)
       ? []
       : [invalid(`${at}[${i}]`, stage, `allowed stages are ${auditStages.join(',')}`)],
@@ -105,7 +106,7 @@ function ruleErrors(rule: Rule, at: string): FieldError[] {
       errors.push(invalid(`${at}.resources.resourceNames`, of.resourceNames, detail));
     }
   }
-  errors.push(...stageErrors(rule.omitStages, `${at}.omitStages`));
+  errors.push(...stageErrors(rule.omitStages ?? [], `${at}.omitStages`));
   if (!isEmpty(rule.nonResourceURLs) && (!isEmpty(rule.resources) || !isEmpty(rule.namespaces))) {
     const detail = 'rules cannot apply to both regular resources and non-resource URLs';
     errors.push(invalid(`${at}.nonResourceURLs`, rule.nonResourceURLs, detail));
@@ -123,7 +124,7 @@ interface Document {
 
 /** Throws an error with Kubernetes' message if the policy is invalid. */
 export function readAuditPolicy(document: unknown): AuditPolicy {
-  const policy = (typeof document === 'object' && document !== null ? document : {}) as Document;
+  const policy = decodeShape(document, auditPolicyShape) as Document;
   if (policy.kind !== 'Policy' || policy.apiVersion !== 'audit.k8s.io/v1') {
     throw new Error('unknown group version field in policy: kind Policy of audit.k8s.io/v1 is expected');
   }

@@ -1,5 +1,6 @@
 /** Reads an AuthorizationConfiguration (apiserver.config.k8s.io): the authorizers in order. */
-import { fieldsOf, listOf, textOf } from '../../api/meta/configuration-fields.ts';
+import { authorizationShape } from '../../api/meta/configuration-shapes.ts';
+import { decodeShape, type Decoded } from '../../base/json-shape.ts';
 import { goDurationMs } from '../../base/time/go-duration.ts';
 import type { WebhookTarget } from '../egress/webhook-client.ts';
 import { authorizationModes, type AuthorizationMode, type AuthorizerSetting } from './authorizers.ts';
@@ -9,15 +10,17 @@ import type { AuthorizationWebhookSettings } from './webhook-authorizer.ts';
 const versions = ['v1', 'v1beta1', 'v1alpha1'].map((version) => `apiserver.config.k8s.io/${version}`);
 const webhookTimeoutMsMax = 30_000;
 
-function duration(value: unknown, path: string, fallback: string | undefined): number {
-  const text = textOf(value) || fallback;
+type Webhook = NonNullable<Decoded<(typeof authorizationShape.authorizers)['[]']>['webhook']>;
+
+function duration(value: string | undefined, path: string, fallback: string | undefined): number {
+  const text = value || fallback;
   if (text === undefined) throw new Error(`${path}: Required value`);
   const ms = goDurationMs(text);
   if (ms === undefined || ms < 0) throw new Error(`${path}: Invalid value: "${text}": must be a duration`);
   return ms;
 }
 
-function oneOf<T extends string>(value: unknown, choices: readonly T[], path: string): T {
+function oneOf<T extends string>(value: string | undefined, choices: readonly T[], path: string): T {
   const found = choices.find((choice) => choice === value);
   if (found !== undefined) return found;
   const supported = choices.map((choice) => `"${choice}"`).join(', ');
@@ -25,10 +28,9 @@ function oneOf<T extends string>(value: unknown, choices: readonly T[], path: st
   throw new Error(`${path}: Unsupported value: ${JSON.stringify(value)}: supported values: ${supported}`);
 }
 
-function conditionsOf(value: unknown, path: string): CelConditions | undefined {
-  const expressions = listOf(value).map((each, i) => {
-    const text = textOf(fieldsOf(each)['expression']);
-    if (text === '') throw new Error(`${path}[${i}].expression: Required value`);
+function conditionsOf(conditions: readonly { expression?: string }[], path: string): CelConditions | undefined {
+  const expressions = conditions.map(({ expression: text }, i) => {
+    if (!text) throw new Error(`${path}[${i}].expression: Required value`);
     return text;
   });
   if (expressions.length === 0) return undefined;
@@ -41,40 +43,32 @@ function conditionsOf(value: unknown, path: string): CelConditions | undefined {
 
 function webhookOf(
   name: string,
-  value: unknown,
+  fields: Webhook,
   path: string,
   targetIn: (kubeconfig: string) => WebhookTarget,
 ): AuthorizationWebhookSettings {
-  const fields = fieldsOf(value);
-  const timeoutMs = duration(fields['timeout'], `${path}.timeout`, undefined);
+  const timeoutMs = duration(fields.timeout, `${path}.timeout`, undefined);
   if (timeoutMs === 0 || timeoutMs > webhookTimeoutMsMax) {
-    throw new Error(`${path}.timeout: Invalid value: "${textOf(fields['timeout'])}": must be > 0s and <= 30s`);
+    throw new Error(`${path}.timeout: Invalid value: "${fields.timeout}": must be > 0s and <= 30s`);
   }
-  const { type, kubeConfigFile } = fieldsOf(fields['connectionInfo']);
+  const { type, kubeConfigFile: file } = fields.connectionInfo ?? {};
   oneOf(type, ['KubeConfigFile'], `${path}.connectionInfo.type`);
-  const file = textOf(kubeConfigFile);
-  if (file === '') throw new Error(`${path}.connectionInfo.kubeConfigFile: Required value`);
-  const conditions = conditionsOf(fields['matchConditions'], `${path}.matchConditions`);
+  if (!file) throw new Error(`${path}.connectionInfo.kubeConfigFile: Required value`);
+  const conditions = conditionsOf(fields.matchConditions ?? [], `${path}.matchConditions`);
   if (conditions !== undefined) {
-    oneOf(
-      fields['matchConditionSubjectAccessReviewVersion'],
-      ['v1'],
-      `${path}.matchConditionSubjectAccessReviewVersion`,
-    );
+    oneOf(fields.matchConditionSubjectAccessReviewVersion, ['v1'], `${path}.matchConditionSubjectAccessReviewVersion`);
   }
-  const isCached = (key: string): boolean => fields[key] !== false;
+  const { cacheAuthorizedRequests = true, cacheUnauthorizedRequests = true } = fields;
   return {
     name,
     target: targetIn(file),
-    version: oneOf(fields['subjectAccessReviewVersion'], ['v1', 'v1beta1'], `${path}.subjectAccessReviewVersion`),
-    authorizedTtlMs: isCached('cacheAuthorizedRequests')
-      ? duration(fields['authorizedTTL'], `${path}.authorizedTTL`, '5m')
-      : 0,
-    unauthorizedTtlMs: isCached('cacheUnauthorizedRequests')
-      ? duration(fields['unauthorizedTTL'], `${path}.unauthorizedTTL`, '30s')
+    version: oneOf(fields.subjectAccessReviewVersion, ['v1', 'v1beta1'], `${path}.subjectAccessReviewVersion`),
+    authorizedTtlMs: cacheAuthorizedRequests ? duration(fields.authorizedTTL, `${path}.authorizedTTL`, '5m') : 0,
+    unauthorizedTtlMs: cacheUnauthorizedRequests
+      ? duration(fields.unauthorizedTTL, `${path}.unauthorizedTTL`, '30s')
       : 0,
     timeoutMs,
-    failurePolicy: oneOf(fields['failurePolicy'], ['NoOpinion', 'Deny'], `${path}.failurePolicy`),
+    failurePolicy: oneOf(fields.failurePolicy, ['NoOpinion', 'Deny'], `${path}.failurePolicy`),
     ...(conditions && { conditions }),
   };
 }
@@ -86,19 +80,15 @@ export function readAuthorizationConfiguration(
   document: unknown,
   targetIn: (kubeconfig: string) => WebhookTarget,
 ): AuthorizerSetting[] {
-  const { apiVersion, kind, authorizers } = fieldsOf(document);
-  if (kind !== 'AuthorizationConfiguration' || !versions.includes(textOf(apiVersion))) {
-    throw new Error(`no kind "${textOf(kind)}" is registered for version "${textOf(apiVersion)}"`);
+  const { apiVersion = '', kind = '', authorizers: all = [] } = decodeShape(document, authorizationShape);
+  if (kind !== 'AuthorizationConfiguration' || !versions.includes(apiVersion)) {
+    throw new Error(`no kind "${kind}" is registered for version "${apiVersion}"`);
   }
-  const all = listOf(authorizers);
   if (all.length === 0) throw new Error('authorizers: Required value: at least one authorization mode must be defined');
   const names = new Set<string>();
   const types = new Set<string>();
-  return all.map((each, i) => {
+  return all.map(({ type = '', name = '', webhook = {} }, i) => {
     const path = `authorizers[${i}]`;
-    const { type: typeField, name: nameField, webhook } = fieldsOf(each);
-    const type = textOf(typeField);
-    const name = textOf(nameField);
     if (type === '') throw new Error(`${path}.type: Required value`);
     if (name === '') throw new Error(`${path}.name: Required value`);
     if (names.has(name)) throw new Error(`${path}.name: Duplicate value: "${name}"`);

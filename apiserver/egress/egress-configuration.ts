@@ -1,6 +1,5 @@
 /** Reads an EgressSelectorConfiguration (apiserver.k8s.io). Errors have Kubernetes' messages. */
 import { existsSync, readFileSync } from 'node:fs';
-import { isObject } from '../../base/json-object.ts';
 import {
   aggregateText,
   duplicate,
@@ -10,8 +9,9 @@ import {
   type FieldError,
 } from '../../api/meta/field-error.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { fieldsOf, listOf, textOf, unknownFields, type Fields } from '../../api/meta/configuration-fields.ts';
-import type { Shape } from '../../base/json-shape.ts';
+import { egressShape, unknownFields } from '../../api/meta/configuration-shapes.ts';
+import { decodeShape, type Decoded } from '../../base/json-shape.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import type { ConnectProxy, Destination, EgressSelector, ProxyTls } from './egress-selector.ts';
 
 const kind = 'EgressSelectorConfiguration';
@@ -21,41 +21,25 @@ const destinations = ['cluster', 'controlplane', 'etcd'];
 /** the field path under which Kubernetes reports all validation errors */
 const at = 'service.connection';
 
-const shape: Shape = {
-  apiVersion: true,
-  kind: true,
-  egressSelections: {
-    '[]': {
-      name: true,
-      connection: {
-        proxyProtocol: true,
-        transport: {
-          tcp: { url: true, tlsConfig: { caBundle: true, clientKey: true, clientCert: true, tlsServerName: true } },
-          uds: { udsName: true },
-        },
-      },
-    },
-  },
-};
+type Selection = Decoded<(typeof egressShape.egressSelections)['[]']>;
+type Transport = Decoded<(typeof egressShape.egressSelections)['[]']['connection']['transport']>;
+type Tcp = NonNullable<Transport['tcp']>;
+type Tls = NonNullable<Tcp['tlsConfig']>;
 
-const isSet = (value: unknown): boolean => value !== undefined && value !== null;
-
-function fileErrors(tls: Fields, field: string, what: string, absent: string | undefined): FieldError[] {
-  const path = textOf(tls[field]);
+function fileErrors(tls: Tls, field: keyof Tls, what: string, absent: string | undefined): FieldError[] {
+  const path = tls[field] ?? '';
   if (path === '') return absent === undefined ? [] : [invalid(`${at}.tlsConfig.${field}`, 'nil', absent)];
   return existsSync(path) ? [] : [invalid(`${at}.tlsConfig.${field}`, path, `${what} does not exist`)];
 }
 
-function tcpErrors({ url, tlsConfig }: Fields): FieldError[] {
-  const target = textOf(url);
+function tcpErrors({ url: target = '', tlsConfig: tls }: Tcp): FieldError[] {
   if (target.startsWith('http://')) {
-    return isSet(tlsConfig) ? [invalid(`${at}.tlsConfig`, 'nil', 'config must not be present when using HTTP')] : [];
+    return tls ? [invalid(`${at}.tlsConfig`, 'nil', 'config must not be present when using HTTP')] : [];
   }
   if (!target.startsWith('https://')) {
     return [invalid(`${at}.url`, target, 'supported connection protocols are http:// and https://')];
   }
-  if (!isSet(tlsConfig)) return [required(`${at}.tlsConfig`, 'TLSConfig must be present when using HTTPS')];
-  const tls = fieldsOf(tlsConfig);
+  if (!tls) return [required(`${at}.tlsConfig`, 'TLSConfig must be present when using HTTPS')];
   return [
     ...fileErrors(tls, 'caBundle', 'TLS config ca bundle', undefined),
     ...fileErrors(tls, 'clientCert', 'TLS client cert', 'Using TLS requires clientCert'),
@@ -63,49 +47,40 @@ function tcpErrors({ url, tlsConfig }: Fields): FieldError[] {
   ];
 }
 
-const udsErrors = (uds: unknown): FieldError[] =>
-  textOf(fieldsOf(uds)['udsName']) === ''
-    ? [invalid(`${at}.udsName`, 'nil', 'must be present for UDS connections')]
-    : [];
-
 /** Returns the TCP settings with Go's field names, as error messages show them. */
-function shownTcp({ url, tlsConfig }: Fields): object {
-  const { caBundle, clientKey, clientCert } = fieldsOf(tlsConfig);
-  const tls = { CABundle: textOf(caBundle), ClientKey: textOf(clientKey), ClientCert: textOf(clientCert) };
-  return { URL: textOf(url), TLSConfig: isSet(tlsConfig) ? tls : null };
+function shownTcp({ url = '', tlsConfig }: Tcp): object {
+  const { caBundle = '', clientKey = '', clientCert = '' } = tlsConfig ?? {};
+  const tls = { CABundle: caBundle, ClientKey: clientKey, ClientCert: clientCert };
+  return { URL: url, TLSConfig: tlsConfig ? tls : null };
 }
 
-function httpErrors(transport: unknown): FieldError[] {
-  if (!isSet(transport)) return [required(`${at}.transport`, 'transport must be set for HTTPConnect')];
-  const { tcp, uds } = fieldsOf(transport);
-  if (isSet(tcp) && isSet(uds)) {
-    return [invalid(`${at}.tcp`, shownTcp(fieldsOf(tcp)), 'TCP and UDS cannot both be set')];
-  }
-  if (isSet(tcp)) return tcpErrors(fieldsOf(tcp));
-  return isSet(uds) ? udsErrors(uds) : [required(`${at}.tcp`, 'One of TCP or UDS must be set')];
+function httpErrors(transport: Transport | undefined): FieldError[] {
+  if (!transport) return [required(`${at}.transport`, 'transport must be set for HTTPConnect')];
+  const { tcp, uds } = transport;
+  if (tcp && uds) return [invalid(`${at}.tcp`, shownTcp(tcp), 'TCP and UDS cannot both be set')];
+  if (tcp) return tcpErrors(tcp);
+  if (!uds) return [required(`${at}.tcp`, 'One of TCP or UDS must be set')];
+  return uds.udsName ? [] : [invalid(`${at}.udsName`, 'nil', 'must be present for UDS connections')];
 }
 
-function connectionErrors(connection: unknown): FieldError[] {
-  const { proxyProtocol, transport } = fieldsOf(connection);
-  switch (textOf(proxyProtocol)) {
+function connectionErrors({ connection = {} }: Selection): FieldError[] {
+  const { proxyProtocol = '', transport } = connection;
+  switch (proxyProtocol) {
     case 'Direct':
-      return isSet(transport) ? [invalid(`${at}.transport`, 'direct', 'config must be absent for direct connect')] : [];
+      return transport ? [invalid(`${at}.transport`, 'direct', 'config must be absent for direct connect')] : [];
     case 'HTTPConnect':
       return httpErrors(transport);
     case 'GRPC':
       return [invalid(`${at}.protocol`, 'GRPC', 'Kuorum does not support gRPC proxies; use HTTPConnect')];
     default:
-      return [notSupported(`${at}.protocol`, textOf(proxyProtocol), protocols)];
+      return [notSupported(`${at}.protocol`, proxyProtocol, protocols)];
   }
 }
 
 /** `master` is the old name of `controlplane`. */
-const destinationOf = (selection: unknown): string => {
-  const name = textOf(fieldsOf(selection)['name']);
-  return name === 'master' ? 'controlplane' : name.toLowerCase();
-};
+const destinationOf = ({ name = '' }: Selection): string => (name === 'master' ? 'controlplane' : name.toLowerCase());
 
-function nameErrors(selections: readonly unknown[]): FieldError[] {
+function nameErrors(selections: readonly Selection[]): FieldError[] {
   const names = selections.map(destinationOf);
   return names.flatMap((name, i) => {
     if (names.indexOf(name) < i) return [duplicate(`${at}[${i}]`, name)];
@@ -115,32 +90,41 @@ function nameErrors(selections: readonly unknown[]): FieldError[] {
 
 const isPem = (text: string): boolean => /-----BEGIN (?:TRUSTED )?CERTIFICATE-----/.test(text);
 
-function tlsOf({ caBundle, clientCert, clientKey, tlsServerName }: Fields): ProxyTls {
+function tlsOf({ caBundle, clientCert, clientKey, tlsServerName: serverName }: Tls): ProxyTls {
   const [ca, cert, key] = [caBundle, clientCert, clientKey].map((path) =>
-    textOf(path) === '' ? undefined : readFileSync(textOf(path), 'utf8'),
+    path ? readFileSync(path, 'utf8') : undefined,
   );
   if (cert === undefined || key === undefined || !isPem(cert) || !key.includes('PRIVATE KEY-----')) {
-    throw new Error(`failed to read key pair ${textOf(clientCert)} & ${textOf(clientKey)}`);
+    throw new Error(`failed to read key pair ${clientCert} & ${clientKey}`);
   }
   if (ca !== undefined && !isPem(ca)) throw new Error('failed to append CA cert to the cert pool');
-  const serverName = textOf(tlsServerName);
-  return { cert, key, ...(ca !== undefined && { ca }), ...(serverName !== '' && { serverName }) };
+  return { cert, key, ...(ca !== undefined && { ca }), ...(serverName && { serverName }) };
 }
 
 /** Returns the proxy that a validated entry of `egressSelections` specifies, or 'direct'. */
-function connectionOf(selection: unknown): ConnectProxy | 'direct' {
-  const { proxyProtocol, transport } = fieldsOf(fieldsOf(selection)['connection']);
-  if (proxyProtocol === 'Direct') return 'direct';
-  const { tcp, uds } = fieldsOf(transport);
-  if (isSet(uds)) return { socketPath: textOf(fieldsOf(uds)['udsName']) };
-  const { url, tlsConfig } = fieldsOf(tcp);
-  const { protocol, hostname, port } = new URL(textOf(url));
+function connectionOf({ connection = {} }: Selection): ConnectProxy | 'direct' {
+  if (connection.proxyProtocol === 'Direct') return 'direct';
+  const { tcp = {}, uds } = connection.transport ?? {};
+  if (uds?.udsName) return { socketPath: uds.udsName };
+  const { url = '', tlsConfig = {} } = tcp;
+  const { protocol, hostname, port } = new URL(url);
   const isTls = protocol === 'https:';
   return {
     host: hostname.replace(/^\[(.*)\]$/, '$1'),
     port: Number(port || (isTls ? 443 : 80)),
-    ...(isTls && { tls: tlsOf(fieldsOf(tlsConfig)) }),
+    ...(isTls && { tls: tlsOf(tlsConfig) }),
   };
+}
+
+function selectionsIn(document: unknown): readonly Selection[] {
+  const { apiVersion = '', kind: found, egressSelections = [] } = decodeShape(document, egressShape);
+  if (found === undefined) throw new Error("Object 'Kind' is missing");
+  if (found !== kind || !versions.includes(apiVersion)) {
+    throw new Error(`no kind "${found}" is registered for version "${apiVersion}"`);
+  }
+  const unknown = unknownFields(document, egressShape).map((path) => `unknown field ${JSON.stringify(path)}`);
+  if (unknown.length > 0) throw new Error(`strict decoding error: ${unknown.join(', ')}`);
+  return egressSelections;
 }
 
 /**
@@ -148,23 +132,8 @@ function connectionOf(selection: unknown): ConnectProxy | 'direct' {
  * is invalid.
  */
 export function readEgressConfiguration(document: unknown): EgressSelector {
-  const { apiVersion, kind: found, egressSelections } = fieldsOf(document);
-  if (!isObject(document) || !isSet(found)) {
-    throw new Error("failed to read egress selector config: Object 'Kind' is missing");
-  }
-  if (found !== kind || !versions.includes(textOf(apiVersion))) {
-    const what = `no kind "${textOf(found)}" is registered for version "${textOf(apiVersion)}"`;
-    throw new Error(`failed to read egress selector config: ${what}`);
-  }
-  const unknown = unknownFields(document, shape).map((path) => `unknown field ${JSON.stringify(path)}`);
-  if (unknown.length > 0) {
-    throw new Error(`failed to read egress selector config: strict decoding error: ${unknown.join(', ')}`);
-  }
-  const selections = listOf(egressSelections);
-  const errors = [
-    ...selections.flatMap((each) => connectionErrors(fieldsOf(each)['connection'])),
-    ...nameErrors(selections),
-  ];
+  const selections = withErrorPrefix('failed to read egress selector config', () => selectionsIn(document));
+  const errors = [...selections.flatMap(connectionErrors), ...nameErrors(selections)];
   if (errors.length > 0) {
     throw new Error(`failed to validate egress selector configuration: ${aggregateText(errors)}`);
   }

@@ -2,6 +2,8 @@ import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { readYamlFile } from '../../api/codec/yaml.ts';
+import { admissionShape, manifestsShape, unknownFields } from '../../api/meta/configuration-shapes.ts';
+import { decodeShape } from '../../base/json-shape.ts';
 import {
   manifestPlugins,
   readAdmissionManifests,
@@ -21,12 +23,6 @@ import { readPem } from '../flags/read-pem.ts';
 import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const fileFlag = 'admission-control-config-file';
-
-interface PluginConfiguration {
-  readonly name?: unknown;
-  readonly path?: unknown;
-  readonly configuration?: unknown;
-}
 
 function parsed(path: string): unknown {
   const text = readPem(fileFlag, path);
@@ -56,15 +52,15 @@ const textsOf = (folder: string): string =>
 
 /** Reads a plugin's `staticManifestsDir`, and reads it again when a file there changes. */
 function manifestsFrom(plugin: ManifestPlugin, given: unknown, log: Log): (() => AdmissionManifests) | undefined {
-  const { kind, staticManifestsDir, ...others } = (given ?? {}) as Readonly<Record<string, unknown>>;
+  const { kind, staticManifestsDir: path } = withErrorPrefix(`--${fileFlag}: ${plugin}`, () =>
+    decodeShape(given, manifestsShape),
+  );
   const wanted = folderKinds[plugin];
   if (kind !== wanted) throw new UserError(`--${fileFlag}: ${plugin}: a ${wanted} is expected`);
-  const [unknown] = Object.keys(others).filter((field) => field !== 'apiVersion');
+  const [unknown] = unknownFields(given, manifestsShape);
   if (unknown !== undefined) throw new UserError(`--${fileFlag}: ${plugin}: ${unknown} is not supported`);
-  if (staticManifestsDir === undefined || staticManifestsDir === '') return undefined;
-  const path = staticManifestsDir;
-  if (typeof path !== 'string' || !isAbsolute(path))
-    throw new UserError(`--${fileFlag}: ${plugin}: staticManifestsDir must be an absolute path`);
+  if (!path) return undefined;
+  if (!isAbsolute(path)) throw new UserError(`--${fileFlag}: ${plugin}: staticManifestsDir must be an absolute path`);
   const folder = new ReloadedFile({
     flag: fileFlag,
     path,
@@ -77,18 +73,19 @@ function manifestsFrom(plugin: ManifestPlugin, given: unknown, log: Log): (() =>
 
 /** Reads an AdmissionConfiguration: the PodSecurity settings, and the folders with policy and webhook manifests. */
 function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podSecurity' | 'manifests'> {
-  const file = parsed(path) as { kind?: unknown; plugins?: unknown } | undefined;
-  if (file?.kind !== 'AdmissionConfiguration') {
+  const document = parsed(path);
+  const { kind, plugins = [] } = withErrorPrefix(`--${fileFlag}: ${path}`, () => decodeShape(document, admissionShape));
+  if (kind !== 'AdmissionConfiguration') {
     throw new UserError(`--${fileFlag}: ${path}: expected an AdmissionConfiguration`);
   }
-  warnOfUnknownFields(fileFlag, file, log);
+  warnOfUnknownFields(fileFlag, document, admissionShape, log);
   let podSecurity: AdmissionOptions['podSecurity'];
   const manifests: { [plugin in ManifestPlugin]?: () => AdmissionManifests } = {};
-  for (const { name, path: own, configuration } of (file.plugins ?? []) as readonly PluginConfiguration[]) {
+  for (const { name, path: own, configuration } of plugins) {
     if (name !== 'PodSecurity' && !isManifestPlugin(name)) {
       throw new UserError(`--${fileFlag}: Kuorum does not support configuring the plugin ${String(name)}`);
     }
-    const given = typeof own === 'string' && own !== '' ? parsed(resolve(dirname(path), own)) : configuration;
+    const given = own ? parsed(resolve(dirname(path), own)) : configuration;
     if (name !== 'PodSecurity') {
       const found = manifestsFrom(name, given, log);
       if (found !== undefined) manifests[name] = found;

@@ -1,4 +1,5 @@
 import { readYamlFile } from '../../api/codec/yaml.ts';
+import { authenticationShape } from '../../api/meta/configuration-shapes.ts';
 import {
   readAuthenticationConfiguration,
   signingAlgorithms,
@@ -115,7 +116,7 @@ function issuersFrom(
   const read = (text: string): ReturnType<typeof readAuthenticationConfiguration> => {
     const document = readYamlFile(text);
     const settings = readAuthenticationConfiguration(document);
-    warnOfUnknownFields(flag, document, log);
+    warnOfUnknownFields(flag, document, authenticationShape, log);
     for (const { destination } of settings.jwt) {
       if (destination === undefined || egress.knows(destination)) continue;
       throw new Error(`oidc: egress lookup for "${destination}" is not configured`);

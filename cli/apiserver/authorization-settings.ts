@@ -1,4 +1,5 @@
 import { readYamlFile } from '../../api/codec/yaml.ts';
+import { authorizationShape } from '../../api/meta/configuration-shapes.ts';
 import { readAuthorizationConfiguration } from '../../apiserver/authorization/authorization-configuration.ts';
 import {
   authorizationModes,
@@ -76,8 +77,9 @@ export function authorizationFrom(
   const targetIn = (kubeconfig: string): ReturnType<typeof targetOfKubeconfig> => targetOfKubeconfig(flag, kubeconfig);
   const read = (text: string): AuthorizerSetting[] => {
     const document = readYamlFile(text);
-    warnOfUnknownFields(flag, document, log);
-    return readAuthorizationConfiguration(document, targetIn);
+    const authorizers = readAuthorizationConfiguration(document, targetIn);
+    warnOfUnknownFields(flag, document, authorizationShape, log);
+    return authorizers;
   };
   const file = new ReloadedFile({ flag, path, parse: read, log });
   return { authorizers: () => file.value };

@@ -1,4 +1,5 @@
 import { readYamlFile } from '../../api/codec/yaml.ts';
+import { encryptionShape } from '../../api/meta/configuration-shapes.ts';
 import { readEncryptionConfiguration } from '../../apiserver/storage/encryption/encryption-configuration.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
@@ -17,9 +18,8 @@ export function encryptionFrom(values: FlagValues, log: Log, admit?: AdmitKeys):
     path,
     parse: (text) => {
       const document = readYamlFile(text);
-      // validate before logging unknown fields, because a typo such as `{secret:abc}` puts a secret into a field name
       const transformers = readEncryptionConfiguration(document);
-      warnOfUnknownFields(flag, document, log);
+      warnOfUnknownFields(flag, document, encryptionShape, log);
       return transformers;
     },
     log,

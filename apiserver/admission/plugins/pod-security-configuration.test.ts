@@ -29,7 +29,7 @@ const refused: [title: string, given: unknown, message: RegExp][] = [
   [
     'names that are not strings',
     { ...head, exemptions: { usernames: [1] } },
-    /^exemptions\.usernames: a list of names/,
+    /^exemptions\.usernames\[0\] must be a string/,
   ],
 ];
 

@@ -1,4 +1,5 @@
-import { isObject } from '../../../base/json-object.ts';
+import { podSecurityShape, unknownFields } from '../../../api/meta/configuration-shapes.ts';
+import { decodeShape } from '../../../base/json-shape.ts';
 import { policyOf, privilegedPolicy, levelLabel, versionLabel } from '../../../api/pod-security/policy.ts';
 import { podSecurityDefault, type PodSecurityConfiguration } from './pod-security.ts';
 
@@ -7,40 +8,24 @@ const groups: ReadonlySet<string> = new Set(
 );
 const modes = ['enforce', 'audit', 'warn'] as const;
 
-function list(value: unknown, field: string): readonly string[] {
-  if (value === undefined || value === null) return [];
-  if (Array.isArray(value) && value.every((item) => typeof item === 'string' && item !== '')) return value as string[];
-  throw new Error(`exemptions.${field}: a list of names is expected`);
-}
-
-/** Converts a value to a string. A non-string becomes JSON, so it is later rejected as an invalid level or version. */
-const text = (value: unknown, fallback: string): string =>
-  typeof value === 'string' ? value : value === undefined || value === null ? fallback : JSON.stringify(value);
-
-/** Throws for unknown fields, because a typo would otherwise silently disable a default or an exemption. */
-function checkFields(object: Readonly<Record<string, unknown>>, known: readonly string[], where: string): void {
-  const unknown = Object.keys(object).find((field) => !known.includes(field));
-  if (unknown !== undefined) throw new Error(`unknown field "${where}${unknown}"`);
+function list(field: string, names: readonly string[] = []): readonly string[] {
+  if (names.includes('')) throw new Error(`exemptions.${field}: a list of names is expected`);
+  return names;
 }
 
 /** Reads a PodSecurityConfiguration from an AdmissionConfiguration. Throws if it is invalid. */
 export function readPodSecurityConfiguration(given: unknown): PodSecurityConfiguration {
-  if (!isObject(given) || given['kind'] !== 'PodSecurityConfiguration' || !groups.has(String(given['apiVersion']))) {
+  const { apiVersion = '', kind, defaults = {}, exemptions = {} } = decodeShape(given, podSecurityShape);
+  if (kind !== 'PodSecurityConfiguration' || !groups.has(apiVersion)) {
     throw new Error('a PodSecurityConfiguration of pod-security.admission.config.k8s.io/v1 is expected');
   }
-  checkFields(given, ['apiVersion', 'kind', 'defaults', 'exemptions'], '');
-  const defaults = isObject(given['defaults']) ? given['defaults'] : {};
-  const exemptions = isObject(given['exemptions']) ? given['exemptions'] : {};
-  checkFields(
-    defaults,
-    modes.flatMap((mode) => [mode, `${mode}-version`]),
-    'defaults.',
-  );
-  checkFields(exemptions, ['usernames', 'namespaces', 'runtimeClasses'], 'exemptions.');
+  // a typo would otherwise silently disable a default or an exemption
+  const [unknown] = unknownFields(given, podSecurityShape);
+  if (unknown !== undefined) throw new Error(`unknown field "${unknown}"`);
   const labels: Record<string, string> = {};
   for (const mode of modes) {
-    labels[levelLabel(mode)] = text(defaults[mode], 'privileged');
-    labels[versionLabel(mode)] = text(defaults[`${mode}-version`], 'latest');
+    labels[levelLabel(mode)] = defaults[mode] ?? 'privileged';
+    labels[versionLabel(mode)] = defaults[`${mode}-version`] ?? 'latest';
   }
   const { policy, errors } = policyOf(labels, privilegedPolicy);
   const [error] = errors;
@@ -52,9 +37,9 @@ export function readPodSecurityConfiguration(given: unknown): PodSecurityConfigu
     ...podSecurityDefault,
     defaults: policy,
     exemptions: {
-      usernames: list(exemptions['usernames'], 'usernames'),
-      namespaces: list(exemptions['namespaces'], 'namespaces'),
-      runtimeClasses: list(exemptions['runtimeClasses'], 'runtimeClasses'),
+      usernames: list('usernames', exemptions.usernames),
+      namespaces: list('namespaces', exemptions.namespaces),
+      runtimeClasses: list('runtimeClasses', exemptions.runtimeClasses),
     },
   };
 }

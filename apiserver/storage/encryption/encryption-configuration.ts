@@ -1,10 +1,12 @@
 /** Reads an EncryptionConfiguration (apiserver.config.k8s.io/v1). Errors have Kubernetes' messages. */
-import { lookupTable } from '../../../base/lookup-table.ts';
-import { isObject } from '../../../base/json-object.ts';
-import { listOf, textOf, type Fields } from '../../../api/meta/configuration-fields.ts';
+import { decodeShape, type Decoded } from '../../../base/json-shape.ts';
+import { encryptionShape } from '../../../api/meta/configuration-shapes.ts';
 import { aggregateText, invalid, required, type FieldError } from '../../../api/meta/field-error.ts';
 import { aesCbc, aesGcm, identity, secretbox, type ValueCipher } from './value-ciphers.ts';
 import { ValueTransformer, type Provider } from './value-transformer.ts';
+
+type Rule = Decoded<(typeof encryptionShape.resources)['[]']>;
+type GivenProvider = NonNullable<Rule['providers']>[number];
 
 interface KeyedKind {
   readonly prefix: string;
@@ -14,7 +16,7 @@ interface KeyedKind {
 }
 
 const noAesKey = 'no matching key was found for the provided AES transformer';
-const keyedKinds = lookupTable<KeyedKind>({
+const keyedKinds = {
   aesgcm: { prefix: 'k8s:enc:aesgcm:v1:', sizes: [16, 24, 32], noKey: noAesKey, cipher: aesGcm },
   aescbc: { prefix: 'k8s:enc:aescbc:v1:', sizes: [16, 24, 32], noKey: noAesKey, cipher: aesCbc },
   secretbox: {
@@ -23,8 +25,9 @@ const keyedKinds = lookupTable<KeyedKind>({
     noKey: 'no matching key was found for the provided Secretbox transformer',
     cipher: secretbox,
   },
-});
-const kindNames = [...Object.keys(keyedKinds), 'identity', 'kms'];
+} satisfies Record<string, KeyedKind>;
+const keyedNames = ['aesgcm', 'aescbc', 'secretbox'] as const;
+const kindNames = [...keyedNames, 'identity', 'kms'] as const;
 
 const atLeastOne = (what: string): string => `at least one ${what} is required`;
 
@@ -79,15 +82,14 @@ function secretBytes(text: string): Uint8Array | undefined {
   return bytes.toString('base64') === text.replace(/[\r\n]/g, '') ? bytes : undefined;
 }
 
-function keyErrors(key: unknown, at: string, sizes: readonly number[]): FieldError[] {
-  const { name, secret } = isObject(key) ? key : {};
+function keyErrors({ name = '', secret = '' }, at: string, sizes: readonly number[]): FieldError[] {
   const errors: FieldError[] = [];
-  if (textOf(name) === '') errors.push(required(`${at}.name`, 'name is a mandatory field for a key'));
-  if (textOf(secret) === '') {
+  if (name === '') errors.push(required(`${at}.name`, 'name is a mandatory field for a key'));
+  if (secret === '') {
     errors.push(required(`${at}.secret`, 'secret is a mandatory field for a key'));
     return errors;
   }
-  const bytes = secretBytes(textOf(secret));
+  const bytes = secretBytes(secret);
   if (bytes === undefined) errors.push(invalid(`${at}.secret`, 'REDACTED', 'secrets must be base64 encoded'));
   else if (!sizes.includes(bytes.length)) {
     const detail = `secret is not of the expected length, got ${bytes.length}, expected one of [${sizes.join(' ')}]`;
@@ -96,32 +98,26 @@ function keyErrors(key: unknown, at: string, sizes: readonly number[]): FieldErr
   return errors;
 }
 
-function providerErrors(provider: unknown, at: string): FieldError[] {
-  const fields = isObject(provider) ? provider : {};
-  const found = kindNames.filter((name) => fields[name] !== undefined && fields[name] !== null);
-  if (found.length === 0) {
+function providerErrors(provider: GivenProvider, at: string): FieldError[] {
+  const found = kindNames.filter((name) => provider[name] !== undefined);
+  const [kind] = found;
+  if (kind === undefined) {
     const detail = 'provider does not contain any of the expected providers: KMS, AESGCM, AESCBC, Secretbox, Identity';
-    return [invalid(at, Object.keys(fields), detail)];
+    return [invalid(at, found, detail)];
   }
   if (found.length > 1) {
     const detail = 'more than one provider specified in a single element, should split into different list elements';
     return [invalid(at, found, detail)];
   }
-  const [kind = ''] = found;
   if (kind === 'kms') return [invalid(`${at}.kms`, 'kms', 'key management services are not supported by Kuorum')];
-  const keyed = keyedKinds[kind];
-  if (keyed === undefined) return [];
+  if (kind === 'identity') return [];
   const path = `${at}.${kind}.keys`;
-  const own = fields[kind];
-  const keys = listOf(isObject(own) ? own['keys'] : undefined);
+  const keys = provider[kind]?.keys ?? [];
   if (keys.length === 0) return [required(path, atLeastOne('keys'))];
-  return keys.flatMap((key, i) => keyErrors(key, `${path}[${i}]`, keyed.sizes));
+  return keys.flatMap((key, i) => keyErrors(key, `${path}[${i}]`, keyedKinds[kind].sizes));
 }
 
-function ruleErrors(rule: unknown, at: string): FieldError[] {
-  const { resources, providers } = isObject(rule) ? rule : {};
-  const names = listOf(resources).map(textOf);
-  const list = listOf(providers);
+function ruleErrors({ resources: names = [], providers: list = [] }: Rule, at: string): FieldError[] {
   const errors: FieldError[] = [];
   const resourcesAt = `${at}.resources`;
   const providersAt = `${at}.providers`;
@@ -139,16 +135,15 @@ function ruleErrors(rule: unknown, at: string): FieldError[] {
 const plain: Provider = { prefix: '', keys: [{ name: '', cipher: identity }], noKey: '' };
 
 /** Creates a provider from a valid configuration. */
-function providerOf(provider: unknown): Provider {
-  const fields = provider as Fields;
-  const kind = Object.keys(keyedKinds).find((name) => fields[name] !== undefined && fields[name] !== null);
-  const keyed = kind === undefined ? undefined : keyedKinds[kind];
-  if (kind === undefined || keyed === undefined) return plain;
-  const keys = listOf((fields[kind] as Fields)['keys']) as readonly { name: string; secret: string }[];
+function providerOf(provider: GivenProvider): Provider {
+  const kind = keyedNames.find((name) => provider[name] !== undefined);
+  if (kind === undefined) return plain;
+  const keyed = keyedKinds[kind];
+  const keys = provider[kind]?.keys ?? [];
   return {
     prefix: keyed.prefix,
     noKey: keyed.noKey,
-    keys: keys.map(({ name, secret }) => ({ name, cipher: keyed.cipher(Buffer.from(secret, 'base64')) })),
+    keys: keys.map(({ name = '', secret = '' }) => ({ name, cipher: keyed.cipher(Buffer.from(secret, 'base64')) })),
   };
 }
 
@@ -169,21 +164,19 @@ export const transformerFor = (
  * reason, but never with secrets.
  */
 export function readEncryptionConfiguration(document: unknown): Transformers {
-  if (!isObject(document)) throw new Error('an EncryptionConfiguration is expected');
-  const { apiVersion, kind, resources } = document;
+  const { apiVersion = '', kind = '', resources: rules = [] } = decodeShape(document, encryptionShape);
   if (kind !== 'EncryptionConfiguration' || apiVersion !== 'apiserver.config.k8s.io/v1') {
     throw new Error(
-      `no kind "${textOf(kind)}" is registered for version "${textOf(apiVersion)}": apiserver.config.k8s.io/v1, EncryptionConfiguration is expected`,
+      `no kind "${kind}" is registered for version "${apiVersion}": apiserver.config.k8s.io/v1, EncryptionConfiguration is expected`,
     );
   }
-  const rules = listOf(resources);
   const errors =
     rules.length === 0
       ? [required('resources', atLeastOne('resources'))]
       : rules.flatMap((rule, i) => ruleErrors(rule, `resources[${i}]`));
   if (errors.length > 0) throw new Error(aggregateText(errors));
   const providers = new Map<string, Provider[]>();
-  for (const rule of rules as readonly { resources: string[]; providers: unknown[] }[]) {
+  for (const rule of rules as Required<Rule>[]) {
     for (const name of rule.resources) {
       const parsed = groupResource(name);
       for (const wide of [`*.${parsed.group}`, '*.*']) {

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { unknownFields } from './configuration-fields.ts';
+import { unknownFields } from './configuration-shapes.ts';
 
 void t.test('unknownFields reports a map in place of a list, and a list in place of a map', (t) => {
   const shape = { rules: { '[]': { claim: true } }, issuer: { url: true } } as const;

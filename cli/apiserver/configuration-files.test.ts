@@ -1,0 +1,164 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { readPolicyFile } from '../../apiserver/audit-files.ts';
+import { silentLog, type Log } from '../../base/log.ts';
+import { wrongTypeFaults } from '../../testing/wrong-types.ts';
+import { readApiserverFlags } from './read-flags.ts';
+import { serverSettings } from './server-settings.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'kuorum-configuration-'));
+t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+
+function fileWith(name: string, document: unknown): string {
+  const path = join(folder, name);
+  writeFileSync(path, JSON.stringify(document));
+  return path;
+}
+
+function load(flag: string, document: unknown, log: Log = silentLog): void {
+  const path = fileWith(flag, document);
+  if (flag === 'audit-policy-file') readPolicyFile(`--${flag}`, path, log);
+  else serverSettings(readApiserverFlags(['--etcd-servers=http://127.0.0.1:2379', `--${flag}=${path}`]), log);
+}
+
+const head = (kind: string, apiVersion = 'apiserver.config.k8s.io/v1'): object => ({ apiVersion, kind });
+const cipher = { keys: [{ name: 'k', secret: Buffer.alloc(32).toString('base64') }] };
+
+const kubeconfig = {
+  'current-context': 'c',
+  clusters: [
+    {
+      name: 'c',
+      cluster: { server: 'https://127.0.0.1:1', 'insecure-skip-tls-verify': false, 'tls-server-name': 'a' },
+    },
+  ],
+  contexts: [{ name: 'c', context: { cluster: 'c', user: 'u' } }],
+  users: [{ name: 'u', user: { token: 't', as: 'ada', 'as-groups': ['dev'] } }],
+};
+
+const jwt = {
+  issuer: {
+    url: 'https://127.0.0.1:1',
+    discoveryURL: 'https://127.0.0.1:2',
+    audiences: ['a'],
+    audienceMatchPolicy: 'MatchAny',
+    certificateAuthority: '',
+    egressSelectorType: '',
+  },
+  claimMappings: {
+    username: { claim: 'sub', prefix: '' },
+    groups: { expression: 'claims.groups' },
+    uid: { claim: 'sub' },
+    extra: [{ key: 'example.com/a', valueExpression: 'claims.a' }],
+  },
+  claimValidationRules: [
+    { claim: 'hd', requiredValue: 'x' },
+    { expression: 'true', message: 'm' },
+  ],
+  userValidationRules: [{ expression: 'true', message: 'm' }],
+};
+
+const webhook = {
+  timeout: '3s',
+  authorizedTTL: '1s',
+  unauthorizedTTL: '1s',
+  cacheAuthorizedRequests: true,
+  cacheUnauthorizedRequests: false,
+  failurePolicy: 'Deny',
+  subjectAccessReviewVersion: 'v1',
+  matchConditionSubjectAccessReviewVersion: 'v1',
+  connectionInfo: { type: 'KubeConfigFile', kubeConfigFile: fileWith('kubeconfig', kubeconfig) },
+  matchConditions: [{ expression: 'true' }],
+};
+
+const podSecurity = {
+  ...head('PodSecurityConfiguration', 'pod-security.admission.config.k8s.io/v1'),
+  defaults: { enforce: 'restricted', 'enforce-version': 'latest' },
+  exemptions: { usernames: ['a'], namespaces: ['b'], runtimeClasses: ['c'] },
+};
+
+const validFiles = {
+  'authentication-token-webhook-config-file': kubeconfig,
+  'authentication-config': {
+    ...head('AuthenticationConfiguration'),
+    jwt: [jwt],
+    anonymous: { enabled: true, conditions: [{ path: '/livez' }] },
+  },
+  'authorization-config': {
+    ...head('AuthorizationConfiguration'),
+    authorizers: [
+      { type: 'Webhook', name: 'w', webhook },
+      { type: 'RBAC', name: 'r' },
+    ],
+  },
+  'audit-policy-file': {
+    ...head('Policy', 'audit.k8s.io/v1'),
+    omitStages: ['Panic'],
+    omitManagedFields: true,
+    rules: [
+      { level: 'None', users: ['a'], userGroups: ['g'], verbs: ['get'], nonResourceURLs: ['/healthz*'] },
+      {
+        level: 'Request',
+        namespaces: ['n'],
+        omitStages: ['Panic'],
+        omitManagedFields: false,
+        resources: [{ group: '', resources: ['events'], resourceNames: ['e'] }],
+      },
+    ],
+  },
+  'admission-control-config-file': {
+    ...head('AdmissionConfiguration'),
+    plugins: [
+      { name: 'PodSecurity', path: '', configuration: podSecurity },
+      {
+        name: 'ValidatingAdmissionWebhook',
+        configuration: { ...head('WebhookAdmissionConfiguration'), staticManifestsDir: '' },
+      },
+    ],
+  },
+  'encryption-provider-config': {
+    ...head('EncryptionConfiguration'),
+    resources: [
+      {
+        resources: ['secrets'],
+        providers: [{ aesgcm: cipher }, { aescbc: cipher }, { secretbox: cipher }, { identity: {} }],
+      },
+    ],
+  },
+  'egress-selector-config-file': {
+    ...head('EgressSelectorConfiguration', 'apiserver.k8s.io/v1beta1'),
+    egressSelections: [
+      {
+        name: 'cluster',
+        connection: { proxyProtocol: 'HTTPConnect', transport: { tcp: { url: 'http://127.0.0.1:1' } } },
+      },
+      {
+        name: 'controlplane',
+        connection: { proxyProtocol: 'HTTPConnect', transport: { uds: { udsName: join(folder, 'proxy') } } },
+      },
+    ],
+  },
+};
+
+for (const [flag, valid] of Object.entries(validFiles)) {
+  void t.test(`--${flag} refuses a value of the wrong type in any field`, async (t) => {
+    t.strictSame(await wrongTypeFaults(valid, (document) => load(flag, document)), []);
+  });
+}
+
+void t.test('the refusal of a wrong type names the flag and the field', (t) => {
+  const flag = 'authentication-config';
+  const document = { ...validFiles[flag], jwt: [{ ...jwt, claimValidationRules: { claim: 'hd' } }] };
+  t.throws(() => load(flag, document), /^--authentication-config .*: jwt\[0\]\.claimValidationRules must be a list$/);
+  t.end();
+});
+
+void t.test('an unknown field causes only a warning', (t) => {
+  const flag = 'audit-policy-file';
+  const logged: unknown[] = [];
+  load(flag, { ...validFiles[flag], rulez: [] }, { ...silentLog, warn: (fields: unknown) => void logged.push(fields) });
+  t.strictSame(logged, [{ flag, field: 'rulez' }]);
+  t.end();
+});
