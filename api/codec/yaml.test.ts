@@ -1,4 +1,6 @@
 import t from 'tap';
+import { parse } from 'yaml';
+import { seededRandom } from '../../base/random.ts';
 import { parseYaml, readYamlFile, writeYaml } from './yaml.ts';
 
 /** YAML scalars, and the values to which sigs.k8s.io/yaml 1.6 parses them. */
@@ -81,5 +83,26 @@ void t.test('writeYaml writes strings so that they are read back as strings', (t
     [...Object.keys(scalars), '<<', '1_0.5', '+_1', '1e1_0', '.5_0'].map((text) => [text, text]),
   );
   t.strictSame(readYamlFile(writeYaml(texts)), texts);
+  t.end();
+});
+
+void t.test('writeYaml keeps random strings for go-yaml, YAML 1.1 and YAML 1.2', (t) => {
+  const random = seededRandom(Number(process.env['KUORUM_SEED'] ?? 1));
+  const parts = [
+    ...'0179_+-.:eExXoObyn~<=#?,[\'" \t\n\x7f\x85\u2028\ufeff\uffff'.split(''),
+    '0o',
+    '0x',
+    '<<',
+    '.inf',
+    '2001-01-01',
+  ];
+  const randomText = (): string =>
+    Array.from({ length: random.below(5) }, () => parts[random.below(parts.length)]).join('');
+  const objects = Array.from({ length: 2000 }, randomText).map((text) => ({ [text]: text }));
+  const written = writeYaml(objects);
+  t.strictSame(readYamlFile(written), objects);
+  for (const version of ['1.1', '1.2'] as const) t.strictSame(parse(written, { version }), objects, version);
+  t.notMatch(written, /[\x7f-\x9f\u2028\ufeff\uffff]/, 'go-yaml refuses or changes these characters');
+  t.equal(writeYaml({ a: '\tb\n' }), 'a: "\\tb\\n"\n', 'go-yaml refuses a block that starts with a tab');
   t.end();
 });

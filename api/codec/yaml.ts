@@ -223,19 +223,29 @@ export function readYamlFile(text: string): unknown {
   return first?.value ?? null;
 }
 
-/** Matches strings that go-yaml reads as numbers but the package `yaml` does not, so that `writeYaml` quotes them. */
-const goNumber: ScalarTag = {
+/** Matches characters that go-yaml refuses, or reads as line breaks, but that JSON does not escape. */
+const unprintable = /[\x7f-\x9f\u2028\u2029\ufeff\ufffe\uffff]/g;
+/** Matches YAML 1.1's special keys, and blocks that start with a tab or have only spaces. */
+const misread = /^(<<|=)$|^\n*\t|^[ \n]+$/;
+
+const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+
+/** Double-quotes the strings that the package `yaml` would write in a way that go-yaml reads differently. */
+const quotedForGo: ScalarTag = {
   tag: '!go',
   default: true,
-  test: /^[-+]?(0[box][\da-f]+|(?=.*_)[-+._\da-fox]+)$/i,
-  resolve: plainScalar,
+  identify: (value) =>
+    typeof value === 'string' &&
+    (plainScalar(value) !== value || misread.test(value) || value.search(unprintable) >= 0),
+  resolve: (text) => text,
+  stringify: ({ value }) => JSON.stringify(value).replace(unprintable, escaped),
 };
 
 /** Writes YAML that means the same to every reader: it quotes strings such as `no` and `1_000`. */
 export const writeYaml = (value: unknown, options: ToStringOptions = {}): string =>
   stringify(value, (_, item) => exactIfLarge(item), {
     compat: 'yaml-1.1',
-    customTags: [goNumber],
+    customTags: (tags) => [quotedForGo, ...tags],
     aliasDuplicateObjects: false,
     ...options,
   });
