@@ -16,13 +16,14 @@ import {
   knownComponent,
   requireLocalComponent,
   mergeKubeconfig,
+  mergedText,
   missingMajority,
   noteStarted,
   ownComponents,
   renewLinks,
   replicasToHeal,
 } from '../../cluster/cluster.ts';
-import { kubeconfigPaths, loadState } from '../../cluster/files.ts';
+import { loadState } from '../../cluster/files.ts';
 import { pausedText, plainName } from '../../cluster/state/layout/component-names.ts';
 import { statusText } from '../status/status-text.ts';
 import { keptVariablesLines } from './greeting.ts';
@@ -150,7 +151,5 @@ export async function kubeconfig(dataDir: string, { path, merge, context }: Kube
   }
   const merged = await mergeKubeconfig(layout, { file: merge === true ? undefined : merge, context });
   renewLinks(layout.dataDir);
-  print(`kubectl now uses this cluster: context "${merged.name}" in ${merged.file}`);
-  if (kubeconfigPaths().includes(merged.file) || merge !== true) return;
-  print('KUBECONFIG is set to another file in this shell. Run `unset KUBECONFIG` to use the merged file');
+  print(mergedText(layout, merged));
 }

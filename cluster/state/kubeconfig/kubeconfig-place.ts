@@ -1,5 +1,16 @@
 import { makeFolderSync } from '../../../base/files/make-folder.ts';
-import { chownSync, closeSync, existsSync, openSync, readFileSync, realpathSync, rmSync, statSync } from 'node:fs';
+import {
+  chownSync,
+  closeSync,
+  existsSync,
+  lstatSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  realpathSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
 import { homedir } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
 import { yamlText } from '../../../base/text/yaml-text.ts';
@@ -44,6 +55,14 @@ function restoreOwner(path: string, { uid, gid }: { uid: number; gid: number }):
   if (process.getuid?.() === 0) chownSync(path, uid, gid);
 }
 
+/** Follows symlinks, also to a file that does not exist yet, so that a write keeps the links. */
+function targetOf(path: string): string {
+  // statSync throws if the links form a loop
+  if (statSync(path, { throwIfNoEntry: false }) !== undefined) return realpathSync(path);
+  if (lstatSync(path, { throwIfNoEntry: false }) === undefined) return path;
+  return targetOf(resolve(realpathSync(dirname(path)), readlinkSync(path)));
+}
+
 /**
  * Replaces the file's text atomically, under the lock. It sets mode 0600, because the file has private keys.
  * Throws a KubeconfigLockedError if another program holds the lock. Returns true if the text has changed.
@@ -53,8 +72,7 @@ export function changeKubeconfig(path: string, change: (source: string) => strin
   const lock = `${path}.lock`;
   acquireLock(lock);
   try {
-    // the path may be a symlink; write to its target, so that the link is kept
-    const target = existsSync(path) ? realpathSync(path) : path;
+    const target = targetOf(path);
     const before = readKubeconfig(target);
     const after = change(before);
     if (after === before) return false;

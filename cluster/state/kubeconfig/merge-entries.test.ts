@@ -1,5 +1,7 @@
 import t from 'tap';
 import { parse } from 'yaml';
+import { readYamlFile } from '../../../api/codec/yaml.ts';
+import { seededRandom } from '../../../base/random.ts';
 import { mergeEntry, removeEntry, renewEntry, takenBy } from './merge-entries.ts';
 
 const own = { server: 'https://127.0.0.1:6443', authority: 'QUFB', certificate: 'QkJC', key: 'Q0ND' };
@@ -97,5 +99,19 @@ void t.test('renewEntry and removeEntry do not touch an entry that now points to
   t.equal(removeEntry(merged, other), merged);
   t.equal(renewEntry(theirs, entry), theirs, 'an entry that the user removed is not restored');
   t.equal(renewEntry(merged, { ...entry, certificate: 'TkVX' }), merged.replace('QkJC', 'TkVX'));
+  t.end();
+});
+
+void t.test('every reader of YAML gets back the name that mergeEntry wrote', (t) => {
+  const random = seededRandom(Number(process.env['KUORUM_SEED'] ?? 1));
+  const parts = [...'017_+-.:eXyn~=#?,[{*&!\'" '.split(''), '0o', '0x', '<<'];
+  const randomName = (): string =>
+    Array.from({ length: 1 + random.below(3) }, () => parts[random.below(parts.length)]).join('');
+  const readers = [readYamlFile, parse, (text: string): unknown => parse(text, { version: '1.1' })];
+  const changed = ['0o7', '1_0e1', ...Array.from({ length: 150 }, randomName)].filter((name) => {
+    const merged = mergeEntry('', { ...own, name });
+    return readers.some((read) => (read(merged) as Record<string, unknown>)['current-context'] !== name);
+  });
+  t.strictSame(changed, []);
   t.end();
 });

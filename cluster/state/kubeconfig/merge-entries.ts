@@ -1,5 +1,7 @@
-import { Scalar, isMap, isScalar, isSeq, parse, parseDocument } from 'yaml';
+import { Scalar, isAlias, isMap, isScalar, isSeq, parseDocument } from 'yaml';
 import type { Document, YAMLMap, YAMLSeq } from 'yaml';
+import { writeYaml } from '../../../api/codec/yaml.ts';
+import { messageOf } from '../../../base/message-of.ts';
 
 /** A cluster in a kubeconfig. It has one item in each of `clusters`, `users` and `contexts`. */
 export interface KubeconfigEntry {
@@ -33,6 +35,10 @@ function read(source: string): Document {
     document.set('kind', 'Config');
   }
   if (!isMap(document.contents)) throw new KubeconfigMergeError('this is not a kubeconfig: expected a YAML map');
+  const kind = document.get('kind');
+  if (!isEmpty(document.get('kind', true)) && kind !== 'Config') {
+    throw new KubeconfigMergeError(`this is not a kubeconfig: its kind is ${String(kind)}`);
+  }
   return document;
 }
 
@@ -45,6 +51,8 @@ const isEmpty = (node: unknown): boolean =>
 function listOf(document: Document, list: List): YAMLSeq {
   const found = document.get(list, true);
   if (isSeq(found)) return found;
+  if (isAlias(found))
+    throw new KubeconfigMergeError(`${list} is a YAML alias. Replace *${found.source} with its value`);
   if (!isEmpty(found)) throw new KubeconfigMergeError(`this is not a kubeconfig: ${list} must be a list`);
   const empty = document.createNode([]) as YAMLSeq;
   document.set(list, empty);
@@ -59,10 +67,10 @@ const textAt = (entry: YAMLMap | undefined, ...path: string[]): string | undefin
   return typeof value === 'string' ? value : undefined;
 };
 
-/** Returns a YAML scalar. Quotes values such as `no` or `123`, which kubectl's YAML 1.1 would not read as strings. */
+/** Returns a YAML scalar. Quotes values such as `no` or `0o7`, and punctuation that ends a value inside brackets. */
 function scalar(text: string): Scalar {
   const node = new Scalar(text);
-  if (parse(text, { version: '1.1' }) !== text) node.type = 'QUOTE_DOUBLE';
+  if (/[^\w+/=.:@-]/.test(text) || writeYaml(text) !== `${text}\n`) node.type = 'QUOTE_DOUBLE';
   return node;
 }
 
@@ -90,7 +98,12 @@ const indentedList = /^\w+:.*\r?\n(?: *(?:#.*)?\r?\n)* +- /m;
 function write(document: Document, source: string): string {
   const style = { lineWidth: 0, indentSeq: indentedList.test(source), flowCollectionPadding: false };
   const isJson = source.trimStart().startsWith('{');
-  return document.toString(isJson ? { ...style, defaultStringType: 'QUOTE_DOUBLE' } : style);
+  try {
+    return document.toString(isJson ? { ...style, defaultStringType: 'QUOTE_DOUBLE' } : style);
+  } catch (error) {
+    // an alias has no anchor, or refers to a value that we have replaced
+    throw new KubeconfigMergeError(messageOf(error), { cause: error });
+  }
 }
 
 /**

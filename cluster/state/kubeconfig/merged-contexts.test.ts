@@ -1,5 +1,6 @@
 import {
   existsSync,
+  lstatSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -16,7 +17,7 @@ import type { Layout } from '../layout/layout.ts';
 import { parseClusterConfig } from '../config/cluster-config.ts';
 import { ensurePki } from '../pki/cluster-pki.ts';
 import { changeKubeconfig, kubeconfigPaths, placeToWrite } from './kubeconfig-place.ts';
-import { mergeKubeconfig, removeMerged, renewKubeconfigs } from './merged-contexts.ts';
+import { mergeKubeconfig, mergedText, removeMerged, renewKubeconfigs } from './merged-contexts.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'kuorum-merged-'));
 t.teardown(() => rmSync(dir, { recursive: true, force: true }));
@@ -89,4 +90,48 @@ void t.test('changeKubeconfig follows a symlink, releases its lock, and fails if
   writeFileSync(`${link}.lock`, '');
   t.throws(() => changeKubeconfig(link, () => ''), /another program is changing this kubeconfig: .*config\.lock/);
   t.end();
+});
+
+void t.test('changeKubeconfig creates the target of a dangling symlink, and refuses a loop', (t) => {
+  const link = join(dir, 'dangling');
+  symlinkSync('target', link);
+  changeKubeconfig(link, () => 'a: b\n');
+  t.ok(lstatSync(link).isSymbolicLink());
+  t.equal(readFileSync(join(dir, 'target'), 'utf8'), 'a: b\n');
+  symlinkSync('loop', join(dir, 'loop'));
+  t.throws(() => changeKubeconfig(join(dir, 'loop'), () => 'a: b\n'), { code: 'ELOOP' });
+  t.end();
+});
+
+void t.test('mergeKubeconfig refuses an unusable file or name, and leaves the file unchanged', async (t) => {
+  const layout = await cluster('refusing', 7100);
+  const file = join(dir, 'unusable');
+  for (const [text, message] of [
+    ['users:\n\t- name: a\n', /unusable: Tabs .* at line 2$/],
+    ['users: &e []\ncontexts: *e\n', /unusable: contexts is a YAML alias/],
+    ['current-context: &c a\ncontexts:\n- name: *c\n', /unusable: Unresolved alias/],
+    ['apiVersion: v1\nkind: Pod\n', /unusable: this is not a kubeconfig: its kind is Pod$/],
+  ] as const) {
+    writeFileSync(file, text);
+    await t.rejects(mergeKubeconfig(layout, { file }), { name: 'UserError', message });
+    t.equal(readFileSync(file, 'utf8'), text);
+  }
+  for (const context of ['', 'a\nb'])
+    await t.rejects(mergeKubeconfig(layout, { file, context }), /--context needs a name/);
+});
+
+void t.test('mergedText says that kubectl uses the cluster only if it does', async (t) => {
+  const layout = await cluster('told', 7200);
+  const earlier = join(dir, 'earlier');
+  const merged = await mergeKubeconfig(layout, { file: join(dir, '.kube', 'config') });
+  const text = (HOME: string, ...paths: string[]): string =>
+    mergedText(layout, merged, { HOME, KUBECONFIG: paths.join(':') });
+  t.match(text(dir), /^kubectl now uses this cluster/);
+  t.match(text(dir, earlier, merged.file), /^kubectl now uses this cluster/);
+  t.match(text(dir, earlier), /^Added .*\nkubectl does not read .*`unset KUBECONFIG`$/);
+  t.match(text(join(dir, 'other')), /^Added .*\nkubectl does not read .*`export KUBECONFIG=.*config`$/);
+  writeFileSync(earlier, 'current-context: prod\n');
+  t.match(text(dir, earlier, merged.file), /^Added .*\nAnother file .*`kubectl config use-context kuorum`$/);
+  await mergeKubeconfig(await cluster('namesake', 7300), { file: earlier });
+  t.match(text(dir, earlier, merged.file), /^Added .*\nAnother file .*`unset KUBECONFIG`$/);
 });

@@ -5,6 +5,9 @@ import { sleep, systemClock } from '../../../base/clock.ts';
 import { isSameFile } from '../../../base/files/same-file.ts';
 import { UserError, messageOf } from '../../../base/user-error.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { withErrorPrefix } from '../../../base/with-error-prefix.ts';
+import { shellQuote } from '../../../base/text/shell-quote.ts';
+import { loadUsersCluster } from '../../../client/users-kubeconfig.ts';
 import type { Layout } from '../layout/layout.ts';
 import { homePath } from '../config/home-path.ts';
 import { kubeconfigFor, writeKubeconfig } from '../pki/kubeconfig-file.ts';
@@ -73,13 +76,16 @@ interface MergeTarget {
 /** Adds the cluster to a user's kubeconfig as its current context. Resolves with the file and the context's name. */
 export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Promise<MergedContext> {
   const name = target.context ?? layout.config.name;
+  if (!/^[^\p{Cc}\p{Zl}\p{Zp}\p{Noncharacter_Code_Point}\ufeff]+$/u.test(name)) {
+    throw new UserError('--context needs a name of printable characters');
+  }
   const entry = entryOf(layout, name);
   // `kuorum up` suggests pointing $KUBECONFIG at the cluster's own kubeconfig, but we must not merge into that file
   const others = kubeconfigPaths().filter((path) => !isSameFile(path, layout.kubeconfig));
   const read = target.file !== undefined ? [homePath(target.file)] : others.length > 0 ? others : kubeconfigPaths({});
   const file = placeToWrite(read);
   for (const path of read) {
-    const holder = takenBy(readKubeconfig(path), entry);
+    const holder = withErrorPrefix(path, () => takenBy(readKubeconfig(path), entry));
     if (holder === undefined) continue;
     throw new UserError(`${path}: "${name}" is ${holder} there. Give this cluster another name with --context NAME`);
   }
@@ -87,6 +93,27 @@ export async function mergeKubeconfig(layout: Layout, target: MergeTarget): Prom
   const rest = mergedInto(layout).filter((known) => known.file !== file || known.name !== name);
   writeWholeSync(layout.mergedFile, `${JSON.stringify([...rest, { file, name }], null, 2)}\n`);
   return { file, name };
+}
+
+/** Returns what to tell the user after a merge: whether kubectl uses the cluster, and if not, how to make it do so. */
+export function mergedText(layout: Layout, { file, name }: MergedContext, environment = process.env): string {
+  const paths = kubeconfigPaths(environment);
+  const reachesCluster = (context?: string): boolean => {
+    try {
+      const found = loadUsersCluster(paths, context, {});
+      return found.context === name && found.config.servers[0] === layout.balancerUrl;
+    } catch {
+      return false; // the context is missing, or one of the files is invalid
+    }
+  };
+  const isRead = paths.some((path) => isSameFile(path, file));
+  const place = `context "${name}" in ${file}`;
+  if (isRead && reachesCluster()) return `kubectl now uses this cluster: ${place}`;
+  const why = isRead ? 'Another file in KUBECONFIG takes precedence' : 'kubectl does not read that file in this shell';
+  const isDefault = kubeconfigPaths({ HOME: environment['HOME'] }).includes(file);
+  const useFile = isDefault ? 'unset KUBECONFIG' : `export KUBECONFIG=${shellQuote(file)}`;
+  const cure = isRead && reachesCluster(name) ? `kubectl config use-context ${shellQuote(name)}` : useFile;
+  return `Added this cluster: ${place}\n${why}. To use the context, run \`${cure}\``;
 }
 
 /** Updates the cluster's own kubeconfig and the users' kubeconfigs that contain it. */
