@@ -96,7 +96,7 @@ function tokenKinds(options: AuthOptions, accounts: ServiceAccountTokens | undef
   const kinds: TokenAuthenticator[] = [];
   const audiences = ownAudiences(options, accounts);
   const add = (kind: TokenAuthenticator): void => void kinds.push(forAudiences(audiences, kind));
-  if (tokenFile !== undefined) add(new TokenFile(tokenFile.text, tokenFile.name));
+  if (tokenFile !== undefined) add(new TokenFile(tokenFile.text, tokenFile.name, options.log));
   if (accounts !== undefined) kinds.push(accounts);
   if (bootstrapTokens === true) add(new BootstrapTokenAuthenticator(store, nowMs));
   if (jwt !== undefined) add(new JwtIssuers(jwt, nowMs, egress));
