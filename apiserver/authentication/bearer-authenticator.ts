@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/message-of.ts';
+import { unverifiedClaims } from '../../base/crypto/json-web-token.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { newUnauthorized } from '../../api/meta/status.ts';
 import type { Authenticator } from './authenticator.ts';
@@ -32,6 +33,7 @@ export const forAudiences = (own: readonly string[], kind: TokenAuthenticator): 
   },
 });
 
+const shownClaimsLengthMax = 400;
 const bearerPrefix = /^bearer +/i;
 
 /** Returns the token of an Authorization header; undefined if there is none. */
@@ -72,6 +74,7 @@ export class BearerAuthenticator implements Authenticator {
   /** Reviews a token. An empty `wanted` stands for this server's audiences. The result names the matching audiences. */
   async review(token: string, wanted: readonly string[]): Promise<ReviewedToken | undefined> {
     const asked = wanted.length > 0 ? wanted : this.#own;
+    const reasons: string[] = [];
     for (const kind of this.#kinds) {
       try {
         const found = await reviewed(kind, token, asked);
@@ -79,12 +82,22 @@ export class BearerAuthenticator implements Authenticator {
         const audiences = asked.filter((audience) => found.audiences.includes(audience));
         if (asked.length === 0 || audiences.length > 0) return { user: found.user, audiences };
       } catch (error) {
-        // Another authenticator may still accept the token. The reason is logged, but not sent to the client.
-        this.#log.info({ error: messageOf(error) }, 'refused a bearer token');
+        // another authenticator may still accept the token
+        reasons.push(messageOf(error));
       }
     }
+    // the reason is logged, but not sent to the client
+    this.#log.info({ error: reasons.join('; ') || unknownTokenText(token) }, 'refused a bearer token');
     return undefined;
   }
+}
+
+/** Names the claims that usually explain why no authenticator accepts a JSON Web Token. They hold no secret. */
+function unknownTokenText(token: string): string {
+  const claims = unverifiedClaims(token);
+  if (claims === undefined) return 'no authenticator accepts the token';
+  const shown = JSON.stringify({ iss: claims.iss, exp: claims.exp, aud: claims.aud }).slice(0, shownClaimsLengthMax);
+  return `no authenticator accepts the token, which claims ${shown}. Its iss or aud is not exactly a configured one, or it is no longer valid`;
 }
 
 async function reviewed(
