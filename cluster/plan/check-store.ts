@@ -16,6 +16,10 @@ const askTimeoutMs = 10_000;
 const guide = 'docs/guides/standard-parts.md';
 /** Every cluster writes this key at its first start, so it shows whether an etcd holds a cluster's data. */
 const firstKey = '/registry/namespaces/kube-system';
+const authRefusal = /etcdserver: (user name is empty|permission denied)/;
+const authAdvice =
+  'This etcd has authentication enabled, and Kuorum logs in only with a client certificate. Start etcd with --client-cert-auth, ' +
+  `and set store.certFile and store.keyFile to a certificate whose common name is an etcd user who may read and write below /registry/. See ${guide}`;
 const keysOfOwnStore = [
   'healReplicas',
   'timeouts.heartbeat',
@@ -35,7 +39,7 @@ function checkKeys({ store: { endpoints, caFile, certFile, keyFile } }: ClusterC
     throw new UserError('store.certFile and store.keyFile must be used together');
 }
 
-/** Resolves with true if the etcd has a cluster's data. Rejects if no endpoint answers, or if the server is kine. */
+/** Resolves with true if the etcd has a cluster's data. Rejects if no endpoint allows a read, and for kine. */
 async function hasClusterData(config: ClusterConfig): Promise<boolean> {
   const tls = externalTls(config);
   const clients: GrpcClient[] = [];
@@ -57,6 +61,8 @@ async function hasClusterData(config: ClusterConfig): Promise<boolean> {
   } catch (error) {
     if (error instanceof UserError) throw error;
     const reasons = (error as AggregateError).errors.map((each) => `\n  ${messageOf(each)}`).join('');
+    if (authRefusal.test(reasons))
+      throw new UserError(`the etcd of store.endpoints refuses access:${reasons}\n${authAdvice}`);
     const next =
       'Check that etcd runs, and that store.caFile, store.certFile and store.keyFile are valid for its client port';
     throw new UserError(`no etcd of store.endpoints answers:${reasons}\n${next}`);
