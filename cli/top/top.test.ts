@@ -49,3 +49,16 @@ void t.test('top and logs advise `kuorum up` if nothing listens', async (t) => {
   t.match(await kuorum('top', 'pods', '--kubeconfig', file), advised);
   t.match(await kuorum('logs', 'web', '--kubeconfig', file), advised);
 });
+
+void t.test('top lists a pod that metrics.k8s.io knows, although the history of its node lacks it', async (t) => {
+  const real = { namespace: 'default', pod: 'real', container: 'app', cpuCores: [0.1], memoryBytes: [0] };
+  const simulated = { metadata: { name: 'simulated' }, containers: [{ usage: { cpu: '5m' } }] };
+  const server = createServer(({ url = '' }, answer) => {
+    const items = url === '/api/v1/nodes' ? [{ metadata: { name: 'n1' } }] : [simulated];
+    answer.setHeader('content-type', 'application/json');
+    answer.end(JSON.stringify(url.includes('usageHistory') ? { series: [real] } : { items }));
+  });
+  t.teardown(() => void server.close());
+  const file = await kubeconfigOf(server, t.testdir());
+  t.match(await kuorum('top', '--kubeconfig', file), { code: 0, stdout: /real +100m.*\nsimulated +5m/ });
+});

@@ -78,12 +78,11 @@ export async function top(what: string, flags: TopFlags): Promise<void> {
       if (!isForbidden(error)) throw error;
     });
     const history = answer ?? { periodSeconds: usageRanges[range].periodMs / 1000, series: [] };
-    const unlessMeasured = (error: unknown): CurrentUsage[] => {
-      if (usageRows(history, [], of).length === 0) throw error;
+    // even a node that keeps a history may have pods without one, such as simulated pods beside real containers
+    const present = await currentUsage(client, of, namespace).catch((error: unknown) => {
+      if (answer?.silent.length !== 0 && usageRows(history, [], of).length === 0) throw error;
       return [];
-    };
-    const isComplete = answer !== undefined && answer.silent.length === 0;
-    const present = isComplete ? [] : await currentUsage(client, of, namespace).catch(unlessMeasured);
+    });
     const rows = usageRows(history, present, of);
     if (flags.output === 'json') print(JSON.stringify({ periodSeconds: history.periodSeconds, rows }));
     else if (rows.length > 0) print(table(rows, of === 'nodes' ? 'NODE' : 'POD', flags));
