@@ -8,10 +8,12 @@ import { goDurationMs } from '../../base/time/go-duration.ts';
  */
 export const simulateAnnotation = 'kuorum.dev/simulate';
 
+export const wordsIn = (text: string): string[] => text.match(/[^\s,]+/g) ?? [];
+
 /** Returns `{exit: '1', after: '2s'}` for `exit=1 after=2s`. */
 export function settingsIn(text: string): Record<string, string> {
   if (text === '') return {};
-  const pairs = text.split(/[\s,]+/).filter((word) => word.includes('='));
+  const pairs = wordsIn(text).filter((word) => word.includes('='));
   return Object.fromEntries(pairs.map((word) => [word.slice(0, word.indexOf('=')), word.slice(word.indexOf('=') + 1)]));
 }
 

@@ -1,6 +1,7 @@
 import { machineTimeMs } from '../../base/clock.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { newNotFound } from '../../api/meta/status.ts';
+import { loadWarnings } from '../../api/warnings/simulation-warnings.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
@@ -92,7 +93,8 @@ async function nextVersion(
   const complete = checked?.object ?? (await checkedInPlace(write, object, before));
   await services.admission.validate({ ...admitted, object: complete });
   const warnings = checked?.warnings ?? (subresource === '' ? entry.warnings?.(complete, current) : undefined);
-  for (const warning of warnings ?? []) write.warn(warning);
+  for (const warning of [...(warnings ?? []), ...loadWarnings(complete.metadata, current.metadata)])
+    write.warn(warning);
   const allocator = entry.allocator && services.allocators[entry.allocator];
   if (isGone(entry, complete)) return { object: 'delete', last: complete, ...allocator?.release(current) };
   const reserved = subresource === '' ? await allocator?.reserve(complete, current) : undefined;

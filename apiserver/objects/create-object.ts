@@ -1,6 +1,7 @@
 import { clone } from '../../api/meta/clone.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { newAlreadyExists, newConflict, newGenerateNameConflict, StatusError } from '../../api/meta/status.ts';
+import { loadWarnings } from '../../api/warnings/simulation-warnings.ts';
 import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 import { noLease } from '../storage/etcd-client.ts';
@@ -59,6 +60,7 @@ export async function createObject(
     if (checked === undefined) validateNew(entry, complete, features, await entry.checkNew?.(complete));
     await services.admission.validate({ ...admitted, object: complete });
     for (const warning of checked?.warnings ?? entry.warnings?.(complete, undefined) ?? []) write.warn(warning);
+    for (const warning of loadWarnings(complete.metadata)) write.warn(warning);
     if (!dryRun) checkUnstored(resourceVersion);
     const made = await store(write, complete);
     if (made !== undefined) return made;
