@@ -75,6 +75,7 @@ export const kindIds = {
   Node: 'nodes',
   PersistentVolume: 'persistentvolumes',
   PersistentVolumeClaim: 'persistentvolumeclaims',
+  PodGroup: 'podgroups.scheduling.k8s.io',
   PriorityClass: 'priorityclasses.scheduling.k8s.io',
   ReplicaSet: 'replicasets.apps',
   ReplicationController: 'replicationcontrollers',

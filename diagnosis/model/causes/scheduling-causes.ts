@@ -3,12 +3,11 @@ import { entryWithoutClaim } from '../../../api/pods/pod-resource-claims.ts';
 import { amountOf, podRequests } from '../../../api/pods/pod-resources.ts';
 import { untoleratedTaint } from '../../../api/pods/tolerations.ts';
 import type { Node, Pod } from '../../../api/types/core-v1.ts';
-import { conditionOf } from '../object.ts';
-import type { AnyObject } from '../object.ts';
 import { bad, causeByRules, guess, warning } from './cause.ts';
 import type { Cause, Rule } from './cause.ts';
 import { listOf, missingCause, msSince, nameOf, abbreviatedList, uidOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
+import { gangCause, refusalOf } from './gang-cause.ts';
 
 /** A running scheduler binds a new pod, or marks it unschedulable, within this time. */
 const answerMsMax = 10_000;
@@ -200,12 +199,27 @@ export function taintCause(pod: Pod, nodes: readonly Node[]): Cause | undefined 
   );
 }
 
+/** Returns a cause if a pod needs a node of its own, and the nodes that are left for it are cordoned. */
+function cordonCause(pod: Pod, message: string, nodes: readonly Node[]): Cause | undefined {
+  if (!/free ports|pod anti-affinity/.test(message) || !message.includes('were unschedulable')) return undefined;
+  const cordoned = nodes.filter(nodeSelectionOf(pod)).find(({ spec }) => spec?.unschedulable === true);
+  if (cordoned === undefined) return undefined;
+  const name = nameOf(cordoned);
+  return bad(
+    `${effect}${name} is cordoned, and no other node suits it`,
+    message,
+    `Run \`kubectl uncordon ${name}\`, or add a node.`,
+  );
+}
+
 function refusalCause(pod: Pod, message: string, cluster: ClusterView): Cause {
   if (/no nodes available|^0\/0 nodes/.test(message))
     return bad(`${effect}the cluster has no nodes`, message, 'Add a node.');
   const nodes = listOf<Node>(cluster, 'nodes');
   const lacking = /Insufficient ([\w./-]*\w)/.exec(message)?.[1];
-  const ruled = causeByRules(lacking === undefined ? [...lateRules, portRule] : lateRules, effect, message);
+  const ruled =
+    cordonCause(pod, message, nodes) ??
+    causeByRules(lacking === undefined ? [...lateRules, portRule] : lateRules, effect, message);
   if (ruled !== undefined) return { ...ruled, wantsNode: true };
   const cause =
     (lacking === undefined ? undefined : resourceCause(pod, lacking, nodes)) ??
@@ -237,13 +251,10 @@ export function schedulingCause(pod: Pod, cluster: ClusterView): Cause | undefin
       { level: isLate ? 'bad' : 'wait', field: 'spec.resourceClaims' },
     );
   }
-  const scheduled = conditionOf(pod as AnyObject, 'PodScheduled');
-  if (scheduled?.status === 'False')
-    return refusalCause(
-      pod,
-      (scheduled.message ?? '').replace(/\s*(no new claims to deallocate, )?preemption:.*$/s, ''),
-      cluster,
-    );
+  const ofGang = gangCause(pod, cluster);
+  if (ofGang !== undefined) return ofGang;
+  const refusal = refusalOf(pod);
+  if (refusal !== undefined) return refusalCause(pod, refusal, cluster);
   const why = 'No scheduler has processed this pod.';
   if (schedulerName === 'default-scheduler')
     return isLate ? bad('waits for the scheduler', why, guess('Check that the scheduler runs.')) : undefined;

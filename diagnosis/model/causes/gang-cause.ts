@@ -1,0 +1,58 @@
+import type { Pod } from '../../../api/types/core-v1.ts';
+import type { PodGroup } from '../../../api/types/scheduling-v1beta1.ts';
+import { conditionOf } from '../object.ts';
+import type { AnyObject } from '../object.ts';
+import { warning } from './cause.ts';
+import type { Cause } from './cause.ts';
+import { kindIds, listOf, missingCause, nameOf, namespaceOf, uidOf } from './cluster-view.ts';
+import type { ClusterView } from './cluster-view.ts';
+
+/** Matches the scheduler's message for a pod that was refused only because other pods of its group do not fit. */
+const groupRefusal = /^(pod group is unschedulable|minCount \(\d+\) cannot be satisfied)/;
+
+const groupNameOf = ({ spec }: Pod): string | undefined => spec?.schedulingGroup?.podGroupName;
+const isGated = ({ spec }: Pod): boolean => (spec?.schedulingGates ?? []).length > 0;
+const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+
+/** Returns the scheduler's reason for refusing a pod, without its notes on preemption. */
+export function refusalOf(pod: Pod): string | undefined {
+  const scheduled = conditionOf(pod as AnyObject, 'PodScheduled');
+  if (scheduled?.status !== 'False') return undefined;
+  return (scheduled.message ?? '').replace(/(, pod group |\s*(no new claims to deallocate, )?)preemption:.*$/s, '');
+}
+
+function fitsNowhere(pod: Pod): boolean {
+  const refusal = refusalOf(pod);
+  return refusal !== undefined && !groupRefusal.test(refusal);
+}
+
+/** Returns a cause if a pod has no node because of its PodGroup or the group's other pods. */
+export function gangCause(pod: Pod, cluster: ClusterView): Cause | undefined {
+  const name = groupNameOf(pod);
+  if (name === undefined) return undefined;
+  const namespace = namespaceOf(pod);
+  const field = 'spec.schedulingGroup.podGroupName';
+  const group = cluster.get<PodGroup>(kindIds.PodGroup, namespace, name);
+  if (group === undefined) return missingCause('cannot start', { kind: 'PodGroup', namespace, name, field }, cluster);
+  if (fitsNowhere(pod)) return undefined;
+  const members = listOf<Pod>(cluster, 'pods', namespace).filter(
+    (each) => groupNameOf(each) === name && !hasEnded(each),
+  );
+  const minCount = group.spec.schedulingPolicy.gang?.minCount ?? 1;
+  if (members.length < minCount) {
+    return warning(
+      `waits for more pods of the PodGroup ${name}`,
+      `The group needs ${minCount} pods at once, and has ${members.length}.`,
+      "Create the other pods, or lower the group's minCount.",
+      { field },
+    );
+  }
+  const blocker = members.find(isGated) ?? members.find(fitsNowhere);
+  if (blocker === undefined) return undefined;
+  return warning(
+    `waits for another pod of the PodGroup ${name}`,
+    `The pods of the group start together, and ${nameOf(blocker)} gets no node.`,
+    `Find out why ${nameOf(blocker)} gets no node.`,
+    { follows: [uidOf(blocker)] },
+  );
+}
