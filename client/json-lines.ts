@@ -12,6 +12,7 @@ class LineTooLongError extends Error {
 export async function* parseJsonLines<T>(
   chunks: AsyncIterable<Uint8Array>,
   bytesMax: number = lineBytesMax,
+  parse: (text: string) => unknown = JSON.parse,
 ): AsyncGenerator<T, void, void> {
   const newline = 0x0a;
   let pending: Uint8Array[] = [];
@@ -25,7 +26,7 @@ export async function* parseJsonLines<T>(
       pending = [];
       pendingBytes = 0;
       if (line.length > bytesMax) throw tooLong(line.length, bytesMax);
-      if (line.length > 0) yield JSON.parse(Buffer.from(line.buffer, line.byteOffset, line.length).toString()) as T;
+      if (line.length > 0) yield parse(Buffer.from(line.buffer, line.byteOffset, line.length).toString()) as T;
     }
     if (start < chunk.length) {
       pending.push(chunk.subarray(start));

@@ -3,6 +3,8 @@ import type { Clock } from '../base/clock.ts';
 import { sleep } from '../base/clock.ts';
 import { seenVersionHeader } from '../api/extensions/seen-header.ts';
 import { version } from '../base/version.ts';
+import { answerParser } from './answer-parser.ts';
+import type { JsonParser } from './answer-parser.ts';
 import { apiErrorFrom, messageOf } from './api-errors.ts';
 import type { ClientMetrics } from './client-metrics.ts';
 import type { CredentialSource } from './exec-credential.ts';
@@ -62,6 +64,8 @@ function surelyNotSent(error: unknown): boolean {
 
 /** Sends requests to one of several servers, and fails over to the next if a server is unreachable. */
 export class Transport {
+  /** returns the parser for the answers at a path */
+  readonly parserFor: (path: string) => JsonParser;
   readonly #servers: ServerConnection[];
   readonly #clock: Clock;
   readonly #userAgent: string;
@@ -78,6 +82,7 @@ export class Transport {
   constructor(config: ClientConfig, clock: Clock) {
     if (config.servers.length === 0) throw new ApiError(0, '', 'no API server given: ClientConfig.servers is empty');
     this.#clock = clock;
+    this.parserFor = (path) => answerParser(path, config.keepsAllIntegers);
     const context = sharedContext(config);
     this.#servers = config.servers.map((url) => new ServerConnection(url, config, context, clock));
     this.#requestTimeoutMs = config.requestTimeoutMs ?? requestTimeoutMsDefault;
@@ -170,7 +175,7 @@ export class Transport {
         finish = sent.finish;
         if (this.#onWarning && request.method !== 'GET')
           for (const text of warningsOf(sent.answer)) this.#onWarning(text);
-        const body = parseBody(sent.answer, await readBody(sent));
+        const body = parseBody(sent.answer, await readBody(sent), this.parserFor(request.path));
         return { code: sent.answer.statusCode, body, retryAfterMs: retryAfterOf(sent.answer) };
       } catch (error) {
         if (signal.aborted || this.#closed || attemptsLeft <= 1 || error instanceof ApiError) throw error;
@@ -296,11 +301,11 @@ async function readBody({ answer, server }: Sent): Promise<Buffer> {
   return Buffer.concat(chunks, bytes);
 }
 
-function parseBody(answer: HttpAnswer, body: Buffer): unknown {
+function parseBody(answer: HttpAnswer, body: Buffer, parse: JsonParser = JSON.parse): unknown {
   const type = String(answer.headers['content-type'] ?? '');
   const text = body.toString('utf8');
   if (!type.includes('json')) return text;
-  return text === '' ? undefined : (JSON.parse(text) as unknown);
+  return text === '' ? undefined : parse(text);
 }
 
 /** Returns the texts of `Warning: 299 - "text"` headers, converted from Latin-1 (as they arrive) to UTF-8. */

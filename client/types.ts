@@ -157,6 +157,11 @@ export interface ClientConfig extends ClientPem {
   readonly userAgent?: string;
   /** receives the server's warnings about write requests, such as an unknown field */
   readonly onWarning?: (text: string) => void;
+  /**
+   * Integers above 2^53 arrive as marked strings (api/meta/large-integer.ts) instead of rounded numbers. Set it in a
+   * program that writes back objects of any kind
+   */
+  readonly keepsAllIntegers?: boolean;
   /** counts the requests */
   readonly metrics?: ClientMetrics;
   /** the name in the server's certificate, if it is not the URL's host */

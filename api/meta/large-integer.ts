@@ -35,6 +35,9 @@ export function exactJson(value: unknown, indent?: number): string {
   return json.includes('\\udc00') ? json.replaceAll(markedInJson, '$1') : json;
 }
 
+/** Removes the marks inside the strings of a JSON text, so that people read only the digits. */
+export const withoutMarks = (json: string): string => json.replaceAll(/(?<!\\)\\udc00(?=-?[1-9]\d{15})/g, '');
+
 const longNumber = /[:,[]\s*-?\d{16}/;
 const textOrLongInteger = /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![\d.eE+-])-?[1-9]\d{15,18}(?![\d.eE])/g;
 

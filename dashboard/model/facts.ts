@@ -1,3 +1,4 @@
+import { exactJson } from '../../api/meta/large-integer.ts';
 import { lookupTable } from '../../base/lookup-table.ts';
 import type { Pod, ServiceStatus } from '../../api/types/core-v1.ts';
 import type { IngressSpec } from '../../api/types/networking-v1.ts';
@@ -7,7 +8,7 @@ import type { ContainerView, Fact } from './object-view.ts';
 
 const text = (value: unknown): string => {
   if (typeof value === 'string') return value;
-  return value === undefined || value === null ? '' : JSON.stringify(value);
+  return value === undefined || value === null ? '' : exactJson(value);
 };
 const record = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {};

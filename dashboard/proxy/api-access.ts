@@ -31,7 +31,7 @@ export class ApiAccess {
   #known: readonly KindInfo[] = [];
 
   constructor(config: ClientConfig) {
-    const named = { ...config, userAgent: 'kuorum-dashboard' };
+    const named = { ...config, userAgent: 'kuorum-dashboard', keepsAllIntegers: true };
     this.client = createKubeClient(named);
     this.transport = new Transport(named, systemClock);
   }

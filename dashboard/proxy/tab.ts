@@ -1,4 +1,5 @@
 import type { WebSocket } from 'ws';
+import { withoutMarks } from '../../api/meta/large-integer.ts';
 import { systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { ApiError } from '../../client/types.ts';
@@ -41,7 +42,7 @@ export class Tab {
   }
 
   #send(message: FromProxy): void {
-    if (this.#socket.readyState === this.#socket.OPEN) this.#socket.send(JSON.stringify(message));
+    if (this.#socket.readyState === this.#socket.OPEN) this.#socket.send(withoutMarks(JSON.stringify(message)));
   }
 
   async #drained(signal: AbortSignal): Promise<void> {

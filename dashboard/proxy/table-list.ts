@@ -1,3 +1,4 @@
+import { exactJson } from '../../api/meta/large-integer.ts';
 import type { ObjectMeta } from '../../api/types/meta-v1.ts';
 import type { Follower, ListWatchOptions } from '../../client/list-watch.ts';
 import type { KubeClient, ResourceRef } from '../../client/types.ts';
@@ -30,7 +31,7 @@ const plainColumns = [
 
 const cellOf = (value: unknown): Cell => {
   if (value === null || value === undefined || value === '<none>' || value === '<unset>') return null;
-  return typeof value === 'object' ? JSON.stringify(value) : (value as Cell);
+  return typeof value === 'object' ? exactJson(value) : (value as Cell);
 };
 
 /** The rows of a list that have arrived so far. */

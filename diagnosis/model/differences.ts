@@ -1,4 +1,5 @@
 import { stringify } from 'yaml';
+import { largeIntegerOf } from '../../api/meta/large-integer.ts';
 import { isObject } from '../../base/json-object.ts';
 import type { AnyObject } from './object.ts';
 
@@ -41,7 +42,7 @@ function keyOf(items: readonly Value[]): string | undefined {
 function yamlValue(value: Value): string {
   const isBlock = typeof value === 'object' && value !== null && Object.keys(value).length > 0;
   const text = isBlock
-    ? stringify(value, { lineWidth: 0 })
+    ? stringify(value, (_, item) => largeIntegerOf(item) ?? item, { lineWidth: 0 })
     : typeof value === 'string' && value !== ''
       ? value
       : JSON.stringify(value);

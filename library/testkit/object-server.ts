@@ -1,4 +1,5 @@
 import { escapeValue } from '../../api/meta/fields.ts';
+import { exactJson } from '../../api/meta/large-integer.ts';
 import { sleep, systemClock } from '../../base/clock.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { ifFound, isNotFound, isPathNotFound } from '../../client/api-errors.ts';
@@ -43,9 +44,11 @@ export class ObjectServer implements ObjectCalls {
     this.#dataDir = dataDir;
   }
 
-  answer({ call, args }: ObjectRequest): Promise<unknown> {
+  async answer({ call, args }: ObjectRequest): Promise<unknown> {
     const perform = this[call] as (...args: unknown[]) => Promise<unknown>;
-    return perform.apply(this, [...args]);
+    const result = await perform.apply(this, [...args]);
+    // tests get every integer as a number, never as a marked string
+    return result === undefined ? undefined : JSON.parse(exactJson(result));
   }
 
   async get(target: Target, namespace?: string): Promise<KubeObject> {

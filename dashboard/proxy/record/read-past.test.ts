@@ -18,7 +18,7 @@ void t.test('readPast starts at the oldest version in the watch cache if the req
     return Readable.from([Buffer.from(`${JSON.stringify(event)}\n`)]);
   };
   const past = await readPast({
-    transport: { stream } as unknown as PastRequest['transport'],
+    transport: { stream, parserFor: () => JSON.parse } as unknown as PastRequest['transport'],
     kind: 'configmaps',
     path: '/api/v1/configmaps',
     typed: (item) => item,

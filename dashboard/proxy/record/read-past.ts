@@ -74,7 +74,7 @@ async function* eventsOf(request: PastRequest): AsyncGenerator<PastEvent, void, 
   for (let watches = 0; watches === 0 || (wanted.size > 0 && watches < watchesMax); watches++) {
     const query = `watch=true&resourceVersion=${version}&timeoutSeconds=${watchSeconds}`;
     const bytes = await transport.stream({ method: 'GET', path: `${path}?${query}`, signals: [signal] });
-    for await (const event of parseJsonLines<PastEvent>(bytes)) {
+    for await (const event of parseJsonLines<PastEvent>(bytes, undefined, transport.parserFor(path))) {
       const { message } = event.object as { readonly message?: string };
       const oldest = event.type === 'ERROR' ? Number(tooOld.exec(message ?? '')?.[1]) : 0;
       if (oldest > version && oldest < until) throw new HistoryBeginsLater(oldest);

@@ -1,0 +1,37 @@
+import t from 'tap';
+import { startTestServer } from '../../testing/api-server.ts';
+import { eventually } from '../../testing/eventually.ts';
+import type { ObjectRef } from '../model/drafts.ts';
+import { openTab } from '../testing/open-tab.ts';
+
+const withLabel = (yaml: string): string => yaml.replace('metadata:\n', 'metadata:\n  labels: { added: label }\n');
+
+void t.test('an edit changes only what the user changed', async (t) => {
+  const { admin, kubeconfig, stop } = await startTestServer();
+  t.teardown(stop);
+  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+  const versions = [{ name: 'v1', served: true, storage: true, schema }];
+  const spec = { group: 'example.com', scope: 'Cluster', names: { plural: 'things', kind: 'Thing' }, versions };
+  await admin.request('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', {
+    body: { metadata: { name: 'things.example.com' }, spec },
+  });
+  const things = '/apis/example.com/v1/things';
+  const body =
+    '{"apiVersion":"example.com/v1","kind":"Thing","metadata":{"name":"one"},"spec":{"id":1234567890123456789}}';
+  await eventually('the Thing is created', async () => (await admin.request('POST', things, { body })).status === 201);
+  const ask = await openTab(t, await kubeconfig());
+  const yamlOf = async (of: ObjectRef): Promise<string> => (await ask('object', { ...of, at: '' })).yaml;
+  const edit = async (of: ObjectRef, yaml: string): Promise<string[]> => {
+    const { differences } = await ask('draft', { of, wish: { type: 'edit', yaml }, isDryRun: false });
+    return differences.map(({ path, before = '', after = '' }) => `${path}: ${before} → ${after}`.trim());
+  };
+
+  await t.test('integers above 2^53 keep all digits', async (t) => {
+    const of = { kind: 'things.example.com', namespace: '', name: 'one' };
+    t.strictSame(await edit(of, withLabel(await yamlOf(of))), ['metadata.labels:  → added: label']);
+    t.match((await admin.request('GET', `${things}/one`)).text, '"id":1234567890123456789}');
+    await eventually('the page shows the label', async () => (await yamlOf(of)).includes('added'));
+    const changed = (await yamlOf(of)).replace('1234567890123456789', '1234567890123456788');
+    t.strictSame(await edit(of, changed), ['spec.id: 1234567890123456789 → 1234567890123456788']);
+  });
+});
