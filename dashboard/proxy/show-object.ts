@@ -1,3 +1,4 @@
+import { escapeValue } from '../../api/meta/fields.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
 import { rfc3339, systemClock } from '../../base/clock.ts';
 import { endpointSlices } from '../../client/resources.ts';
@@ -186,7 +187,7 @@ export const showObject =
       },
       event: (type: string, body: AnyObject) => note(type === 'DELETED' ? undefined : typed(body)),
     };
-    const only = { namespace, fieldSelector: `metadata.name=${name}` };
+    const only = { namespace, fieldSelector: `metadata.name=${escapeValue(name)}` };
     followList(api.client.resource(await api.ref(kind)), only, follower, signal).catch((error: Error) => {
       failure = error;
       bell.ring();
