@@ -34,4 +34,20 @@ void t.test('an edit changes only what the user changed', async (t) => {
     const changed = (await yamlOf(of)).replace('1234567890123456789', '1234567890123456788');
     t.strictSame(await edit(of, changed), ['spec.id: 1234567890123456789 → 1234567890123456788']);
   });
+
+  await t.test('a Secret keeps the values that the editor hides, and the review does not show them', async (t) => {
+    const secrets = '/api/v1/namespaces/default/secrets';
+    const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': '{"data":{"kept":"a2VwdA=="}}' };
+    const data = { kept: 'a2VwdA==', changed: 'b2xk' };
+    await admin.request('POST', secrets, { body: { metadata: { name: 'login', annotations }, data } });
+    const of = { kind: 'secrets', namespace: 'default', name: 'login' };
+    const yaml = await yamlOf(of);
+    t.notMatch(yaml, /a2VwdA|b2xk/);
+    t.match(await edit(of, yaml.replace(/changed: .*/, 'changed: bmV3')), [/^data.changed: \(hidden.* → \(hidden/]);
+    t.hasStrict((await admin.request('GET', `${secrets}/login`)).json, {
+      metadata: { annotations },
+      data: { ...data, changed: 'bmV3' },
+    });
+    await t.rejects(edit(of, yaml), /cancel and edit it again/);
+  });
 });

@@ -6,6 +6,7 @@ import { resourcePath } from '../../client/resources.ts';
 import { differencesOf } from '../../diagnosis/model/differences.ts';
 import type { DraftRequest, DraftAction } from '../model/drafts.ts';
 import type { AnyObject } from '../../diagnosis/model/object.ts';
+import { hideSecrets, restoreSecrets } from '../../diagnosis/record/hide-secrets.ts';
 import type { ApiAccess } from './api-access.ts';
 import type { Handler } from './exchange.ts';
 
@@ -63,7 +64,7 @@ function edited(live: AnyObject, yaml: string): AnyObject {
   if (object === null || name !== live.metadata?.name || namespace !== live.metadata?.namespace) {
     throw new UserError('the name and the namespace of an object cannot change; create another one instead');
   }
-  return object;
+  return restoreSecrets(object, live);
 }
 
 async function wanted(
@@ -89,5 +90,5 @@ export const draftChange =
     const next = await wanted(api, live, request);
     const query = new URLSearchParams({ fieldManager, fieldValidation: 'Strict', ...(isDryRun && { dryRun: 'All' }) });
     const after = await api.client.request<AnyObject>('PUT', `${path}?${query.toString()}`, next);
-    await send({ differences: differencesOf(live, after) });
+    await send({ differences: differencesOf(hideSecrets(live), hideSecrets(after)) });
   };
