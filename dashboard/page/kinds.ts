@@ -36,6 +36,7 @@ export const groups: readonly { readonly title: string; readonly kinds: Readonly
   },
   { title: 'Cluster', kinds: { nodes: 'Node', namespaces: 'Namespace', events: 'Event' } },
 ];
+const usualVerbs = ['list', 'update', 'delete'];
 const clusterWide = new Set(['persistentvolumes', 'storageclasses.storage.k8s.io', 'nodes', 'namespaces']);
 
 /** The kinds in `groups`. Every cluster has them, so the page can show them before discovery has finished. */
@@ -43,7 +44,16 @@ const usualKinds = groups.flatMap((each) =>
   Object.entries(each.kinds).map(([id, kind]): KindInfo => {
     const [resource = '', ...group] = id.split('.');
     const isNamespaced = !clusterWide.has(id);
-    return { id, kind, group: group.join('.'), version: '', resource, isNamespaced, verbs: ['list'], isCustom: false };
+    return {
+      id,
+      kind,
+      group: group.join('.'),
+      version: '',
+      resource,
+      isNamespaced,
+      verbs: usualVerbs,
+      isCustom: false,
+    };
   }),
 );
 

@@ -69,13 +69,13 @@ const missing: ObjectView = {
 
 /** Returns the part of the view that depends only on the object itself. */
 function ownView(object: AnyObject, { kind, namespace, name, reveals }: ObjectRequest): ObjectView {
-  const { uid = '', creationTimestamp = '', labels = {} } = object.metadata ?? {};
+  const { uid = '', creationTimestamp, labels = {} } = object.metadata ?? {};
   const conditions = object.status?.conditions;
   return {
     ...missing,
     link: { kind, namespace, name, uid },
     brief: briefOf(object),
-    createdAt: creationTimestamp,
+    createdAt: creationTimestamp ?? '',
     yaml: yamlOf(reveals === true ? object : hideSecrets(object)),
     labels,
     facts: factsOf(object),

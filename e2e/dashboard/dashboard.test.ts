@@ -51,6 +51,12 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
     await page.locator('.change', { hasText: 'web was created' }).first().waitFor();
   });
 
+  await t.test('the dashboard shows no age and no actions for a kind that has neither', async (t) => {
+    await page.evaluate("location.hash = '#/object/componentstatuses/-/scheduler'");
+    await page.getByRole('heading', { name: 'scheduler' }).waitFor();
+    t.notMatch(await page.locator('header.title').innerText(), /NaN|\bold|Edit|Delete/);
+  });
+
   await t.test('the dashboard refuses other sites, other host names and links that were used before', async (t) => {
     const other = createServer((_request, response) => response.setHeader('content-type', 'text/html').end('<p>other'));
     await new Promise<void>((resolve) => other.listen(0, '127.0.0.1', resolve));

@@ -3,6 +3,7 @@ import { countText } from '../../model/count-text.ts';
 import { draftActionsFor } from '../../model/drafts.ts';
 import type { Draft, DraftAction } from '../../model/drafts.ts';
 import type { ObjectView } from '../../model/object-view.ts';
+import { kindNamed } from '../kinds.ts';
 import { ask, welcome } from '../live.ts';
 import { changeQuery, go, href, moment } from '../route.ts';
 import { Differences } from './differences.tsx';
@@ -101,17 +102,21 @@ export function Actions({ view }: { view: ObjectView }) {
     else open.value = type === 'scale' ? { type, replicas } : { type };
   };
   const wish = open.value;
+  const verbs = kindNamed(view.link.kind)?.verbs ?? [];
   return (
     <>
       <div class="actions">
-        {draftActionsFor(view.link.kind).map((type) => (
-          <button key={type} type="button" class="action" onClick={() => choose(type)}>
-            {labels[type]}
+        {verbs.includes('update') &&
+          draftActionsFor(view.link.kind).map((type) => (
+            <button key={type} type="button" class="action" onClick={() => choose(type)}>
+              {labels[type]}
+            </button>
+          ))}
+        {verbs.includes('delete') && (
+          <button type="button" class="action" onClick={() => (open.value = 'delete')}>
+            Delete
           </button>
-        ))}
-        <button type="button" class="action" onClick={() => (open.value = 'delete')}>
-          Delete
-        </button>
+        )}
       </div>
       {wish === 'delete' && <Removal view={view} close={close} />}
       {typeof wish === 'object' && wish.type === 'scale' && (

@@ -10,6 +10,8 @@ const nameTime = ({ currentTarget }: { currentTarget: HTMLTimeElement }): void =
 /** The time since an RFC 3339 time. Only this text is drawn again each second. */
 export function Age({ since }: { since: string }) {
   const text = useComputed(() => ageText(nowMs.value - Date.parse(since)));
+  // conditions of custom resources and columns of the type `date` can hold any value
+  if (Number.isNaN(Date.parse(since))) return null;
   return (
     <time dateTime={since} onMouseEnter={nameTime}>
       {text}

@@ -204,9 +204,11 @@ export function ObjectView({ kind, namespace, name }: { kind: string; namespace:
             {view.brief.text}
           </p>
         )}
-        <p class="count">
-          <Age since={view.createdAt} /> old
-        </p>
+        {view.createdAt !== '' && (
+          <p class="count">
+            <Age since={view.createdAt} /> old
+          </p>
+        )}
         {tab !== 'edit' && <Actions view={view} />}
       </header>
       <div class="tabs" role="tablist" aria-label="Parts">
