@@ -42,8 +42,18 @@ export interface Welcome {
   readonly namespace: string;
 }
 
+/** Why the page cannot show the cluster's present state. */
+export interface Outage {
+  /** when the proxy noticed it, in RFC 3339 */
+  readonly since: string;
+  /** true if the server has a certificate that the dashboard's kubeconfig does not trust, so waiting does not help */
+  readonly isReplaced: boolean;
+}
+
 /** The page's request types. `input` opens an exchange, and the proxy responds with one or more `value`s. */
 export interface Topics {
+  /** null while the API server is ready */
+  readonly outage: { readonly input: null; readonly value: Outage | null };
   readonly kinds: { readonly input: null; readonly value: readonly KindInfo[] };
   readonly namespaces: { readonly input: null; readonly value: readonly string[] };
   readonly problems: { readonly input: ProblemsRequest; readonly value: ProblemList };

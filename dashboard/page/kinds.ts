@@ -1,5 +1,6 @@
 import { computed, signal } from '@preact/signals';
 import type { KindInfo } from '../../diagnosis/model/kinds.ts';
+import type { Failure } from '../model/messages.ts';
 import { ask, welcome } from './live.ts';
 import { changeQuery, namespace } from './route.ts';
 
@@ -66,7 +67,8 @@ export const kindNamed = (id: string): KindInfo | undefined => byId.value.get(id
 /**
  * The fallback for users who may not list namespaces: selects the kubeconfig's namespace, usually their only one.
  */
-function onlyOwnNamespace(): void {
+function onlyOwnNamespace({ code }: Failure): void {
+  if (code !== 403) return;
   const own = welcome.value?.namespace ?? 'default';
   namespaces.value = [own];
   if (namespace.value === '') changeQuery({ in: own });

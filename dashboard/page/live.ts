@@ -122,7 +122,7 @@ export function subscribe<T extends TopicName>(
   };
 }
 
-/** Sends a request and resolves with the first response. Rejects with the failure's message. */
+/** Sends a request and resolves with the first response. Rejects with the failure's message and code. */
 export function ask<T extends TopicName>(topic: T, input: InputOf<T>): Promise<ValueOf<T>> {
   return new Promise((resolve, reject) => {
     const subscription = subscribe(
@@ -132,7 +132,7 @@ export function ask<T extends TopicName>(topic: T, input: InputOf<T>): Promise<V
         subscription.end();
         resolve(value);
       },
-      ({ message }) => reject(new Error(message)),
+      (failure) => reject(Object.assign(new Error(), failure)),
     );
   });
 }

@@ -4,6 +4,7 @@ import { listenToKeys } from './keys.ts';
 import { readKinds } from './kinds.ts';
 import { later } from './later.tsx';
 import { begin, connection, welcome } from './live.ts';
+import { followOutages, isLive, isReplaced } from './outage.ts';
 import { Notice } from './parts/notice.tsx';
 import { followProblems } from './problems.ts';
 import { route } from './route.ts';
@@ -40,6 +41,14 @@ function Page() {
   if (connection.value === 'ended') {
     return <Notice title="The dashboard has ended" text="Run `kuorum dashboard` to start it again." />;
   }
+  if (isReplaced.value) {
+    return (
+      <Notice
+        title="The cluster seems to have been replaced"
+        text="Its certificate does not match the kubeconfig that the dashboard started with, as after `kuorum reset`. Run `kuorum dashboard` again."
+      />
+    );
+  }
   return (
     <Shell>
       <View />
@@ -48,8 +57,9 @@ function Page() {
 }
 
 effect(() => {
-  if (welcome.value !== undefined) void readKinds();
+  if (welcome.value !== undefined && isLive.value) void readKinds();
 });
+followOutages();
 followProblems();
 listenToKeys();
 render(<Page />, document.body);

@@ -8,6 +8,7 @@ import { later } from './later.tsx';
 import { connection, welcome } from './live.ts';
 import { look, lookWords, nextLook } from './look.ts';
 import { isFault } from '../../diagnosis/model/problems.ts';
+import { outage } from './outage.ts';
 import { problems } from './problems.ts';
 import { changeQuery, href, moment, namespace, route } from './route.ts';
 import { isSearching } from './searching.ts';
@@ -152,6 +153,11 @@ export function Shell({ children }: { children: ComponentChildren }) {
       {connection.value === 'lost' && (
         <p class="lost" role="alert">
           The dashboard does not answer. Trying again…
+        </p>
+      )}
+      {connection.value !== 'lost' && outage.value !== null && (
+        <p class="lost" role="alert">
+          The cluster has been unavailable since {clockText(outage.value.since)}. You see its last known state.
         </p>
       )}
       {isSearching.value && <SearchDialog />}

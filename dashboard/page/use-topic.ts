@@ -1,9 +1,12 @@
-import { useSignal } from '@preact/signals';
+import { useSignal, useSignalEffect } from '@preact/signals';
 import type { Signal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import type { Failure, InputOf, TopicName, ValueOf } from '../model/messages.ts';
 import { subscribe } from './live.ts';
 import type { Subscription } from './live.ts';
+import { isLive } from './outage.ts';
+
+const retryMs = 2000;
 
 export interface Live<T extends TopicName> {
   /** the latest value; undefined before the first */
@@ -14,25 +17,38 @@ export interface Live<T extends TopicName> {
 /**
  * Subscribes to a topic while the component is shown.
  * A change of `input` updates the open subscription. A change of `id` resubscribes, and clears `value` and `failure`.
+ * It also resubscribes after a failure that may pass, once the cluster answers.
  */
 export function useTopic<T extends TopicName>(topic: T, input: InputOf<T>, id = ''): Live<T> {
   const value = useSignal<ValueOf<T> | undefined>(undefined);
   const failure = useSignal<Failure | undefined>(undefined);
   const subscription = useRef<Subscription<T>>(undefined);
+  const attempts = useSignal(0);
   const sent = useRef('');
   const text = JSON.stringify(input);
   useEffect(() => {
     value.value = undefined;
     failure.value = undefined;
+  }, [topic, id]);
+  useEffect(() => {
     sent.current = text;
     subscription.current = subscribe(
       topic,
       input,
-      (next) => (value.value = next),
+      (next) => {
+        value.value = next;
+        failure.value = undefined;
+      },
       (error) => (failure.value = error),
     );
     return () => subscription.current?.end();
-  }, [topic, id]);
+  }, [topic, id, attempts.value]);
+  useSignalEffect(() => {
+    const code = failure.value?.code;
+    if (code === undefined || (code >= 400 && code < 500) || !isLive.value) return undefined;
+    const timer = setTimeout(() => attempts.value++, retryMs);
+    return () => clearTimeout(timer);
+  });
   useEffect(() => {
     if (sent.current === text) return;
     sent.current = text;

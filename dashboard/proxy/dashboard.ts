@@ -15,6 +15,7 @@ import { showChanges } from './show-changes.ts';
 import { showEvidence } from './show-evidence.ts';
 import { showLogs } from './show-logs.ts';
 import { showObject } from './show-object.ts';
+import { showOutage } from './show-outage.ts';
 import { showProblems } from './show-problems.ts';
 import { rememberReplicas, showReplicas } from './show-replicas.ts';
 import type { ReplicaSource } from './show-replicas.ts';
@@ -56,6 +57,7 @@ const handlersOf = (
   const replicas = settings.replicas && rememberReplicas(settings.replicas);
   const problems = showProblems(record, feed, replicas);
   return {
+    outage: showOutage(api),
     kinds: async (_input, { send }) => send(await api.kinds()),
     namespaces: async (_input, { send }) => {
       const list = await api.client.resource(namespaces, { metadataOnly: true }).list({ limit: namespacesMax });

@@ -1,10 +1,13 @@
 import { isForbidden, isPathNotFound } from '../../client/api-errors.ts';
 import { ListWatch } from '../../client/list-watch.ts';
 import type { Follower, ListWatchOptions } from '../../client/list-watch.ts';
+import { ApiError } from '../../client/types.ts';
 import type { KubeObject, ResourceClient } from '../../client/types.ts';
 
 /** The page size of lists. It is small, so that the first rows appear early. */
 const pageItems = 200;
+/** The retry delay while the server is unreachable. Backoff would keep the page stale after its return. */
+const unreachableMs = 1000;
 
 /**
  * Lists and watches until `signal` aborts. Rejects if the first list fails, or a later request gets 403 or 404.
@@ -26,7 +29,7 @@ export function followList<T extends KubeObject>(
     event: (type, object) => follower.event(type, object),
     failed: (error) => {
       if (!isListed || isForbidden(error) || isPathNotFound(error)) throw error;
-      return undefined;
+      return error instanceof ApiError && error.code === 0 ? unreachableMs : undefined;
     },
   };
   return new ListWatch(resource, { ...filter, limit: pageItems }, refusing).run(signal);

@@ -1,6 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import t from 'tap';
+import { MemoryEtcd } from '../../apiserver/storage/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { addEvent, createNamespace, createWorkload, running, waitingFor } from '../../dashboard/testing/demo-shop.ts';
@@ -85,4 +86,31 @@ void t.test('the dashboard works in a browser', { skip: skipUnlessInstalled('chr
   await page.getByText('The dashboard has ended').waitFor();
   t.notOk((await page.content()).includes('cart'), 'no cluster data remains in the page');
   t.strictSame(await page.evaluate('[document.cookie, sessionStorage.length, localStorage.length]'), ['', 0, 0]);
+});
+
+void t.test('the dashboard calls no stale state live', { skip: skipUnlessInstalled('chromium') }, async (t) => {
+  const etcd = new MemoryEtcd();
+  let server = await startTestServer({ etcdClient: etcd.client() });
+  t.teardown(() => server.stop());
+  const securePort = server.server.port;
+  const dashboard = await openDashboard(t, await server.kubeconfig());
+  const { page, faults } = await openPage(await startBrowser(t), dashboard.newLink());
+  await page.getByRole('heading', { name: 'Nothing is wrong' }).waitFor();
+
+  await server.stop();
+  const banner = page.getByRole('alert').getByText('The cluster has been unavailable');
+  await banner.waitFor();
+  t.notMatch(await page.locator('main').innerText(), /Nothing is wrong|are well/);
+  await page.getByRole('link', { name: 'Namespaces' }).click();
+  await page.getByText('namespaces cannot be shown').waitFor();
+
+  server = await startTestServer({ etcdClient: etcd.client(), ca: server.ca, securePort });
+  await page.getByRole('link', { name: 'kube-system' }).waitFor();
+  await banner.waitFor({ state: 'detached' });
+
+  await server.stop();
+  server = await startTestServer({ securePort });
+  await page.getByText('The cluster seems to have been replaced').waitFor();
+  t.notMatch(await page.content(), 'kube-system', 'the page shows nothing of the old cluster');
+  t.strictSame(faults, []);
 });

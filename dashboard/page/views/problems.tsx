@@ -2,6 +2,7 @@ import { counted } from '../../../base/text/counted.ts';
 import { countText } from '../../model/count-text.ts';
 import type { ProblemList } from '../../model/problem-list.ts';
 import { isFault } from '../../../diagnosis/model/problems.ts';
+import { isLive } from '../outage.ts';
 import { ProblemEntries } from '../parts/problem-entries.tsx';
 import { problems } from '../problems.ts';
 
@@ -21,14 +22,14 @@ const summary = ({ problems: all, isReady, pods, objects }: ProblemList): string
 /** The first page: each problem is a sentence, and a click shows its cause. */
 export function ProblemsView() {
   const list = problems.value;
-  const isHealthy = list?.isReady === true && !list.problems.some(isFault);
+  const isHealthy = isLive.value && list?.isReady === true && !list.problems.some(isFault);
   const notes = list?.problems.filter((problem) => !isFault(problem)) ?? [];
   return (
     <section class="problems">
       <header class="title">
         <h1>{isHealthy ? 'Nothing is wrong' : 'What is wrong now'}</h1>
         <p class="count" role="status">
-          {list && summary(list)}
+          {isLive.value ? list && summary(list) : 'The cluster is unavailable'}
         </p>
       </header>
       {list?.onlyNamespace !== undefined && (
