@@ -163,7 +163,8 @@ export const showObject =
     const { kind, namespace, name, at } = request;
     if (at !== '') return send(pastView({ record, knows }, request, Date.parse(at)));
     const bell = new WakeSignal();
-    let own = missing;
+    /** undefined until the record or the API server has told whether the object exists */
+    let own: ObjectView | undefined;
     let failure: Error | undefined;
     let sent = '';
     const info = await api.kind(kind);
@@ -200,6 +201,7 @@ export const showObject =
         await bell.wait();
         if (signal.aborted) return;
         if (failure !== undefined) throw failure;
+        if (own === undefined) continue;
         const began = systemClock.monotonicMs();
         const view = withOthers(own, { record, knows, slices: slices?.() }, Infinity);
         const text = JSON.stringify(view);
