@@ -74,6 +74,7 @@ const dates = [
   'node/kubelet/certificates/',
   'node/kubelet/sources/',
   'store/etcd/auth/jwt-tokens.ts',
+  'wire/grpc/tls-files.ts',
 ];
 
 /**
@@ -109,6 +110,7 @@ const makeDates = [
   'base/time/wall-clock-shift.ts',
   'cluster/machines/',
   'store/etcd/auth/jwt-tokens.ts',
+  'wire/grpc/tls-files.ts',
   'store/etcd/client/etcd-calls.ts',
   'wire/grpc/grpc-js-client.ts',
 ];

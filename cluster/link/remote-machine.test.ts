@@ -122,6 +122,6 @@ void t.test('a new channel gets the news that changed during its handshake', asy
   });
   t.teardown(() => remote.stop());
   remote.accept(socket as TLSSocket, { service: 'channel', epoch: 'e' });
-  const next = async () => (await readMessage(sent as unknown as TLSSocket, 60_000))['table'];
+  const next = async () => (await readMessage(sent, 60_000))['table'];
   t.strictSame([await next(), await next()], ['old', 'new']);
 });

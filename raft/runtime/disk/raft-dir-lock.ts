@@ -14,9 +14,9 @@ function isSameFolder(a: string, b: string): boolean {
 }
 
 /**
- * With `--wal-dir`, `dir/wal` is a link, so a copy of the data directory points to the original's log. The file `.owner`
- * in the log's folder names the only directory that may write to it. If that one has been moved or deleted, `dir` takes
- * its place.
+ * With `--wal-dir`, `dir/wal` is a link, so a copy of the data directory points to the original's log. The file
+ * `.owner` in the log's folder names the only directory that may write to it. If that one has been moved or deleted,
+ * `dir` takes its place.
  */
 function claimLinkedLog(dir: string): void {
   const link = join(dir, 'wal');
