@@ -132,7 +132,7 @@ export async function printPodLogs(what: string | undefined, flags: PodLogsFlags
     await show(client, scope, flags, abort.signal, shown);
     if (shown.logs === 0 && !abort.signal.aborted) {
       const place = scope.namespace === undefined ? 'any namespace' : `namespace ${scope.namespace}`;
-      throw new UserError(`no matching container has run in ${place}${hint}`);
+      throw new UserError(`no matching container has ${flags.previous ? 'a previous run' : 'run'} in ${place}${hint}`);
     }
   } catch (error) {
     if (abort.signal.aborted) return;

@@ -29,8 +29,10 @@ export interface NewSource {
 export function newSources({ current, previous }: PodSources, known: ReadonlyMap<string, boolean>): NewSource[] {
   const hasSeen = ({ podUid, container }: LogSource): boolean =>
     [...known.keys()].some((key) => key.startsWith(`${podUid}/${container}/`));
+  const isReplaced = (source: LogSource): boolean => !current.some((each) => keyOf(each) === keyOf(source));
+  const earlier = previous.filter((source) => hasSeen(source) && isReplaced(source));
   return [
-    ...previous.filter(hasSeen).map((source) => ({ source, previous: true })),
+    ...earlier.map((source) => ({ source, previous: true })),
     ...current.map((source) => ({ source, previous: false })),
   ].filter(({ source }) => !known.has(keyOf(source)));
 }

@@ -84,7 +84,7 @@ void t.test('sourcesOfPod lists the container runs whose logs can be requested',
     ['runs', { state: { running: {} }, containerID: 'c1' }, ['c1'], []],
     ['runs again', { state: { running: {} }, containerID: 'c2', lastState: ended('c1') }, ['c2'], ['c1']],
     ['has ended', { state: ended('c1'), containerID: 'c1' }, ['c1'], []],
-    ['waits after a crash', { state: { waiting: {} }, lastState: ended('c1') }, ['c1'], []],
+    ['waits after a crash', { state: { waiting: {} }, lastState: ended('c1') }, ['c1'], ['c1']],
   ];
   for (const [name, status, current, previous] of cases) {
     const found = sourcesOfPod(podWith(status));
@@ -109,6 +109,12 @@ void t.test('newSources also finds a container run that began and ended between 
   t.strictSame(found('c1'), ['c2', 'c3']);
   t.strictSame(found('c2'), ['c3']);
   t.strictSame(found('c2', 'c3'), []);
+  t.end();
+});
+
+void t.test('newSources lists the last run of a waiting container once', (t) => {
+  const pod = sourcesOfPod(podWith({ state: { waiting: {} }, lastState: ended('c2') }));
+  t.strictSame(newSources(pod, new Map([['u/app/c1', false]])), [{ source: pod.current[0], previous: false }]);
   t.end();
 });
 

@@ -11,7 +11,7 @@ export interface ContainerChoice {
 export interface PodSources {
   /** the current run of each container, or its last run if it is not running */
   readonly current: readonly LogSource[];
-  /** the run before that */
+  /** the run in `lastState`. While a container waits for its restart, this is the same run as in `current` */
   readonly previous: readonly LogSource[];
 }
 
@@ -35,7 +35,7 @@ export function sourcesOfPod(pod: Pod, choice: ContainerChoice = {}): PodSources
     const lastId = lastState?.terminated?.containerID;
     if (state?.running) add(current, containerID, true);
     else add(current, state?.terminated?.containerID || lastId, false);
-    if (state?.running || state?.terminated) add(previous, lastId, false);
+    add(previous, lastId, false);
   }
   return { current, previous };
 }

@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { ContainerState, ContainerStatus, Pod } from '../../../api/types/core-v1.ts';
+import { sourcesOfPod } from '../../../client/logs/sources-of-pod.ts';
 import { logContainerId } from './log-container.ts';
 
 function podWith(status: Partial<ContainerStatus>): Pod {
@@ -36,4 +37,22 @@ void t.test('logContainerId reports a missing log with Kubernetes’ message', a
     message: 'previous terminated container "c" in pod "web" not found',
   });
   t.throws(() => logContainerId(podWith({}), 'x', false), { message: 'container "x" in pod "web" is not available' });
+});
+
+void t.test('kuorum logs lists exactly the runs that the kubelet serves, in each state of a container', async (t) => {
+  const served = (pod: Pod, previous: boolean): string[] => {
+    try {
+      return [`x://${logContainerId(pod, 'c', previous)}`];
+    } catch {
+      return [];
+    }
+  };
+  for (const state of [{}, { waiting: {} }, { running: {} }, ended('x://now'), ended('')]) {
+    for (const lastState of [{}, ended('x://last'), ended('')]) {
+      const pod = podWith({ containerID: 'x://now', state, lastState });
+      const { current, previous } = sourcesOfPod(pod);
+      const listed = [current, previous].map((runs) => runs.map(({ containerId }) => containerId));
+      t.strictSame(listed, [served(pod, false), served(pod, true)], JSON.stringify({ state, lastState }));
+    }
+  }
 });
