@@ -1,5 +1,6 @@
 import { write, writeSync } from 'node:fs';
 import { sleep, systemClock } from './clock.ts';
+import { reopenDeleted } from './files/reopen-deleted.ts';
 
 /** the maximum number of buffered characters; further lines are dropped */
 export const waitingCharsMax = 4 * 1024 * 1024;
@@ -15,7 +16,9 @@ const isBusy = (error: unknown): boolean => (error as NodeJS.ErrnoException).cod
  * own destination retries forever at exit.)
  */
 export class LineWriter {
-  readonly #fd: number;
+  /** the file's path. If it is set, a new file replaces a deleted one */
+  path: string | undefined;
+  #fd: number;
   #lines: string[] = [];
   #chars = 0;
   /** the bytes that are being written now */
@@ -67,8 +70,17 @@ export class LineWriter {
       this.#chunk = Buffer.from(this.#lines.join(''));
       this.#lines = [];
       this.#chars = 0;
+      if (!this.#isUnderWay) this.#maybeReopen();
     }
     return this.#chunk.length > 0;
+  }
+
+  #maybeReopen(): void {
+    try {
+      if (this.path !== undefined) this.#fd = reopenDeleted(this.#fd, this.path);
+    } catch {
+      // these lines go to the deleted file, and the next write tries again
+    }
   }
 
   #writeNext(): void {

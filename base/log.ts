@@ -30,6 +30,11 @@ function writerTo(name: string): LineWriter {
   return writer;
 }
 
+/** Names the file that stderr is redirected to, so that this thread's log continues there if the file is deleted. */
+export function setStderrPath(path: string): void {
+  writerTo('stderr').path = path;
+}
+
 /** Waits up to a second for buffered log lines, so that what the caller prints next comes after them. */
 export async function flushLogs(): Promise<void> {
   await Promise.all([...writers.values()].map((writer) => writer.flush(1000)));

@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
@@ -308,8 +308,6 @@ void t.test('FileSink recovers after its file or its folder was deleted', async 
   t.ok(sink.write('abcdefgh'));
   t.equal(readFileSync(path, 'utf8'), 'abcdefgh\n');
   rmSync(folder, { recursive: true });
-  t.notOk(sink.write('lost'));
-  mkdirSync(folder);
   t.ok(sink.write('back'));
   t.equal(readFileSync(path, 'utf8'), 'back\n');
   await sink.close();

@@ -62,16 +62,33 @@ void t.test('FileSink counts the .log and .log.gz of an unfinished compression a
 });
 
 void t.test('in batch mode, a failed write is logged once, with its cause and the number of lost events', async (t) => {
-  const folder = t.testdir();
+  const folder = t.testdir({ logs: {} });
   const logged: unknown[] = [];
   const error = ({ events, err }: { events?: number; err: { code?: string } }) => logged.push([events, err.code]);
   const log = { ...silentLog, error };
-  const file = new FileSink({ ...unlimited, path: join(folder, 'audit.log'), bytesMax: 5, log });
+  const file = new FileSink({ ...unlimited, path: join(folder, 'logs', 'audit.log'), log });
   file.write('first');
-  rmSync(folder, { recursive: true }); // the next write cannot rotate the file
+  rmSync(folder, { recursive: true }); // the next write cannot create a new file
   const sink = inBatches(file, { bufferMax: 10, batchMax: 10, waitMs: 1000, perSecond: 0, burst: 0 }, log);
   sink.write('a');
   sink.write('b');
   await sink.close();
   t.strictSame(logged, [[2, 'ENOENT']]);
+});
+
+void t.test('the file of FileSink has all events since it or its folder was last deleted', async (t) => {
+  const folder = join(t.testdir({ logs: {} }), 'logs');
+  const path = join(folder, 'audit.log');
+  const sink = new FileSink({ ...unlimited, path });
+  const random = seededRandom(1);
+  let expected = '';
+  for (let i = 0; i < 30; i++) {
+    const deleted = [path, folder][random.below(5)];
+    if (deleted !== undefined) rmSync(deleted, { recursive: true });
+    sink.append(`${i}`);
+    expected = `${deleted === undefined ? expected : ''}${i}\n`;
+    t.equal(readFileSync(path, 'utf8'), expected);
+  }
+  t.equal(statSync(path).mode & 0o777, 0o600);
+  await sink.close();
 });

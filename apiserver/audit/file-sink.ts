@@ -14,6 +14,7 @@ import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { systemClock, type Clock } from '../../base/clock.ts';
+import { reopenDeleted } from '../../base/files/reopen-deleted.ts';
 import type { Log } from '../../base/log.ts';
 import type { AuditSink } from './audit-record.ts';
 
@@ -62,8 +63,14 @@ export class FileSink implements AuditSink {
 
   /** Writes synchronously, so the event is in the file when this returns. Throws if the write fails. */
   append(event: string): void {
-    const line = Buffer.from(`${this.#isInsideLine ? '\n' : ''}${event}\n`);
     const { bytesMax, path } = this.#options;
+    const fd = path === '-' ? this.#fd : reopenDeleted(this.#fd, path);
+    if (fd !== this.#fd) {
+      this.#fd = fd;
+      this.#bytes = 0;
+      this.#isInsideLine = false;
+    }
+    const line = Buffer.from(`${this.#isInsideLine ? '\n' : ''}${event}\n`);
     if (bytesMax > 0 && path !== '-' && this.#bytes > 0 && this.#bytes + line.length > bytesMax) this.#rotate();
     // a write to a full disk or pipe may be partial
     for (let at = 0; at < line.length;) {

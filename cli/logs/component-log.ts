@@ -71,6 +71,10 @@ function startOfTail(path: string, lines: number): number {
   return lines === 0 ? content.length : 0;
 }
 
+/** A missing file counts as empty. */
+const statOf = (path: string): { size: number; ino: number } =>
+  statSync(path, { throwIfNoEntry: false }) ?? { size: 0, ino: -1 };
+
 /** Prints the log of a replica, a node, the balancer or the router. */
 export async function componentLog(dataDir: string, component: string, flags: ComponentLogFlags): Promise<void> {
   const show = copyFor(flags);
@@ -81,16 +85,17 @@ export async function componentLog(dataDir: string, component: string, flags: Co
     throw new UserError(`unknown component "${component}". Choose one of ${components.join(', ')}`);
   }
   const path = logFileOf(layout, component);
-  if (!existsSync(path)) throw new UserError(`${component} has not written a log yet (${path})`);
+  if (!existsSync(path)) throw new UserError(`${component} has not written a log yet, or it was deleted (${path})`);
   let position = flags.tail === undefined ? 0 : startOfTail(path, flags.tail);
+  let file = statSync(path).ino;
   for (;;) {
-    const { size } = statSync(path);
-    if (size < position) {
-      // the log was just rotated, so its last lines are in the old file
-      const older = `${path}.1`;
-      const end = statSync(older, { throwIfNoEntry: false })?.size ?? 0;
-      if (end > position) await show(older, position, end);
+    const { size, ino } = statOf(path);
+    if (size < position || ino !== file) {
+      // unless the log was deleted, a rotation has copied or renamed it, so its last lines are in the old file
+      const older = statOf(`${path}.1`);
+      if ((ino === file || older.ino === file) && older.size > position) await show(`${path}.1`, position, older.size);
       position = 0;
+      file = ino;
     }
     if (size > position) await show(path, position, size);
     position = size;

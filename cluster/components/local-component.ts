@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { systemClock } from '../../base/clock.ts';
 import { growHeapSlowly } from '../../base/system/heap-growth.ts';
 import { releaseMemoryWhenIdle } from '../../base/system/release-memory.ts';
-import { createLog } from '../../base/log.ts';
+import { createLog, setStderrPath } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -15,7 +15,7 @@ import { damageIn } from '../members/damage.ts';
 import { onEndClients } from '../processes/component-signals.ts';
 import { restoreCaCerts } from '../processes/component-environment.ts';
 import { machineWith, mayAnswer } from '../processes/other-machines.ts';
-import { noteEnd, stateOf } from '../processes/processes.ts';
+import { logFileOf, noteEnd, stateOf } from '../processes/processes.ts';
 import { hasProc } from '../../base/system/process-table.ts';
 import { latestLayout, loadState } from '../state/layout/state.ts';
 import { machineErrorText } from '../processes/lifecycle/machine-error.ts';
@@ -227,6 +227,7 @@ export async function runLocalComponent(
   process.title = `kuorum ${name}`;
   installClockFault();
   const layout = loadState(dataDir);
+  setStderrPath(logFileOf(layout, name));
   const node = layout.nodes.find((n) => n.name === name);
   try {
     if (name === 'front') await runBalancer(layout);

@@ -1,6 +1,6 @@
 import { hostPort } from '../../base/net/host-port.ts';
 import { familyItems } from '../../base/net/ip-block.ts';
-import { createLog } from '../../base/log.ts';
+import { createLog, setStderrPath } from '../../base/log.ts';
 import { isInstalled } from '../../base/system/programs.ts';
 import { socketIn } from '../../base/net/unix-socket.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
@@ -15,6 +15,7 @@ import { relayMetrics } from './monitoring/relay-metrics.ts';
 import { renewedPair } from '../state/pki/renewed-pair.ts';
 import { startLogRotation } from './log-bound.ts';
 import { onceNftIsInstalled } from './once-nft-is-installed.ts';
+import { logFileOf } from '../processes/processes.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../processes/lifecycle/process-life.ts';
 
 /**
@@ -24,6 +25,7 @@ import { exitOnUncaughtError, runUntilSignal } from '../processes/lifecycle/proc
 export async function runRouter(dataDir: string): Promise<void> {
   process.title = `kuorum ${routerName}`;
   const layout = loadState(dataDir);
+  setStderrPath(logFileOf(layout, routerName));
   const log = createLog(routerName);
   exitOnUncaughtError(log);
   const clientOf = async (user: string, userAgent: string): Promise<KubeClient> =>

@@ -12,6 +12,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { LineWriter } from '../../base/line-writer.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { startKuorum } from '../../testing/local-cluster.ts';
 import { logFileOf } from '../processes/processes.ts';
@@ -39,7 +40,7 @@ void t.test('setLogAside rotates an open log file without losing a line', async 
   t.equal(readFileSync(path, 'utf8'), 'third\n');
 });
 
-void t.test('kuorum logs -f misses no line of a rotated log', async (t) => {
+void t.test('kuorum logs -f misses no line of a log that is rotated or deleted', async (t) => {
   const dataDir = mkdtempSync(join(tmpdir(), 'kuorum-logs-'));
   const layout = saveState({ ...parseClusterConfig('', 'test'), dataDir });
   mkdirSync(layout.logDir);
@@ -57,5 +58,10 @@ void t.test('kuorum logs -f misses no line of a rotated log', async (t) => {
   await setLogAside(path, 10);
   appendFileSync(path, 'third\n');
   await eventually('the last line is printed', () => seen.endsWith('third\n'), 60_000);
-  t.equal(seen, 'first, and long\nsecond\nthird\n');
+  const writer = new LineWriter(openSync(path, 'a'));
+  writer.path = path;
+  rmSync(layout.logDir, { recursive: true });
+  writer.write('fourth, in a new file\n');
+  await eventually('the new file is printed', () => seen.endsWith('file\n'), 60_000);
+  t.equal(seen, 'first, and long\nsecond\nthird\nfourth, in a new file\n');
 });
