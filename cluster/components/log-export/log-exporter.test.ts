@@ -194,3 +194,35 @@ void t.test('status 200 counts as accepted, regardless of the response body', (t
   }
   t.end();
 });
+
+void t.test('only 429, 502, 503 and 504 are retried (OTLP, "Retryable Response Codes")', (t) => {
+  const answer = { retryAfter: undefined, contentType: '', body: Buffer.alloc(0) };
+  const codes = Array.from({ length: 200 }, (_, i) => 400 + i);
+  t.strictSame(
+    codes.filter((code) => outcomeOf({ ...answer, code }, 0).type === 'later'),
+    [429, 502, 503, 504],
+  );
+  t.end();
+});
+
+void t.test('each warning about refused records gives the reason, also a delayed warning', async (t) => {
+  const layout = layoutOf({ ...parseClusterConfig('', 'c'), dataDir: t.testdir({ logs: { 'front.log': 'a\n' } }) });
+  const warnings: object[] = [];
+  const abort = new AbortController();
+  let requests = 0;
+  await new LogExporter({
+    finder: new LogFinder(layout, ['components']),
+    facts: { resourceOf: async () => ({}) },
+    collector: { deliver: async () => ({ type: 'refused', why: `HTTP ${401 + requests++}` }) },
+    attributes: {},
+    progress: { logs: {}, events: 0 },
+    save: () => (requests === 1 ? appendFileSync(join(layout.logDir, 'front.log'), 'b\n') : abort.abort()),
+    log: { ...silentLog, warn: (fields) => void warnings.push(fields) },
+    // a minute passes after the second refusal
+    clock: { ...systemClock, monotonicMs: () => (abort.signal.aborted ? 60_000 : 0) },
+  }).run(abort.signal);
+  t.strictSame(
+    warnings,
+    ['HTTP 401', 'HTTP 402'].map((why) => ({ records: 1, bytes: 0, parts: 0, why })),
+  );
+});

@@ -68,6 +68,8 @@ export class LogExporter {
   #turn = 0;
   /** `records`: refused by the collector. `bytes` and `parts` (rotated files): deleted before they were read */
   #lost = { records: 0, bytes: 0, parts: 0 };
+  /** the collector's reason for its latest refusal */
+  #why = '';
   #warnedMs = -Infinity;
 
   constructor(options: ExporterOptions) {
@@ -195,19 +197,23 @@ export class LogExporter {
       const sent = groups.reduce((sum, { records }) => sum + records.length, 0);
       const refused = outcome.type === 'refused' ? sent : outcome.rejected;
       this.#lost.records += refused;
-      if (refused > 0) this.#warn(outcome.why);
+      if (refused > 0) this.#why = outcome.why;
+      this.#warn();
     } finally {
       cancel();
     }
   }
 
   /** Warns about lost logs, at most once a minute, because these warnings are exported too. */
-  #warn(why?: string): void {
+  #warn(): void {
     const { clock, log } = this.#options;
     const { records, bytes, parts } = this.#lost;
     if (records + bytes + parts === 0 || clock.monotonicMs() - this.#warnedMs < warnAgainMs) return;
     this.#warnedMs = clock.monotonicMs();
-    log.warn({ ...this.#lost, ...(why && { why }) }, 'some logs did not reach the collector');
+    log.warn(
+      { ...this.#lost, ...(records > 0 && this.#why && { why: this.#why }) },
+      'some logs did not reach the collector',
+    );
     this.#lost = { records: 0, bytes: 0, parts: 0 };
   }
 }
