@@ -54,6 +54,15 @@ void t.test('cluster.yaml overrides the environment', (t) => {
   t.end();
 });
 
+void t.test('the URL has /v1/logs once, whether or not the endpoint ends in it', (t) => {
+  for (const end of ['', '/', '/v1/logs', '/v1/logs/']) {
+    const endpoint = `http://a/otlp${end}`;
+    t.equal(settingsOf(`otlp: {endpoint: "${endpoint}"}`, {})?.url, 'http://a/otlp/v1/logs');
+    t.equal(settingsOf('', { OTEL_EXPORTER_OTLP_ENDPOINT: endpoint })?.url, 'http://a/otlp/v1/logs');
+  }
+  t.end();
+});
+
 void t.test('an unknown field in otlp.auditPolicy is logged', async (t) => {
   const policy = '{apiVersion: audit.k8s.io/v1, kind: Policy, rules: [{level: None, verb: [get]}]}';
   const dataDir = t.testdir({ policy, logs: {} });

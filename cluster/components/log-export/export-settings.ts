@@ -80,12 +80,12 @@ const isDisabled = (environment: Environment): boolean =>
 
 /**
  * Returns the URL for logs. Like OpenTelemetry's exporters, it appends `/v1/logs` to the general endpoint, but uses the
- * logs endpoint as it is.
+ * logs endpoint as it is. Unlike them, it does not append that path to an endpoint that already ends in it.
  */
 function urlOf({ endpoint }: ClusterConfig['otlp'], environment: Environment): string | undefined {
   const ofAll = endpoint || environment['OTEL_EXPORTER_OTLP_ENDPOINT'];
   const own = endpoint ? undefined : environment['OTEL_EXPORTER_OTLP_LOGS_ENDPOINT'];
-  return own || (ofAll && `${ofAll.replace(/\/+$/, '')}/v1/logs`) || undefined;
+  return own || (ofAll && `${ofAll.replace(/(\/v1\/logs)?\/*$/, '')}/v1/logs`) || undefined;
 }
 
 /** Hides the URL's password, for messages and logs. */
