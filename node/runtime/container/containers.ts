@@ -277,7 +277,7 @@ export class Containers {
   }
 
   async #ended(record: ContainerRecord, { code, atMs, isLost }: Ending): Promise<void> {
-    const { cgroups, commands, log, onEnd } = this.#options;
+    const { cgroups, clock, commands, log, onEnd } = this.#options;
     const isOutOfMemory = cgroups.oomKills(record.cgroupsPath) > 0 && code !== 0;
     await commands.remove(record.id).catch((error: unknown) => {
       log.warn({ err: error, container: record.id }, 'cannot clean up after an exited container');
@@ -288,7 +288,7 @@ export class Containers {
     Object.assign(record, {
       state: containerState.exited,
       exitCode: code,
-      finishedAtMs: atMs,
+      finishedAtMs: atMs ?? clock.nowMs(), // as in containerd, a lost container ends when we find it gone
       ...(reason && { reason }),
     });
     await saveRecord(this.folderOf(record.id), record).catch((error: unknown) => {

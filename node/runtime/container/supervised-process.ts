@@ -29,7 +29,8 @@ const begin = readFileSync(new URL('./start-supervisor.sh', import.meta.url), 'u
 
 export interface Ending {
   readonly code: number;
-  readonly atMs: number;
+  /** absent for a lost container, because nothing shows when it ended */
+  readonly atMs?: number;
   /** true if the supervisor was killed, in which case `code` is not the container's real exit code */
   readonly isLost: boolean;
 }
@@ -169,10 +170,10 @@ export class SupervisedProcess {
 }
 
 /** Reads how the container in this folder exited. Sets `isLost` if there is no exit file. */
-export async function endingIn(folder: string): Promise<Ending> {
+async function endingIn(folder: string): Promise<Ending> {
   const path = join(folder, 'exit');
   if (existsSync(path)) return { code: await numberIn(path), atMs: (await stat(path)).mtimeMs, isLost: false };
-  return { code: killedCode, atMs: (await stat(folder)).mtimeMs, isLost: true };
+  return { code: killedCode, isLost: true };
 }
 
 /** Lets the supervisor exit. Does not block if it is already gone. */
