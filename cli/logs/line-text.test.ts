@@ -1,4 +1,5 @@
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
 import type { LogLine } from '../../client/logs/types.ts';
 import { sinceSecondsOf, textFilter } from './line-filter.ts';
 import { lineText } from './line-text.ts';
@@ -38,6 +39,20 @@ void t.test(
     t.end();
   },
 );
+
+void t.test('lineText shows each number of a JSON line as the program wrote it', (t) => {
+  const random = seededRandom(1);
+  const digits = (): string => Array.from({ length: 1 + random.below(25) }, () => 1 + random.below(9)).join('');
+  const maybe = (text: string): string => (random.below(2) === 0 ? text : '');
+  const numbers = Array.from({ length: 300 }, () => maybe('-') + digits() + maybe(`.${digits()}0`) + maybe('E+400'));
+  const changed = ['1234567890123456789', '18446744073709551615', '-0', ...numbers].filter((n) => {
+    const nested = `{"a":[${n},"\\"${n}"]}`;
+    const json = `{"ts":1767323045678000000,"msg":"${n}","id": ${n},"in":${nested}}`;
+    return lineText(options)(line(json)) !== `web-1 app 03:04:05.678 ${n} id=${n} in=${nested}`;
+  });
+  t.strictSame(changed, []);
+  t.end();
+});
 
 void t.test('the flags of kuorum logs filter lines', (t) => {
   const isShown = textFilter({ include: ['GET', 'POST'], exclude: ['/health'] });

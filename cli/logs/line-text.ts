@@ -1,4 +1,5 @@
 import picocolors from 'picocolors';
+import { objectIn } from '../../base/json-object.ts';
 import { lookupTable } from '../../base/lookup-table.ts';
 import { printable, valueText } from '../../base/readable-log.ts';
 import { structuredLine } from '../../client/logs/structured-line.ts';
@@ -57,13 +58,28 @@ function terminalText(text: string, isColored: boolean): string {
   return safe.includes(`${escape}[`) ? `${safe}${escape}[0m` : safe;
 }
 
+const textOrNumber = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const markedNumber = /"\\udc00(-?\d[\d.eE+-]*)"/g;
+
+/**
+ * Formats fields of a JSON line, with each number as the program wrote it. JSON.parse would round long ones, so they
+ * pass through it as strings, marked as in api/meta/large-integer.ts. That module keeps only int64 values exact.
+ */
+function fieldTexts(json: string, fields: Readonly<Record<string, unknown>>): string[] {
+  const marked = json.replace(textOrNumber, (found) =>
+    found.startsWith('"') || String(Number(found)) === found ? found : `"\\udc00${found}"`,
+  );
+  const exact = marked === json ? fields : objectIn(marked);
+  return Object.keys(fields).map((key) => `${printable(key)}=${valueText(exact?.[key]).replace(markedNumber, '$1')}`);
+}
+
 function messageText(text: string, isColored: boolean): string {
   const line = structuredLine(text);
   if (line === undefined) return terminalText(text, isColored);
   const { clock, level, message, fields } = line;
   const dim = isColored ? painter.dim : same;
   const paint = (isColored && level && levelColors[level]) || same;
-  const rest = Object.entries(fields).map(([key, value]) => `${printable(key)}=${valueText(value)}`);
+  const rest = fieldTexts(text, fields);
   return [
     clock && dim(printable(clock)),
     level && paint(printable(level).padEnd(5)),
