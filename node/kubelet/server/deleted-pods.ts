@@ -6,6 +6,8 @@ import type { KubeletRequest } from './kubelet-request.ts';
 import { logOptionsOf, LogOptionsError } from './log-options.ts';
 import { readLog } from './log-reader.ts';
 
+const newline = 0x0a;
+
 async function write(response: ServerResponse, text: Buffer, signal: AbortSignal): Promise<void> {
   if (!response.write(text)) await once(response, 'drain', { signal }).catch(() => {});
 }
@@ -31,9 +33,15 @@ export async function deletedPods({ options, response, parts, query }: KubeletRe
   try {
     const wanted = { ...logOptionsOf(query, clock.nowMs()), follow: false };
     response.writeHead(200, { 'content-type': 'text/plain' });
+    let isInsideLine = false;
     for (const path of paths) {
+      if (isInsideLine) response.write('\n'); // the run before ended without a line break
+      isInsideLine = false;
       const source = { path, clock, signal: abort.signal, isRunning: async () => false };
-      for await (const text of readLog(source, wanted)) await write(response, text, abort.signal);
+      for await (const text of readLog(source, wanted)) {
+        await write(response, text, abort.signal);
+        isInsideLine = text.at(-1) !== newline;
+      }
     }
     response.end();
   } catch (error) {

@@ -9,6 +9,7 @@ import type { Test } from 'tap';
 import { systemClock } from '../../../base/clock.ts';
 import { containerState } from '../../cri/types.ts';
 import { containerLogs } from './container-logs.ts';
+import { deletedPods } from './deleted-pods.ts';
 import type { LogOptions } from './log-options.ts';
 import { readLog } from './log-reader.ts';
 
@@ -83,4 +84,16 @@ void t.test('a client that follows an empty log still gets the response headers'
   const answer = await fetch(url, { signal: AbortSignal.timeout(20_000) });
   t.equal(answer.status, 200);
   await answer.body?.cancel();
+});
+
+void t.test('in the log of a deleted pod, each run begins on a new line', async (t) => {
+  const runs = [line(1, 'a', 'P'), '', line(2, 'b'), line(3, 'c', 'P')];
+  const paths = await Promise.all(runs.map((run) => fileWith(t, run)));
+  const options = { deletedLogs: { pathsOf: async () => paths }, clock: systemClock };
+  const asked = { options, parts: ['', 'uid', 'c'], query: new URLSearchParams() };
+  const server = createServer((request, response) => void deletedPods({ ...asked, request, response } as never));
+  t.teardown(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const answer = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
+  t.equal(await answer.text(), 'a\nb\nc');
 });
