@@ -88,6 +88,7 @@ class Follower {
     const request = { client, source, range: from ? range : {}, position, follow: !previous, previous, signal };
     const isReplaced = (): boolean => this.#newest.get(nameOf(source)) !== source;
     let isReopened = false;
+    let lastProblem: string | undefined;
     // A stream ends when the container exits, but also if the connection breaks or the log file is replaced. The server
     // does not say which happened. So keep reconnecting, and read one last time after the container has exited.
     for (let wasRunning = true; wasRunning && !signal.aborted;) {
@@ -96,11 +97,14 @@ class Follower {
         for await (const lines of containerLog(request)) {
           // the container has restarted, so the reopened stream may belong to the new run
           if (isReopened && isReplaced()) return;
+          lastProblem = undefined;
           await this.order.push(lines);
         }
       } catch (error) {
         if (signal.aborted || isNotFound(error)) return;
-        onProblem?.(messageOf(error), source);
+        const problem = messageOf(error);
+        if (problem !== lastProblem) onProblem?.(problem, source);
+        lastProblem = problem;
       }
       if (wasRunning) await sleep(retryMs, clock, signal).catch(() => {});
       if (isReplaced()) return;

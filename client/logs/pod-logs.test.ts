@@ -118,6 +118,25 @@ void t.test('podLogs does not duplicate the lines of a restarted container', asy
   t.equal(copies, 1);
 });
 
+void t.test('podLogs reports an error once while its retries fail in the same way', async (t) => {
+  const server = new FakeApiServer([pods]);
+  const client = createKubeClient({ servers: [await server.listen()] });
+  t.teardown(async () => {
+    await client.close();
+    await server.close();
+  });
+  await client.resource(pods).create(pod('a', 'a1'));
+  const down = new ApiError(502, '', 'down');
+  const logs = withLogs(client, { a: ['', down, down, line(1, 'back'), down, `${line(2, 'last')}…`] });
+  const abort = new AbortController();
+  const problems: string[] = [];
+  const onProblem = (message: string): void => void problems.push(message);
+  for await (const lines of podLogs({ client: logs, scope: {}, follow: true, signal: abort.signal, onProblem })) {
+    if (lines.at(-1)?.text === 'last') abort.abort();
+  }
+  t.strictSame(problems, ['down', 'down'], 'once for each outage');
+});
+
 void t.test('if listing nodes is forbidden, podLogs fails only when asked for the logs of deleted pods', async (t) => {
   const list = async (ref: unknown) => {
     if (ref === pods) return { metadata: {}, items: [] };
