@@ -60,13 +60,13 @@ const shortNames = lookupTable<string>({
 const isNamed = ({ resource, kind, group }: ResourceRef, name: string): boolean =>
   [resource, kind.toLowerCase()].some((each) => each === name || `${each}.${group}` === name);
 
-/** Accepts the names that kubectl accepts for built-in kinds: `deployment`, `deploy`, `deployments.apps`. */
+/** Accepts the names that kubectl accepts: `deployment`, `deploy`, `deployments.apps`. */
 async function resourceNamed(client: KubeClient, text: string): Promise<ResourceRef> {
   const name = shortNames[text.toLowerCase()] ?? text.toLowerCase();
   const known = builtIn.find((ref) => isNamed(ref, name));
   if (known) return known;
   const { resources } = await discoverResources(client);
-  const found = resources.find((ref) => isNamed(ref, name));
+  const found = resources.find((ref) => isNamed(ref, name)) ?? resources.find(({ aliases }) => aliases.includes(name));
   if (found === undefined) throw new PodScopeError(`the cluster has no resource type "${text}"`);
   return found;
 }

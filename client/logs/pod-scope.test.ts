@@ -1,0 +1,14 @@
+import t from 'tap';
+import type { KubeClient } from '../types.ts';
+import { scopeOfObject } from './pod-scope.ts';
+
+void t.test('scopeOfObject knows the short names that the server lists', async (t) => {
+  const resources = [{ resource: 'rollouts', responseKind: { kind: 'Rollout' }, shortNames: ['ro'] }];
+  const items = [{ metadata: { name: 'example.com' }, versions: [{ version: 'v1', resources }] }];
+  const client = {
+    request: async () => ({ kind: 'APIGroupDiscoveryList', items }),
+    resource: () => ({ get: async () => ({ spec: { selector: { app: 'web' } } }) }),
+  } as unknown as KubeClient;
+  t.strictSame(await scopeOfObject(client, 'ro', 'web', 'shop'), { namespace: 'shop', labelSelector: 'app=web' });
+  await t.rejects(scopeOfObject(client, 'rx', 'web', 'shop'), { message: 'the cluster has no resource type "rx"' });
+});
