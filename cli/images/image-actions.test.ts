@@ -74,6 +74,29 @@ void t.test('load NAME gets the image from Docker or Podman, whichever has it, a
   });
 });
 
+void t.test('load names a compression that it cannot read', async (t) => {
+  const root = setup(t);
+  const starts = { xz: 'fd377a585a000004e6d6', bzip2: '425a6839314159265359', lz4: '04224d18', zip: '504b0304' };
+  for (const [name, start] of Object.entries(starts)) {
+    await writeFile(join(root, 'app'), Buffer.from(start.padEnd(2048, '1'), 'hex'));
+    await t.rejects(load([join(root, 'app')]), { message: `app: ${name} compression is not supported` });
+  }
+  await writeFile(join(root, 'app'), Buffer.concat([tarOf({ path: 'BZh9' }).subarray(0, 512), archiveOf('a:1', 'a')]));
+  t.match(await printedBy(load([join(root, 'app')])), /^Loaded a:1/, 'a file name may begin like bzip2 data');
+});
+
+void t.test('load says that a folder is not an OCI layout, if no image has its name either', async (t) => {
+  const root = setup(t);
+  for (const name of ['docker', 'podman']) await engine(root, name, 'other', '/dev/null');
+  const before = process.cwd();
+  process.chdir(root);
+  for (const name of ['web', 'Not a name/']) {
+    await mkdir(name);
+    await t.rejects(load([name]), { name: 'UserError', message: `the folder ${name} is not an OCI layout` });
+  }
+  process.chdir(before);
+});
+
 void t.test('list, remove and prune print image names, and prune keeps the images that are in use', async (t) => {
   const root = setup(t);
   for (const name of ['old', 'used', 'idle']) {

@@ -26,9 +26,10 @@ const isArchive = (path: string): boolean =>
   existsSync(path) &&
   (!statSync(path).isDirectory() || ['index.json', 'manifest.json'].some((name) => existsSync(join(path, name))));
 
-const isPath = (text: string): boolean => /^[./]|\.(tar|tgz|gz|zst)$/.test(text);
+const isPath = (text: string): boolean => /^[./]|\.(tar|tgz|gz|zst|tar\.(xz|bz2))$/.test(text);
 
 async function engineWith(name: string): Promise<string> {
+  parseReference(name);
   const reasons: string[] = [];
   for (const engine of engines) {
     try {
@@ -53,8 +54,11 @@ async function engineWith(name: string): Promise<string> {
 export async function openSource(text: string): Promise<ImageSource> {
   if (text === '-') return { content: process.stdin };
   if (isArchive(text) || isPath(text)) return { content: text };
-  parseReference(text);
-  const engine = await engineWith(text);
+  const engine = await engineWith(text).catch((error: unknown) => {
+    if (!existsSync(text)) throw error;
+    const folder = `the folder ${text} is not an OCI layout, because it has no index.json`;
+    throw new UserError(`${folder}. As the name of an image: ${messageOf(error)}`, 1, { cause: error });
+  });
   const child = spawn(engine, ['save', text], { stdio: ['ignore', 'pipe', 'pipe'] });
   let stderrTail = '';
   child.stderr.on('data', (chunk: Buffer) => (stderrTail = `${stderrTail}${chunk.toString()}`.slice(-2000)));

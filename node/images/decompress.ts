@@ -12,8 +12,16 @@ const chunkSize = 1024 * 1024;
 
 type Compression = 'gzip' | 'zstd' | 'none';
 
-/** Detects the compression format from the first four bytes, because media types are often wrong. */
+/** Formats that we cannot read, by their first bytes in hex. */
+const unsupported = { xz: /^fd377a585a00/, bzip2: /^425a683.314159265359/, lz4: /^04224d18/, zip: /^504b0304/ };
+const magicBytesMax = 10;
+
+/** Detects the compression format from the first bytes, because media types are often wrong. */
 function compressionOf(start: Buffer): Compression {
+  for (const [name, magic] of Object.entries(unsupported)) {
+    if (!magic.test(start.toString('hex', 0, magicBytesMax))) continue;
+    throw new ImageError('invalid', `${name} compression is not supported; use a plain tar archive, gzip or zstd`);
+  }
   if (start[0] === 0x1f && start[1] === 0x8b) return 'gzip';
   const magic = start.length < 4 ? 0 : start.readUInt32LE(0);
   // a skippable frame may come first (RFC 8878, section 3.1.2)
@@ -70,7 +78,7 @@ export async function decompressed(source: Readable): Promise<Readable> {
   const chunks = source[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
   const first: Buffer[] = [];
   let length = 0;
-  while (length < 4) {
+  while (length < magicBytesMax) {
     const next = await chunks.next();
     if (next.done === true) break;
     first.push(next.value);
