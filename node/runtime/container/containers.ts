@@ -79,7 +79,7 @@ function nameFor(asked: string | undefined, { id, names }: StoredImage): string 
 export class Containers {
   readonly records = new Map<string, ContainerRecord>();
   readonly #options: ContainersOptions;
-  readonly #running = new Map<string, { process: SupervisedProcess; ended: Promise<void> }>();
+  readonly #running = new Map<string, { process: SupervisedProcess; ended: Promise<void>; isSignaled?: true }>();
 
   private constructor(options: ContainersOptions) {
     this.#options = options;
@@ -186,13 +186,19 @@ export class Containers {
     }
   }
 
-  /** Sends the container's stop signal, and SIGKILL after `graceMs`. Resolves when the container has ended. */
+  /**
+   * Sends the container's stop signal, and SIGKILL after `graceMs`. Resolves when the container has ended. Like
+   * containerd, it sends the stop signal only once, because many programs exit at once on a second one.
+   */
   async stop(record: ContainerRecord, graceMs: number): Promise<void> {
     const running = this.#running.get(record.id);
     if (running === undefined) return;
     const { commands, clock } = this.#options;
     if (graceMs > 0) {
-      await commands.kill(record.id, record.stopSignal);
+      if (!running.isSignaled) {
+        running.isSignaled = true;
+        await commands.kill(record.id, record.stopSignal);
+      }
       const given = new AbortController();
       const graceOver = sleep(graceMs, clock, given.signal).catch(() => {});
       await Promise.race([running.ended, graceOver]);

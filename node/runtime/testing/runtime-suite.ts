@@ -132,6 +132,18 @@ export async function testOciRuntime(t: Test): Promise<void> {
     },
   );
 
+  await t.test('a repeated stop shortens the grace period, but sends no second signal', async (t) => {
+    await rm(logs, { recursive: true, force: true });
+    const config = containerOf("trap 'echo signal' TERM; echo up; while true; do sleep 0.05; done");
+    const { podSandboxId, containerId } = await startContainer(node.client, podNamed('stops-twice', logs), config);
+    await eventually('it is up', async () => (await logOf().catch(() => '')).endsWith('up\n'));
+    const first = node.client.call('StopContainer', { containerId, timeout: 600 });
+    await eventually('it has got the signal', async () => (await logOf()).endsWith('signal\n'));
+    await Promise.all([first, node.client.call('StopContainer', { containerId, timeout: 1 })]);
+    t.equal((await logOf()).match(/signal/g)?.length, 1);
+    await node.client.call('RemovePodSandbox', { podSandboxId });
+  });
+
   await t.test(
     'a container that exceeds its memory limit is OOMKilled; one without its executable fails to start',
     async (t) => {
