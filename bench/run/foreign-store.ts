@@ -2,7 +2,7 @@
 import { messageOf } from '../../base/message-of.ts';
 import { nameSuffix } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { StatusResponse } from '../../wire/proto/etcd-types.ts';
+import type { RangeResponse, StatusResponse } from '../../wire/proto/etcd-types.ts';
 import { phaseCount } from '../load/measure.ts';
 import { numberText } from '../report/bench-result.ts';
 import type { StoreAccess } from '../targets/store-client.ts';
@@ -88,20 +88,24 @@ export async function prepareForeignStore(
 ): Promise<() => Promise<void>> {
   const target = foreignTarget(urls, access, `/kuorum-bench/${nameSuffix(8)}/`);
   const phases = workloads.filter(({ callsMax }) => callsMax !== undefined).length * phaseCount(run.settings.rounds);
-  const members: { url: string; writes: number; usedBytesMax: number }[] = [];
+  const members: { url: string; header: RangeResponse['header']; writes: number; usedBytesMax: number }[] = [];
   for (const url of urls) {
     const refuse = (what: string, error: unknown): never => {
       throw new UserError(`${what} ${url}: ${messageOf(error)}`, 1, { cause: error });
     };
     const member = { ...target, urls: [url] };
     await deleteKeys(member).catch((error: unknown) => refuse('cannot write below /kuorum-bench/ at', error));
-    await call(member, 'KV/Range', keysBelow(target.prefix)).catch((error: unknown) =>
+    const { header } = await call<RangeResponse>(member, 'KV/Range', keysBelow(target.prefix)).catch((error: unknown) =>
       refuse('cannot read below /kuorum-bench/ at', error),
     );
+    const other = members.find((each) => each.header?.clusterId !== header?.clusterId);
+    if (other !== undefined)
+      throw new UserError(`${other.url} and ${url} belong to different stores. Name the members of one`);
+    if (members.some((each) => each.header?.memberId === header?.memberId)) continue; // another URL of the same member
     try {
       const space = await spaceOf(target, url);
       const usedBytesMax = space.usedBytes + (space.quotaBytes - space.usedBytes) * 0.75;
-      members.push({ url, writes: writesPerPhase(space, phases), usedBytesMax });
+      members.push({ url, header, writes: writesPerPhase(space, phases), usedBytesMax });
     } catch (error) {
       refuse('nothing was written to', error);
     }
@@ -121,7 +125,12 @@ export async function prepareForeignStore(
     const side = { api: 'etcd', target: urls.join(',') } as const;
     progress(`writing below ${target.prefix}`);
     try {
-      await run.measureForeign(limited, { ...target, checkRoom }, side);
+      const { usage } = foreignTarget(
+        members.map(({ url }) => url),
+        access,
+        target.prefix,
+      );
+      await run.measureForeign(limited, { ...target, usage, checkRoom }, side);
       const puts = run.measurements.find((one) => one.target === side.target);
       if (((puts?.perSecond ?? 0) * durationMs) / 1000 > writes)
         run.warn(

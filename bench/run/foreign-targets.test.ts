@@ -6,12 +6,14 @@ import { text } from 'node:stream/consumers';
 import t from 'tap';
 import type { Test } from 'tap';
 import { systemClock } from '../../base/clock.ts';
+import { TestCluster } from '../../store/etcd/testing/test-cluster.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { ApiCaller } from '../targets/api-target.ts';
+import type { StoreTarget } from '../targets/store-target.ts';
 import { apiWorkloads } from '../workloads/api-workloads.ts';
 import { BenchRun } from './bench-run.ts';
 import { prepareForeignCluster } from './foreign-cluster.ts';
-import { writesPerPhase } from './foreign-store.ts';
+import { prepareForeignStore, writesPerPhase } from './foreign-store.ts';
 
 type Answer = readonly [code: number, body?: object, headers?: Record<string, string>];
 
@@ -110,4 +112,24 @@ void t.test('the benchmark uses at most half of a store’s free space, and refu
       message: /needs 10\.4 MiB free/,
     });
   t.end();
+});
+
+void t.test('endpoints of two stores are refused, and the CPU time of a member counts once', async (t) => {
+  const stores = await Promise.all([TestCluster.start(1), TestCluster.start(1)]);
+  t.teardown(() => Promise.all(stores.map((store) => store.stop())));
+  const urls = stores.map((store) => store.clientUrl(0));
+  const run = new BenchRun({ durationMs: 100, rounds: 1, signal: new AbortController().signal, progress() {} }, 1);
+  await t.rejects(prepareForeignStore(run, { urls, access: {} }, []), { message: /belong to different stores/ });
+
+  const cpuSeconds: number[] = [];
+  t.capture(run, 'measureForeign', async (_: unknown, target: StoreTarget) => {
+    cpuSeconds.push((await target.usage()).all!);
+  });
+  for (const copies of [1, 8]) {
+    const named = Array.from({ length: copies }, (_, i) => `${urls[0]}${'/'.repeat(i)}`);
+    await (
+      await prepareForeignStore(run, { urls: named, access: {} }, [])
+    )();
+  }
+  t.ok(cpuSeconds[1]! < 4 * cpuSeconds[0]!, cpuSeconds.join());
 });

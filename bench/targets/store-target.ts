@@ -68,7 +68,7 @@ export const foreignTarget = (urls: readonly string[], access: StoreAccess, pref
   access,
   prefix,
   async usage() {
-    const each = await Promise.all([...new Set(urls)].map((url) => metricsOf(url, access)));
+    const each = await Promise.all(urls.map((url) => metricsOf(url, access)));
     const all = each.reduce((sum, metric) => sum + metric('process_cpu_seconds_total'), 0);
     return Number.isNaN(all) ? {} : { all };
   },

@@ -1,5 +1,6 @@
-import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { flagOf } from '../../base/text/flag-of.ts';
 import { abortOnEndSignals } from '../../base/system/end-signals.ts';
 import { killDescendantsOnExit } from '../../base/system/end-together.ts';
@@ -120,7 +121,7 @@ export function benchOptionsOf(flags: BenchFlags): Omit<BenchOptions, 'signal' |
 /** Creates the report folder. It is called before the benchmark runs, so that a bad path fails early. */
 function reportFolder(path: string): string {
   try {
-    mkdirSync(path, { recursive: true });
+    makeFolderSync(path);
     accessSync(path, constants.W_OK);
     return resolve(path);
   } catch (error) {
