@@ -117,6 +117,14 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
     [service({}, { type: 'LoadBalancer' }), pod()],
     'wait web has no external address',
   ],
+  'a LoadBalancer whose provider fails, and whose selector matches no pod': [
+    [
+      service({}, { type: 'LoadBalancer', selector: { app: 'other' } }),
+      pod(),
+      eventOf('Service/web', 'SyncLoadBalancerFailed', 'quota exceeded'),
+    ],
+    'bad web has no external address, and has no endpoints: its selector matches no pod',
+  ],
   "a policy that allows the pods' port": [
     [service(), pod(), policy({ policyTypes: ['Ingress'], ingress: [{ ports: [{ port: 8080 }] }] })],
   ],

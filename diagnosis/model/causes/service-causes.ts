@@ -230,7 +230,10 @@ function endpointCause(service: Service, cluster: ClusterView): Cause | undefine
 export function serviceCause(service: Service, cluster: ClusterView): Cause | undefined {
   const cause = endpointCause(service, cluster);
   if (!cluster.knows('pods', namespaceOf(service))) return cause;
-  return cause !== undefined && cause.level !== 'good' ? cause : (balancerCause(service, cluster) ?? cause);
+  const balancer = balancerCause(service, cluster);
+  if (cause === undefined || cause.level === 'good') return balancer ?? cause;
+  // an object has only one cause, and working pods would not fix a failed load balancer
+  return balancer?.level === 'bad' ? { ...balancer, what: `${balancer.what}, and ${cause.what}` } : cause;
 }
 
 export interface Backend {
