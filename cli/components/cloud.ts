@@ -1,7 +1,9 @@
 import { resolve } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
 import { messageOf } from '../../base/message-of.ts';
 import { startCloud } from '../../controllers/cloud/cloud-controllers.ts';
 import { loadProvider } from '../../controllers/cloud/load-provider.ts';
+import { catchStrayErrors } from '../../controllers/cloud/provider-call.ts';
 import { providerChecks } from '../../controllers/cloud/provider-conformance.ts';
 import type { ProviderFactory } from '../../controllers/cloud/provider.ts';
 import { startControllerManager } from '../../controllers/manager/controller-manager.ts';
@@ -15,44 +17,31 @@ import { noteIgnored } from './note-ignored.ts';
 import { rangeSource } from './node-ranges.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 
-/** Imports the cloud provider module. The provider's errors become UserErrors, because they are not bugs in Kuorum. */
-async function providerOf(file: string): Promise<ProviderFactory> {
-  const throwUserError = (error: unknown): never => {
-    throw new UserError(messageOf(error), 1, { cause: error });
-  };
-  const make = await loadProvider(file).catch(throwUserError);
-  return async (context) => {
-    try {
-      return await make(context);
-    } catch (error) {
-      return throwUserError(error);
-    }
-  };
-}
-
 async function checkProvider(make: ProviderFactory, values: FlagValues): Promise<void> {
   const log = componentLog('cloud-controller-manager', values);
   const warn = (): void => {};
-  const provider = await make({ clusterName: values.text('cluster-name'), log, services: () => [], warn });
   let failures = 0;
+  const fail = (title: string, problem: string): void => {
+    failures++;
+    process.stdout.write(`failed  ${title}\n${problem.replace(/^/gm, '        ')}\n`);
+  };
+  catchStrayErrors((text) => fail('handles the errors of its promises and timers', text));
+  const provider = await make({ clusterName: values.text('cluster-name'), log, services: () => [], warn });
   for (const { title, run } of providerChecks(provider)) {
-    const problem = await run().then(
-      () => undefined,
-      (error: unknown) => messageOf(error),
-    );
-    if (problem !== undefined) failures++;
-    process.stdout.write(
-      `${problem === undefined ? 'ok    ' : 'failed'}  ${title}\n${problem?.replace(/^/gm, '        ').concat('\n') ?? ''}`,
+    await run().then(
+      () => process.stdout.write(`ok      ${title}\n`),
+      (error: unknown) => fail(title, messageOf(error)),
     );
   }
   await provider.stop?.();
+  await setImmediate(); // Node.js reports unhandled rejections only between turns of the event loop
   if (failures > 0) throw new UserError(`${provider.name} failed the conformance checks`);
   process.exit(0); // exit even if the provider has left timers or connections open
 }
 
 /** `kuorum cloud-controller-manager` */
 export async function runCloudControllerManager(values: FlagValues): Promise<void> {
-  const provider = await providerOf(resolve(values.text('cloud-provider')));
+  const provider = await loadProvider(resolve(values.text('cloud-provider')));
   if (values.boolean('check-provider')) return checkProvider(provider, values);
   const kubeconfig = values.optional('kubeconfig');
   if (kubeconfig === undefined) throw new UserError('--kubeconfig is required');

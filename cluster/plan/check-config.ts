@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { counted } from '../../base/text/counted.ts';
 import { throwIfFault } from '../../base/system/finding.ts';
-import { UserError, messageOf } from '../../base/user-error.ts';
+import { UserError } from '../../base/user-error.ts';
 import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
 import { checkIpv6 } from '../state/config/check-kernel.ts';
 import { checkNetworks } from '../state/config/check-networks.ts';
@@ -116,9 +116,7 @@ export async function checkConfig(layout: Layout, existing: Layout | undefined, 
   if (config.cloud !== 'local' && config.cloud !== 'external') {
     // without a working provider, new nodes would never accept pods
     const { loadProvider } = await import('../../controllers/cloud/load-provider.ts');
-    await loadProvider(config.cloud).catch((error: unknown) => {
-      throw new UserError(messageOf(error), 1, { cause: error });
-    });
+    await loadProvider(config.cloud);
   }
   // check an explicitly named runtime only for a new cluster, or if it replaces another runtime
   const isNew = existing?.config.nodes.runtime !== runtime;

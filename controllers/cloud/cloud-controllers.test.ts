@@ -32,7 +32,7 @@ void t.test('a provider that does not delete its load balancers fails the provid
   const results = await Promise.allSettled(providerChecks(bad).map(({ run }) => run()));
   t.strictSame(
     results.map(({ status }) => status),
-    ['fulfilled', 'rejected'],
+    ['fulfilled', 'fulfilled', 'fulfilled', 'rejected'],
   );
 });
 

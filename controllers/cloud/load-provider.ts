@@ -2,8 +2,13 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { messageOf } from '../../base/message-of.ts';
+import { UserError } from '../../base/user-error.ts';
+import { CheckedProvider } from './checked-provider.ts';
+import { callProvider } from './provider-call.ts';
 import type { CloudProvider, ProviderFactory } from './provider.ts';
+
+/** The limit for importing the file, and for its function. In a replica, all controllers wait for both. */
+const startMsMax = 60_000;
 
 type ImportFile = (file: string) => Promise<{ default?: unknown }>;
 
@@ -24,22 +29,20 @@ const isProvider = (value: unknown): value is CloudProvider =>
 const defaultOf = (module: { default?: unknown }): unknown =>
   (module.default as { default?: unknown } | undefined)?.default ?? module.default;
 
-/** Loads a provider's file: its default export is the provider, or a function that makes it. */
+/** Loads a provider's file: its default export is the provider, or a function that makes it. Throws UserErrors. */
 export async function loadProvider(file: string): Promise<ProviderFactory> {
-  let exported: unknown;
-  try {
-    exported = defaultOf(await importer()(file));
-  } catch (error) {
-    throw new Error(`cannot load the cloud provider ${file}: ${messageOf(error)}`, { cause: error });
-  }
+  const load = async (): Promise<unknown> => defaultOf(await importer()(file));
+  const exported = await callProvider(`cannot load the cloud provider ${file}`, startMsMax, load);
   const checked = (provider: unknown): CloudProvider => {
-    if (isProvider(provider)) return provider;
+    if (isProvider(provider)) return new CheckedProvider(provider);
     const rule = 'its default export must be an object with a name, or a function that makes one';
-    throw new Error(`${file} exports no cloud provider: ${rule}`);
+    throw new UserError(`${file} exports no cloud provider: ${rule}`);
   };
   if (typeof exported !== 'function') {
     const provider = checked(exported);
     return () => provider;
   }
-  return async (context) => checked(await (exported as ProviderFactory)(context));
+  const make = exported as ProviderFactory;
+  return async (context) =>
+    checked(await callProvider(`cloud provider ${file}: its default export`, startMsMax, async () => make(context)));
 }

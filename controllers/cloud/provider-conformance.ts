@@ -4,6 +4,9 @@
  */
 import assert from 'node:assert/strict';
 import type { Node, Service } from '../../api/types/core-v1.ts';
+import { isObject } from '../../base/json-object.ts';
+import { closest } from '../../base/text/suggest.ts';
+import { CheckedProvider, resultChecks } from './checked-provider.ts';
 import type { CloudProvider } from './provider.ts';
 
 export interface ConformanceSubjects {
@@ -26,13 +29,45 @@ const balanced: Service = {
   spec: { type: 'LoadBalancer', clusterIP: '10.96.0.99', ports: [{ port: 80, protocol: 'TCP', nodePort: 30099 }] },
 };
 
+const unknownNode: Node = {
+  apiVersion: 'v1',
+  kind: 'Node',
+  metadata: { name: 'conformance', uid: '00000000-0000-4000-8000-000000000002', labels: {}, annotations: {} },
+  spec: {},
+  status: { addresses: [], conditions: [] },
+};
+
+/** Other properties are allowed, unless one has the methods of an absent part and almost its name. */
+function checkParts(provider: CloudProvider): void {
+  const properties = provider as unknown as Readonly<Record<string, unknown>>;
+  for (const [part, methods] of Object.entries(resultChecks)) {
+    const missingIn = (value: unknown): string[] =>
+      Object.keys(methods).filter((method) => !isObject(value) || typeof value[method] !== 'function');
+    if (properties[part]) {
+      const missing = missingIn(properties[part]);
+      assert.ok(missing.length === 0, `${part} lacks ${missing.join('(), ')}()`);
+    } else {
+      const alike = Object.keys(properties).filter((key) => missingIn(properties[key]).length === 0);
+      const typo = closest(part, alike);
+      assert.ok(typo === undefined, `${typo} is not a part of a provider. Did you mean ${part}?`);
+    }
+  }
+  const { instances, loadBalancers, routes } = provider;
+  assert.ok(instances || loadBalancers || routes, 'it has none of instances, loadBalancers and routes');
+}
+
 /** Returns the checks for the interfaces that the provider implements: instances, loadBalancers and routes. */
 export function providerChecks(provider: CloudProvider, { node }: ConformanceSubjects = {}): ConformanceCheck[] {
-  const { name, instances, loadBalancers, routes } = provider;
+  const checked = provider instanceof CheckedProvider ? provider : new CheckedProvider(provider);
+  const { name, instances, loadBalancers, routes } = checked;
   const checks: ConformanceCheck[] = [
     {
       title: 'has a name that is valid as the URL scheme of a providerID',
       run: async () => assert.match(name, /^[a-z][a-z\d+.-]*$/),
+    },
+    {
+      title: 'has at least one part, and each part has all its methods',
+      run: async () => checkParts(checked.original),
     },
   ];
   if (instances && node) {
@@ -47,6 +82,11 @@ export function providerChecks(provider: CloudProvider, { node }: ConformanceSub
         assert.ok(first.providerId.startsWith(`${name}://`), `${first.providerId} must begin with ${name}://`);
       },
     });
+  } else if (instances) {
+    checks.push({
+      title: 'instances: exists() answers for an unknown node (not checked: metadata() and isShutDown())',
+      run: async () => void (await instances.exists(unknownNode)),
+    });
   }
   const nodes = node ? [node] : [];
   if (loadBalancers) {
@@ -57,8 +97,6 @@ export function providerChecks(provider: CloudProvider, { node }: ConformanceSub
           await loadBalancers.delete(balanced);
           assert.equal(await loadBalancers.get(balanced), undefined);
           const status = await loadBalancers.ensure(balanced, nodes);
-          const [ingress] = status.ingress ?? [];
-          assert.ok(ingress?.ip ?? ingress?.hostname, 'ensure() must return an ip or a hostname');
           const known: Service = { ...balanced, status: { loadBalancer: status } };
           assert.deepEqual(await loadBalancers.ensure(known, nodes), status, 'the address must not change');
           await loadBalancers.update(known, []);

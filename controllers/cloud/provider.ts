@@ -39,7 +39,10 @@ export interface InstanceMetadata {
 export interface LoadBalancers {
   /** Resolves with undefined if the Service has no load balancer. */
   get(service: Service): Promise<LoadBalancerStatus | undefined>;
-  /** Creates the load balancer, or changes it to match the Service. `nodes`: the targets for its traffic */
+  /**
+   * Creates the load balancer, or changes it to match the Service. `nodes`: the targets for its traffic. The result
+   * must have an address.
+   */
   ensure(service: Service, nodes: readonly Node[]): Promise<LoadBalancerStatus>;
   /** Called when only the nodes have changed. */
   update(service: Service, nodes: readonly Node[]): Promise<void>;
