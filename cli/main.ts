@@ -2,10 +2,22 @@ import { UserError } from '../base/user-error.ts';
 import { readableErrorText } from '../cluster/process.ts';
 import { createProgram } from './program.ts';
 
+/** Node.js exits with 0 when its event loop runs empty, even if the command still awaits a promise. */
+async function failIfUnfinished(command: Promise<unknown>): Promise<void> {
+  const fail = (): void => {
+    process.stderr.write('kuorum: the command did not finish: it waited for something that can no longer happen\n');
+    process.exitCode ||= 1;
+  };
+  // wait for 'exit', because another listener of 'beforeExit' may still let the command finish
+  const onEmpty = (): void => void process.once('exit', fail);
+  process.once('beforeExit', onEmpty);
+  await command.finally(() => process.off('beforeExit', onEmpty).off('exit', fail));
+}
+
 /** Runs the command line. */
 export async function main(argv: readonly string[]): Promise<void> {
   try {
-    await createProgram().parseAsync([...argv]);
+    await failIfUnfinished(createProgram().parseAsync([...argv]));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EPIPE') process.exit(0); // `kuorum logs front | head`
     const { flushLogs } = await import('../base/log.ts'); // loaded late, because many commands never log
