@@ -2,6 +2,7 @@ import { dirname, join } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { systemClock, wallClockAheadMs } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import { onClockFault } from '../../processes/faults/clock-fault.ts';
 import type { LoopMonitor } from './loop-monitor.ts';
 import { ownProgram } from '../../state/layout/own-program.ts';
@@ -55,7 +56,10 @@ export async function leadInThread(task: ControlLoopTask, signal: AbortSignal, o
   else signal.addEventListener('abort', stop, { once: true });
   try {
     await new Promise<void>((resolve, reject) => {
-      thread.once('error', reject);
+      thread.once('error', (error: unknown) => {
+        log.error({ error: (error instanceof Error && error.stack) || messageOf(error) }, 'uncaught exception');
+        reject(error);
+      });
       thread.once('exit', () => (signal.aborted ? resolve() : reject(new Error('the thread exited unexpectedly'))));
     });
   } finally {

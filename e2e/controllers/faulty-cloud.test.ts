@@ -1,0 +1,77 @@
+/** Runs cloud providers with typical mistakes, as a user does. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import t from 'tap';
+import { eventually } from '../../testing/eventually.ts';
+import { kuorum, startCluster } from '../../testing/local-cluster.ts';
+import { skipUnlessInstalled } from '../../testing/peers.ts';
+
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
+const folder = mkdtempSync(join(tmpdir(), 'kuorum-cloud-'));
+t.teardown(() => rmSync(folder, { recursive: true, force: true }));
+
+/** Writes a provider that runs `inFactory` at its start, and `inEnsure` in each call of `ensure`. */
+function providerFile(name: string, inEnsure: string, inFactory = ''): string {
+  const file = join(folder, `${name}.mjs`);
+  writeFileSync(
+    file,
+    `export default () => {
+      ${inFactory};
+      let status;
+      const ensure = async () => { ${inEnsure}; return (status = { ingress: [{ ip: '192.0.2.1' }] }); };
+      return { name: 'mine', loadBalancers: { ensure, get: () => status, update() {}, delete() { status = undefined; } } };
+    };`,
+  );
+  return file;
+}
+
+const stray = "Promise.reject(new Error('forgot await'))";
+
+void t.test('--check-provider fails, and names the call with the mistake', async (t) => {
+  const cases = [
+    [providerFile('hang', 'await new Promise(() => {})'), /mine: loadBalancers\.ensure\(\): its promise never settles/],
+    [providerFile('stray', stray), /mine: loadBalancers\.ensure\(\): unhandled error: Error: forgot await\n +at /],
+    [providerFile('start', '', "throw new Error('no token')"), /cloud provider \S+start\.mjs: .*no token/],
+  ] as const;
+  for (const [file, text] of cases) {
+    const { code, stdout, stderr } = await kuorum([
+      'cloud-controller-manager',
+      `--cloud-provider=${file}`,
+      '--check-provider',
+    ]);
+    t.equal(code, 1);
+    t.match(stdout + stderr, text);
+  }
+});
+
+void t.test('a command fails if its event loop runs empty before it has finished', async (t) => {
+  // without its listener, the provider's call stays pending, like any promise that a command awaits in vain
+  const onlyOwn = "process.off('beforeExit', process.listeners('beforeExit').find((each) => /settles/.test(each)))";
+  const file = providerFile('drain', 'await new Promise(() => {})', onlyOwn);
+  const { code, stderr } = await kuorum(['cloud-controller-manager', `--cloud-provider=${file}`, '--check-provider']);
+  t.equal(code, 1);
+  t.match(stderr, /the command did not finish/);
+});
+
+void t.test(
+  "a provider's unhandled errors are logged, and the controllers keep running",
+  { skip: skipUnlessInstalled('kubectl'), timeout: 600_000 },
+  async (t) => {
+    const cloud = providerFile('cluster', `${stray}; setTimeout(() => { throw new Error('in a timer'); })`);
+    const cluster = await startCluster({ replicas: 1, nodes: 0, settings: { cloud } });
+    t.teardown(() => cluster.destroy());
+    const kubectl = (text: string): Promise<string> => cluster.kubectl(text.split(' '));
+    await kubectl('create service loadbalancer web --tcp=80');
+    await eventually('the Service has an address', async () =>
+      (await kubectl('get service web')).includes('192.0.2.1'),
+    );
+    await kubectl('create deployment web --image=kuorum.dev/hello');
+    await eventually('the Deployment has a pod', async () => (await kubectl('get pods -o name')) !== '');
+    const log = (): Promise<string> => cluster.run('logs', 'replica-1');
+    await eventually('the log has both errors', async () =>
+      /ensure\(\): unhandled error: Error: forgot await.*cluster\.mjs.*in a timer/s.test(await log()),
+    );
+    t.notMatch(await log(), /releasing the lease/);
+  },
+);
