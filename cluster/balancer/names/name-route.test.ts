@@ -34,7 +34,7 @@ const withRules = (host: string, spec: Ingress['spec']): Ingress => ({
 });
 const alias: Service = {
   metadata: { name: 'alias', namespace: 'shop' },
-  spec: { type: 'ExternalName', externalName: 'web.shop.svc.cluster.local' },
+  spec: { type: 'ExternalName', externalName: 'web.shop.svc.cluster.local', ports: [{ port: 80 }] },
 };
 const ofAlias = 'Service shop/alias is an alias for web.shop.svc.cluster.local, and only pods can follow aliases';
 const objects = {
@@ -87,6 +87,7 @@ const cases: readonly (readonly [host: string, path: string, expectedTarget: str
   ['broken.localhost', '/b', 'Ingress shop/broken routes to port 81 of Service shop/web, which has no such port'],
   ['broken.localhost', '/c', 'no rule of Ingress shop/broken matches the path /c'],
   ['alias.shop.localhost', '/', ofAlias],
+  ['80.alias.shop.localhost', '/', ofAlias],
   ['aliased.localhost', '/', ofAlias],
   ['served.localhost', '/', 'nginx:80'],
   ['a.secret.example.localhost', '/', 'nginx:443 as a.secret.example'],

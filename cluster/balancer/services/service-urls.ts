@@ -1,6 +1,6 @@
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 import { openAt } from '../../../controllers/cloud/local/open-ports.ts';
-import { isHttps, webPortOf } from './web-port.ts';
+import { isHttps, tcpPortsOf, webPortOf } from './web-port.ts';
 
 /**
  * Matches an appProtocol or port name, such as `postgres` or `tcp-admin`, whose protocol browsers do not speak.
@@ -42,8 +42,7 @@ function addressOf({ spec, status }: Service, { port, nodePort }: ServicePort): 
  * Services by host name; undefined if that is unavailable.
  */
 export function serviceUrls(service: Service, namesPort: number | undefined): string[] {
-  const ports = (service.spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP');
-  return ports.flatMap((port) => {
+  return tcpPortsOf(service).flatMap((port) => {
     const address = addressOf(service, port);
     if (address !== undefined) return urlOf(port, address);
     return namesPort === undefined ? [] : `http://${localhostName(service, port)}:${namesPort}`;

@@ -1,6 +1,8 @@
 import type { Service, ServicePort } from '../../../api/types/core-v1.ts';
 
-const isTcp = ({ protocol = 'TCP' }: ServicePort): boolean => protocol === 'TCP';
+/** An ExternalName Service has no port to route to, even if it keeps the ports and endpoints of an earlier type. */
+export const tcpPortsOf = ({ spec }: Service): ServicePort[] =>
+  spec?.type === 'ExternalName' ? [] : (spec?.ports ?? []).filter(({ protocol = 'TCP' }) => protocol === 'TCP');
 
 /** True if the port serves HTTPS, judging by its `appProtocol`, its name, or the number 443. */
 export const isHttps = ({ appProtocol = '', name = '', port }: ServicePort): boolean =>
@@ -10,14 +12,13 @@ const isHttp = ({ appProtocol = '', name = '', port }: ServicePort): boolean =>
   /^(kubernetes\.io\/)?(http|ws|h2c)\b/i.test(appProtocol) || /^(http|web)\b/i.test(name) || port === 80;
 
 /** Returns the port to open in a browser: the Service's plain HTTP port, or else its first TCP port. */
-export function webPortOf({ spec }: Service): ServicePort | undefined {
-  const ports = (spec?.ports ?? []).filter(isTcp);
+export function webPortOf(service: Service): ServicePort | undefined {
+  const ports = tcpPortsOf(service);
   return ports.find((port) => isHttp(port) && !isHttps(port)) ?? ports[0];
 }
 
-export const httpsPortOf = ({ spec }: Service): ServicePort | undefined =>
-  spec?.ports?.find((port) => isTcp(port) && isHttps(port));
+export const httpsPortOf = (service: Service): ServicePort | undefined => tcpPortsOf(service).find(isHttps);
 
 /** Returns the port with this name or number. */
-export const portNamed = ({ spec }: Service, id: string): ServicePort | undefined =>
-  spec?.ports?.find((each) => isTcp(each) && (each.name === id || String(each.port) === id));
+export const portNamed = (service: Service, id: string): ServicePort | undefined =>
+  tcpPortsOf(service).find(({ name, port }) => name === id || String(port) === id);
