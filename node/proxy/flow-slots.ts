@@ -28,6 +28,12 @@ export function hashOf(text: string): number {
   return mixed(hash);
 }
 
+/** conntrack has 16 bits for a zone, and zone 0 is the default. */
+const zonesMax = 65_535;
+
+/** Returns the conntrack zone for UDP flows to `target`. */
+export const zoneFor = (target: string): number => 1 + (hashOf(target) % zonesMax);
+
 /** Returns the number of slots. Changing it remaps all flows, so it grows only in large steps: 256, 1024, 4096. */
 export function slotCount(endpoints: number): number {
   let count = slotsMin;

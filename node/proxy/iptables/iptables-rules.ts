@@ -5,7 +5,7 @@ import type { EndpointSlice } from '../../../api/types/discovery-v1.ts';
 import { keyOf } from '../../../client/types.ts';
 import { chooseEndpoints, type ChosenEndpoints } from '../choose-endpoints.ts';
 import { endpointPlaces, type EndpointPlace, type Family } from '../endpoint-places.ts';
-import { hashOf } from '../flow-slots.ts';
+import { hashOf, zoneFor } from '../flow-slots.ts';
 import { shortChain, type IptablesFrame, type IptablesRules, type TableName } from './iptables-script.ts';
 import { masqueradeMark } from '../nftables/rule-part.ts';
 import { addressesOf, isProxied, machinePorts } from '../service-addresses.ts';
@@ -39,7 +39,6 @@ export interface IptablesOptions {
 
 /** Services are spread over this many chains by hash, so that a change rewrites only one small chain per table. */
 const bucketsCount = 64;
-const zonesMax = 65_535;
 const affinitySecondsDefault = 10_800;
 /** Sends a TCP reset, because IPv6 clients ignore an ICMP rejection of a TCP connection. */
 const refuseTcp = 'REJECT --reject-with tcp-reset';
@@ -213,7 +212,7 @@ class PortRules {
    */
   #zone(): number {
     const all = [...this.#chosen.cluster, ...this.#chosen.local].map(targetOf);
-    return 1 + (hashOf(all.join()) % zonesMax);
+    return zoneFor(all.join());
   }
 
   /** Returns the chain that gives each connection a random endpoint. Undefined without endpoints. */

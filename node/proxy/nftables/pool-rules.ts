@@ -1,5 +1,5 @@
 import type { EndpointPlace, Family } from '../endpoint-places.ts';
-import { hashOf, slotOwners } from '../flow-slots.ts';
+import { slotOwners, zoneFor } from '../flow-slots.ts';
 import { familyKeywords, type RulePart } from './rule-part.ts';
 
 export interface Pool {
@@ -26,8 +26,6 @@ export const hashProbe = [
 type Parts = Pick<RulePart, 'chains' | 'sets'>;
 
 const hashSeed = '0x6b756f72';
-/** conntrack has 16 bits for a zone, and zone 0 is the default. */
-const zonesMax = 65_535;
 
 const target = ({ ip, port }: EndpointPlace): string => `${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
 
@@ -48,7 +46,7 @@ function balanced({ protocol, places }: Pool, ip: string): string {
  * slot's endpoint. When that endpoint changes, so does the zone, and the next packet starts a new conntrack entry.
  */
 function flowRules({ places, affinitySeconds }: Pool, ip: string): { readonly pick: string; readonly zone: string } {
-  const zoneOf = (place: EndpointPlace): string => String(1 + (hashOf(target(place)) % zonesMax));
+  const zoneOf = (place: EndpointPlace): string => String(zoneFor(target(place)));
   const [only] = places;
   if (places.length === 1 && only !== undefined) {
     return { pick: `meta l4proto udp dnat to ${target(only)}`, zone: `ct original zone set ${zoneOf(only)}` };

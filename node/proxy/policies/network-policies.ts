@@ -1,4 +1,3 @@
-import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
 import type { Log } from '../../../base/log.ts';
@@ -42,9 +41,8 @@ const trimmed = ({ apiVersion, kind, metadata = {}, spec, status }: Pod): Pod =>
   spec: {
     nodeName: spec?.nodeName,
     hostNetwork: spec?.hostNetwork,
-    containers: [...(spec?.containers ?? []), ...(spec?.initContainers?.filter(isSidecar) ?? [])].map(
-      ({ name, ports }) => ({ name, ports }),
-    ),
+    containers: (spec?.containers ?? []).map(({ name, ports }) => ({ name, ports })),
+    initContainers: spec?.initContainers?.map(({ name, ports, restartPolicy }) => ({ name, ports, restartPolicy })),
   },
   status: { phase: status?.phase, podIP: status?.podIP, podIPs: status?.podIPs },
 });

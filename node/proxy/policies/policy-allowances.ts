@@ -4,6 +4,7 @@
  */
 import { ipFamily } from '../../../api/meta/ip.ts';
 import { matcherOfSelector } from '../../../api/meta/labels.ts';
+import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Namespace, Pod } from '../../../api/types/core-v1.ts';
 import type { NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../../api/types/networking-v1.ts';
 import { addToGroup } from '../../../base/grouped.ts';
@@ -80,9 +81,9 @@ interface Rule {
   readonly ports: readonly NetworkPolicyPort[];
 }
 
-const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
+export const hasEnded = ({ status }: Pod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
-const addressOf = ({ spec, status }: Pod, family: Family): string | undefined => {
+export const addressOf = ({ spec, status }: Pod, family: Family): string | undefined => {
   if (spec?.hostNetwork === true) return undefined;
   return [status?.podIP, ...(status?.podIPs ?? []).map(({ ip }) => ip)].find((ip) => ip && ipFamily(ip) === family);
 };
@@ -195,7 +196,7 @@ class PolicyReader {
     if (port === undefined) return own;
     if (typeof port === 'number') return { ...own, range: [port, endPort ?? port] };
     const named = targets.flatMap((pod) =>
-      (pod.spec?.containers ?? [])
+      [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers?.filter(isSidecar) ?? [])]
         .flatMap((container) => container.ports ?? [])
         .filter((each) => each.name === port && (each.protocol ?? 'TCP') === protocol)
         .map(({ containerPort }) => ({ ip: this.#addressOf(pod), port: containerPort })),

@@ -1,11 +1,21 @@
 /** Turns NetworkPolicies into iptables rules, for machines without nft. */
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
 import { IpBlock } from '../../../base/net/ip-block.ts';
+import type { Family } from '../endpoint-places.ts';
 import { noRules, shortChain, type IptablesFrame, type IptablesRules } from '../iptables/iptables-script.ts';
+import { familyKeywords } from '../nftables/rule-part.ts';
+import { hostPortRoutes, type HostPortRoute } from './host-port-routes.ts';
 import { allowancesOf, type Allowance, type Direction, type PolicyView } from './policy-allowances.ts';
 
 const prefix = 'KUORUM-POL';
-export const policiesFrame: IptablesFrame = { prefix, hooks: [['filter', 'FORWARD', prefix]] };
+export const policiesFrame: IptablesFrame = {
+  prefix,
+  hooks: [
+    ['raw', 'PREROUTING', prefix],
+    ['nat', 'PREROUTING', prefix],
+    ['filter', 'FORWARD', prefix],
+  ],
+};
 
 /** The packet mark (value/mask) for traffic that a policy allows. */
 const allowed = '0x20000/0x20000';
@@ -43,6 +53,19 @@ function matchesOf({ peers, ports }: Allowance, direction: Direction): Match[] {
       return [{ match: [...sides, match].filter((each) => each !== '').join(' '), except }];
     }),
   );
+}
+
+function hostPortRules(routes: readonly HostPortRoute[], family: Family): Pick<IptablesRules, 'raw' | 'nat'> {
+  const exempt = ['-i lo -j RETURN', `-d ${familyKeywords[family].loopback} -j RETURN`];
+  const dnats = [...exempt];
+  const zones = [...exempt];
+  for (const { protocol, hostIp, hostPort, podIp, target, zone } of routes) {
+    const toNode = `${hostIp === undefined ? '' : `-d ${hostIp} `}-m addrtype --dst-type LOCAL`;
+    const match = `-p ${protocol} --dport ${hostPort} ! -s ${podIp} ${toNode}`;
+    dnats.push(`${match} -j DNAT --to-destination ${target}`);
+    if (zone !== undefined) zones.push(`${match} -j CT --zone-orig ${zone}`);
+  }
+  return { raw: new Map([[prefix, zones]]), nat: new Map([[prefix, dnats]]) };
 }
 
 export function policyRulesOfIptables(policies: readonly NetworkPolicy[], view: PolicyView): IptablesRules {
@@ -83,5 +106,5 @@ export function policyRulesOfIptables(policies: readonly NetworkPolicy[], view: 
     }
   }
   filter.set(prefix, ['-m conntrack --ctstate RELATED,ESTABLISHED -j RETURN', ...toPods]);
-  return { ...noRules, filter };
+  return { ...noRules, ...hostPortRules(hostPortRoutes(policies, view), view.family), filter };
 }

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { NetworkPolicy } from '../../../api/types/networking-v1.ts';
 import type { Family } from '../endpoint-places.ts';
+import { hostPortRoutes, type HostPortRoute } from './host-port-routes.ts';
 import {
   allowancesOf,
   type AllowancesOfPolicy,
@@ -23,13 +24,27 @@ const shortened = (name: string): string =>
 
 const chainOf = (direction: Direction, { name }: AllowancesOfPolicy): string => `${direction}/${shortened(name)}`;
 
-/** Returns this node's rules: one part per policy and per pod. Policies come first, as pod chains jump to them. */
+/** Returns this node's rules: a part per policy, per pod, and for host ports. Pod chains jump to earlier parts. */
 export function policyParts(policies: readonly NetworkPolicy[], view: PolicyView): Map<string, RulePart> {
   const read = allowancesOf(policies, view);
   return new Map([
     ...read.policies.map((policy) => [`policy ${policy.name}`, new PolicyPart(policy, view.family).make()] as const),
     ...read.pods.map((pod) => [`pod ${pod.name}`, podPart(pod, view.family)] as const),
+    ['host ports', hostPortsPart(hostPortRoutes(policies, view), view.family)],
   ]);
+}
+
+function hostPortsPart(routes: readonly HostPortRoute[], family: Family): RulePart {
+  const { ip, loopback } = familyKeywords[family];
+  const dnats: string[] = [];
+  const zones: string[] = [];
+  for (const { protocol, hostIp, hostPort, podIp, target, zone } of routes) {
+    const toNode = `${hostIp === undefined ? '' : `${ip} daddr ${hostIp} `}${ip} daddr != ${loopback} fib daddr type local`;
+    const match = `${protocol} dport ${hostPort} ${ip} saddr != ${podIp} ${toNode} iif != lo`;
+    dnats.push(`${match} dnat to ${target}`);
+    if (zone !== undefined) zones.push(`${match} ct original zone set ${zone}`);
+  }
+  return { chains: { 'host-ports': dnats, 'host-port-zones': zones }, sets: {}, elements: [] };
 }
 
 /** Returns the rules for a pod that a policy selects. The rules always let the pod reach itself. */

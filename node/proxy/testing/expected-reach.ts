@@ -18,5 +18,13 @@ export const expected = {
   'a pod whose egress is denied cannot connect': 'a,c,r,x,node',
   'egress by podSelector and named port': 'a,b,c,r,x,node',
   'the egress rule blocks traffic to an unselected pod': 'c,r,x,node',
+  'ingress through a host port': 'r',
+  'a denied client does not reach the runtime instead': 'silence',
+  'the node reaches a host port through the runtime': 'node 10.95.0.2',
+  'a pod reaches its own host port through the runtime': 'node 10.244.1.3',
+  'egress to a host port': 'c,r,x',
+  'a host port with a hostIP counts as the pod’s port': 'b,c,r,x',
+  'a host port at localhost stays inside the node': '',
+  'a UDP flow follows a host port to its next pod': 'a 10.244.2.3, b 10.244.2.3',
   'after the last policy is removed, all clients reach the pod': 'a,b,c,r,x,node',
 };
