@@ -159,7 +159,10 @@ const cases: Readonly<Record<string, readonly [readonly AnyObject[], ...string[]
   ],
   'an Ingress whose class does not exist': [
     [ingress({ ingressClassName: 'nginx' }), objectOf('networking.k8s.io/v1/IngressClass', 'traefik')],
-    'bad web has no controller: the IngressClass nginx does not exist',
+    'good web has no controller: the IngressClass nginx does not exist',
+  ],
+  'an Ingress whose controller reports an address without a class': [
+    [{ ...ingress({ ingressClassName: 'nginx' }), status: { loadBalancer: { ingress: [{ ip: '127.0.0.1' }] } } }],
   ],
   'a route without its Gateway': [
     [objectOf('gateway.networking.k8s.io/v1/HTTPRoute', 'web', { spec: { parentRefs: [{ name: 'edge' }] } })],

@@ -2,7 +2,7 @@ import type { Ingress, IngressBackend } from '../../../api/types/networking-v1.t
 import type { AnyObject, Condition } from '../object.ts';
 import { bad, suspicion, downgradeToNote } from './cause.ts';
 import type { Cause } from './cause.ts';
-import { firstCause, kindIds, listOf, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
+import { firstCause, listOf, missingCause, nameOf, namespaceOf } from './cluster-view.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { backendCause } from './service-causes.ts';
 
@@ -84,16 +84,19 @@ export function ingressCause(ingress: Ingress, cluster: ClusterView): Cause | un
     { kind: 'IngressClass', namespace: '', name: ingressClassName, field: 'spec.ingressClassName' },
     cluster,
   );
-  // downgrade a missing class to a note if the Ingress has an address. Do the same if the cluster has no IngressClass
-  // at all, because Kuorum needs no controller to serve Ingresses
-  const mayWork =
-    cluster.links(kindIds.IngressClass, '').length === 0 || Boolean(ingress.status?.loadBalancer?.ingress?.length);
+  // a controller that has reported an address serves the Ingress, even without an IngressClass
+  const hasAddress = Boolean(ingress.status?.loadBalancer?.ingress?.length);
   return worstOf([
     ...backends,
     // a missing TLS Secret is only a note, because ingress controllers fall back on a default certificate
     ...secrets.map((cause) => cause && downgradeToNote(cause)),
     rivalCause(ingress, cluster),
-    noClass && mayWork ? downgradeToNote(noClass) : noClass,
+    noClass && !hasAddress
+      ? downgradeToNote({
+          ...noClass,
+          why: `${noClass.why} In a cluster of \`kuorum up\`, the balancer still follows its rules for hosts and paths.`,
+        })
+      : undefined,
   ]);
 }
 
