@@ -38,12 +38,14 @@ export function hostPortRoutes(
     const podIp = pod.spec?.nodeName === nodeName && !hasEnded(pod) ? addressOf(pod, family) : undefined;
     if (podIp === undefined) return [];
     const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
-    return ports.flatMap(({ protocol = 'TCP', hostIP, hostPort, containerPort }) => {
-      if (!hostPort || (hostIP && !isAddressOf(hostIP, family))) return [];
+    return ports.flatMap(({ protocol = 'TCP', hostIP = '', hostPort, containerPort }) => {
+      // for a pod without IPv6, the runtime's socket at `::` accepts IPv4 clients
+      const isAny = hostIP === '' || hostIP === anyAddress || (hostIP === '::' && !addressOf(pod, 'IPv6'));
+      if (!hostPort || !(isAny || isAddressOf(hostIP, family))) return [];
       const target = `${family === 'IPv4' ? podIp : `[${podIp}]`}:${containerPort}`;
       return {
         protocol: protocol.toLowerCase(),
-        hostIp: hostIP && hostIP !== anyAddress ? hostIP : undefined,
+        hostIp: isAny ? undefined : hostIP,
         hostPort,
         podIp,
         target,

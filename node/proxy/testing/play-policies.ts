@@ -22,7 +22,7 @@ const nodeIp = '10.95.0.2';
 /** The node's own server has port 8080 too. It stands for the runtime, which forwards host ports in user space. */
 const hostPorts = [
   { containerPort: 8080, hostPort: 8080 },
-  { containerPort: 8080, hostPort: 8080, protocol: 'UDP' },
+  { containerPort: 8080, hostPort: 8080, protocol: 'UDP', hostIP: '::' },
   { containerPort: 8080, hostPort: 8081, hostIP: '127.0.0.1' },
   { containerPort: 8080, hostPort: 8082, hostIP: nodeIp },
   { containerPort: 8080, hostPort: 8083, hostIP: '08.1.1.1' }, // malformed, and must not break the other rules
