@@ -19,7 +19,8 @@ void t.test('kuorum chaos kills and restarts a running cluster’s leader while 
   const { timeline, problems } = JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')) as ChaosResult;
   const texts = (source: string): string[] =>
     timeline.filter((entry) => entry.source === source).map(({ text }) => text);
-  t.strictSame(texts('fault'), ['kill replica-1 (leader)', 'replica-1 is back']);
+  const faultTexts = texts('fault').filter((text) => !text.includes('cut short'));
+  t.strictSame(faultTexts, ['kill replica-1 (leader)', 'replica-1 is back']);
   t.strictSame(texts('command'), [`<${cluster.kubeconfig}>`]);
   t.strictSame(problems, ['sh ended with exit code 3']);
   t.match(readFileSync(join(report, 'report.html'), 'utf8'), 'kubeconfig&gt;');

@@ -23,7 +23,7 @@ import { checkFaultsHappened, judge } from './report/verdict.ts';
 import { Run } from './run.ts';
 import type { Part, RunEnvironment } from './run.ts';
 import { coolDownMs, planFaults, warmUpMs } from './scenario/fault-plan.ts';
-import { hasFaultOf } from './scenario/scenario.ts';
+import { hasFaultOf, requiredFaults } from './scenario/scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
 import { pause, unlessAborted } from './waits.ts';
 
@@ -119,8 +119,8 @@ class ChaosRun {
     const afterFault = async (record: FaultRecord): Promise<void> => {
       for (const part of followers) if (!signal.aborted) await part.afterFault?.(record);
     };
-    const load = { load: this.clients?.load, web: this.web };
-    const runner = new FaultRunner(this.run, { ...load, signal: over.signal, ...(followers[0] && { afterFault }) });
+    const context = { load: this.clients?.load, web: this.web, required: requiredFaults(scenario) };
+    const runner = new FaultRunner(this.run, { ...context, signal: over.signal, ...(followers[0] && { afterFault }) });
     this.#runner = runner;
     const plan = planFaults(scenario, this.run.cluster.names.length, seededRandom(seed));
     const faults = this.clients
@@ -159,7 +159,13 @@ class ChaosRun {
     const awaited = (): string =>
       [...new Set([...runner.struck, ...cluster.names.filter((name) => !sampler.serves(name))])].join(', ') ||
       'the Kubernetes API';
-    const notes = setInterval(() => progress(`waiting for ${awaited()} to work again`), waitingNoteMs);
+    const note = (): void =>
+      progress(
+        runner.struck.length > 0
+          ? `waiting for the end of the fault of ${runner.struck.join(', ')}`
+          : `waiting for ${awaited()} to work again`,
+      );
+    const notes = setInterval(note, waitingNoteMs);
     const healed = faults.then(() => this.run.untilServing());
     const isHealthy = await unlessAborted(healed, signal, isOwn ? 0 : healWithinMs)
       .catch((error: unknown) => (signal.aborted ? undefined : Promise.reject(error as Error)))

@@ -8,7 +8,7 @@ export interface FaultRecord {
   readonly detail: string;
   readonly fromMs: number;
   readonly toMs: number;
-  /** for a fault of a node: which pods have moved, and why others could not */
+  /** whether the fault was cut short; for a fault of a node, also which pods have moved, and why others could not */
   readonly note?: string;
   /** what the cluster did wrong in response to the fault, if anything */
   readonly problem?: string;

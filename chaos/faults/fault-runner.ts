@@ -1,6 +1,6 @@
 import { messageOf } from '../../base/message-of.ts';
 import type { Run } from '../run.ts';
-import { pause, until } from '../waits.ts';
+import { pause, secondsText, until } from '../waits.ts';
 import { chooseVictims, isTimedAndHarmless } from './choose-victims.ts';
 import { faultKindOf } from './fault-table.ts';
 import { NotNowError } from './injector.ts';
@@ -11,7 +11,9 @@ import { isEvictableFrom } from './pod-moves.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 export interface FaultRunnerOptions extends Pick<InjectionContext, 'load' | 'web'> {
-  /** aborts the active faults and the rest of the plan */
+  /** the entries that must occur for the run to be complete */
+  readonly required: readonly FaultEntry[];
+  /** ends the plan and the active faults, except the first occurrence of a required one */
   readonly signal: AbortSignal;
   /** called when a fault's targets have recovered. Unless faults overlap, the next one waits for this callback */
   readonly afterFault?: (record: FaultRecord) => Promise<void>;
@@ -141,8 +143,11 @@ export class FaultRunner {
 
   async #strike(planned: PlannedFault, victims: readonly string[]): Promise<void> {
     const { cluster, client, sampler, nowMs, tell } = this.#run;
-    const { signal, afterFault, load, web } = this.#options;
-    const { number, fault } = planned;
+    const { required, afterFault, load, web } = this.#options;
+    const { number, fault, entry, durationMs } = planned;
+    // the verdict vouches for each required fault, so only an interruption may shorten its first occurrence
+    const isRequired = required.includes(entry) && !this.happened.has(entry);
+    const { signal } = isRequired ? this.#run : this.#options;
     const { inject, verb = fault } = faultKindOf(fault);
     const { leader } = sampler;
     const begun = { number, fault, victims, leaderHit: victims.includes(leader ?? ''), detail: '', fromMs: nowMs() };
@@ -152,10 +157,13 @@ export class FaultRunner {
     let record: FaultRecord;
     try {
       const injected = await inject({ cluster, client, load, web, victims, planned, signal });
-      this.happened.add(planned.entry);
+      this.happened.add(entry);
       begun.detail = injected.detail;
-      await pause(planned.durationMs - (nowMs() - begun.fromMs), signal);
-      const note = await injected.linger?.();
+      await pause(durationMs - (nowMs() - begun.fromMs), signal);
+      const lastedMs = nowMs() - begun.fromMs;
+      const isCut = signal.aborted && lastedMs < durationMs;
+      const cut = isCut && `${fault} was cut short after ${secondsText(lastedMs)} of ${secondsText(durationMs)}`;
+      const note = [cut, await injected.linger?.()].filter(Boolean).join('; ') || undefined;
       if (note !== undefined) tell('fault', note);
       const problem = await injected.heal();
       record = { ...begun, toMs: nowMs(), note, problem };

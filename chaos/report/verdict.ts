@@ -72,7 +72,7 @@ function checkLines({ name, place, outcome, problems, measured }: Check): string
   ];
 }
 
-/** Returns the verdict, a line for each check with its problems, and the notes of the node faults. */
+/** Returns the verdict, a line for each check with its problems, and the notes of the faults. */
 export function verdictText({ verdict, scenario, seed, durationMs, faults, checks }: ChaosResult): string {
   const run = `${counted(faults.length, 'fault')} in ${Math.round(durationMs / 1000)} s`;
   return [

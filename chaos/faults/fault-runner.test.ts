@@ -1,0 +1,48 @@
+import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
+import type { Run } from '../run.ts';
+import { planFaults } from '../scenario/fault-plan.ts';
+import { parseScenario } from '../scenario/read-scenario.ts';
+import { requiredFaults } from '../scenario/scenario.ts';
+import { FaultRunner } from './fault-runner.ts';
+import type { FaultRecord } from './fault-record.ts';
+
+/** Runs a scenario of pauses on a fake replica. The user's command ends as pause number `last` begins. */
+async function recordsOf(text: string, name: string, last: number, seed = 1): Promise<FaultRecord[]> {
+  const scenario = parseScenario(text, name, '.');
+  const over = new AbortController();
+  let count = 0;
+  const pause = async (): Promise<void> => {
+    if (++count === last) over.abort();
+  };
+  const run = {
+    scenario,
+    cluster: { names: ['replica-1'], isRunning: () => true, pause, resume: async () => {} },
+    sampler: { leader: 'replica-1', serves: () => true },
+    signal: new AbortController().signal,
+    nowMs: () => performance.now(),
+    tell: () => {},
+    untilServing: async () => true,
+  };
+  const runner = new FaultRunner(run as unknown as Run, { required: requiredFaults(scenario), signal: over.signal });
+  await runner.run(planFaults(scenario, 1, seededRandom(seed)), 0, Infinity);
+  return runner.records;
+}
+
+void t.test('each required fault lasts its duration once, whenever the command ends', async (t) => {
+  const tryWith = async (seed: number): Promise<void> => {
+    const random = seededRandom(seed);
+    const faults = Array.from({ length: 1 + random.below(3) }, () => '{fault: pause, duration: 100ms}');
+    const text = `order: ${seed % 2 === 0 ? 'listed' : 'random'}\ngap: 0s\nfaults: [${faults.join()}]`;
+    const last = 1 + random.below(faults.length);
+    const records = await recordsOf(text, 'my.yaml', last, seed);
+    const full = records.filter(({ fromMs, toMs, note }) => toMs - fromMs > 90 && note === undefined);
+    t.strictSame([records.length, full.length], [last, last], `seed ${seed}`);
+  };
+  await Promise.all(Array.from({ length: 20 }, (_, seed) => tryWith(seed)));
+});
+
+void t.test('a fault that the run does not need ends with the command, and has a note', async (t) => {
+  const [record] = await recordsOf('order: random\nfaults: [{fault: pause, duration: 1h}]', 'failover', 1);
+  t.match(record?.note, /^pause was cut short after [\d.]+ s of 3600 s$/);
+});
