@@ -1,7 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { kuorum, startCluster } from '../testing/local-cluster.ts';
+import { eventually } from '../testing/eventually.ts';
+import { kuorum, startCluster, startKuorum } from '../testing/local-cluster.ts';
 import type { ChaosResult } from './report/run-result.ts';
 
 t.setTimeout(700_000); // only catches a hang; busy machines are slow
@@ -26,6 +28,25 @@ void t.test('kuorum chaos kills and restarts a running cluster’s leader while 
   t.match(readFileSync(join(report, 'report.html'), 'utf8'), 'kubeconfig&gt;');
   t.ok(existsSync(join(report, 'recording.tgz')));
   t.equal((await cluster.status()).replicas[0]?.state, 'running');
+
+  const long = [
+    '--scenario',
+    'calm',
+    '--duration',
+    '5s',
+    '--',
+    'sh',
+    '-c',
+    `until [ -e ${report}/end ]; do sleep 1; done`,
+  ];
+  const waiting = startKuorum(['chaos', '--data-dir', cluster.dataDir, ...long]);
+  t.teardown(() => waiting.kill());
+  const exited = once(waiting, 'close');
+  let output = '';
+  waiting.stdout?.on('data', (text) => (output += text));
+  await eventually('it names the command', () => output.includes('no more faults; waiting for sh to exit'), 120_000);
+  writeFileSync(join(report, 'end'), '');
+  t.strictSame(await exited, [0, null]);
 
   const ended = await kuorum(['chaos', ...flags, '--', 'sh', '-c', 'kill $PPID; sleep 600'], 400_000);
   t.match([ended.code, ended.stdout], [2, /Interrupted after/]);

@@ -25,13 +25,13 @@ import type { Part, RunEnvironment } from './run.ts';
 import { coolDownMs, planFaults, warmUpMs } from './scenario/fault-plan.ts';
 import { hasFaultOf, requiredFaults } from './scenario/scenario.ts';
 import type { Scenario } from './scenario/scenario.ts';
-import { pause, unlessAborted } from './waits.ts';
+import { pause, secondsText, unlessAborted } from './waits.ts';
 
 export interface ChaosOptions extends RunEnvironment {
   /** the scenario, reduced to the faults that the cluster supports */
   readonly scenario: Scenario;
   readonly seed: number;
-  /** the length of the run; Infinity to run until the user's command exits or the last listed fault has ended */
+  /** the time for faults; Infinity for no limit. The user's command always runs until it exits */
   readonly durationMs: number;
   /** the user's command that generates load; empty if our own `clients` generate it, or if the run has no load */
   readonly command: readonly string[];
@@ -113,7 +113,7 @@ class ChaosRun {
   }
 
   async #injectFaults(): Promise<void> {
-    const { scenario, seed, durationMs, command, signal } = this.#options;
+    const { scenario, seed, durationMs, command, signal, progress } = this.#options;
     const { controller: over } = linkedAbort([signal]);
     const followers = this.#parts.filter((part) => part.afterFault !== undefined);
     const afterFault = async (record: FaultRecord): Promise<void> => {
@@ -130,10 +130,15 @@ class ChaosRun {
       if (command.length > 0) {
         const started = startCommand(this.run, command);
         this.#parts.push(started);
+        // #heal reports an error of the faults
+        const isRunning = await Promise.race([started.ended.then(() => false), Promise.allSettled([faults])]);
+        if (isRunning && !signal.aborted) progress(`no more faults; waiting for ${command[0]} to exit`);
         this.exitCode = await started.ended;
       } else {
         await unlessAborted(faults, signal);
-        await pause(Math.max(coolDownMs, durationMs === Infinity ? 0 : durationMs - this.run.nowMs()), signal);
+        const leftMs = durationMs === Infinity ? 0 : durationMs - this.run.nowMs();
+        if (leftMs > waitingNoteMs) progress(`no more faults; the run ends in ${secondsText(leftMs)}`);
+        await pause(Math.max(coolDownMs, leftMs), signal);
       }
     } finally {
       over.abort();

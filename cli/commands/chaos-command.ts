@@ -22,7 +22,7 @@ export function registerChaosCommand(program: Command): void {
     .option('--dry-run', 'check the scenario and print the plan of its faults, without starting anything')
     .option(
       '--duration <time>',
-      'length of the run, such as 30s, 5m or 1h (default: 60s, or until the command or the list of faults ends)',
+      'time for faults, such as 30s or 1h; it never stops your command (default: 60s, or until the command or the list of faults ends)',
     )
     .option('--seed <number>', 'the same seed repeats the same sequence of faults (default: random)')
     .option('--replicas <n>', 'number of control plane replicas: 1, 3 or 5 (default: 3)')
