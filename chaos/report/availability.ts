@@ -7,30 +7,54 @@ export interface Outage {
 }
 
 export interface Availability {
-  /** the fraction of the time in which writes succeeded, from 0 to 1 */
+  /** the fraction of the time without an outage, from 0 to 1 */
   readonly available: number;
-  /** periods longer than `outageMinMs` in which no client had a write acknowledged */
+  /** periods longer than `outageMinMs` in which clients waited and no write was acknowledged */
   readonly outages: readonly Outage[];
   readonly longestMs: number;
   readonly calls: number;
   readonly answered: number;
   readonly writes: number;
+  /** false if the clients tried no write in the measured time and met no outage, so that `available` proves nothing */
+  readonly isMeasured: boolean;
 }
 
-/** A gap between writes that is longer than this is an outage. Shorter gaps are normal, even under constant load. */
-export const outageMinMs = 300;
+/** A stall that is longer than this is an outage. Shorter ones are normal. */
+const outageMinMs = 300;
+
+const isAcknowledged = ({ ok, write }: Done): boolean => ok && write;
 
 /**
- * Returns the times of acknowledged writes between `fromMs` and `endMs`, with these two bounds as the first and last
- * element.
+ * Returns the periods between `fromMs` and `endMs` in which clients waited and no write was acknowledged. Clients wait
+ * during a call, and between two failed calls with no acknowledged write in between. Other time is idle:
+ *
+ *     calls    -ok      --failed   --failed       ---ok
+ *     stalls   =        =============             ===
  */
-function acknowledgedAt(done: readonly Done[], fromMs: number, endMs: number): number[] {
-  const times = done.filter(({ ok, write }) => ok && write).map((one) => one.endMs);
-  return [fromMs, ...times.filter((ms) => ms > fromMs && ms < endMs).sort((a, b) => a - b), endMs];
-}
-
-function* gaps(times: readonly number[]): Generator<Outage> {
-  for (let i = 1; i < times.length; i++) yield { fromMs: times[i - 1]!, toMs: times[i]! };
+function stallsOf(done: readonly Done[], fromMs: number, endMs: number): Outage[] {
+  const calls = done.toSorted((a, b) => a.endMs - b.endMs);
+  let failedMs = Infinity;
+  const waits = calls.map((call) => {
+    const startMs = call.ok ? call.startMs : Math.min(call.startMs, failedMs);
+    if (!call.ok) failedMs = call.endMs;
+    else if (call.write) failedMs = Infinity;
+    return { ...call, startMs };
+  });
+  // from the last wait to the first, join those that overlap, and split at each acknowledged write
+  const stalls: { fromMs: number; toMs: number }[] = [];
+  for (const wait of waits.reverse()) {
+    const later = stalls.at(-1);
+    const startMs = Math.min(wait.startMs, later?.fromMs ?? Infinity);
+    if (later !== undefined && later.fromMs <= wait.endMs && !isAcknowledged(wait)) later.fromMs = startMs;
+    else {
+      if (later !== undefined) later.fromMs = Math.max(later.fromMs, wait.endMs);
+      stalls.push({ fromMs: startMs, toMs: wait.endMs });
+    }
+  }
+  return stalls
+    .map((stall) => ({ fromMs: Math.max(stall.fromMs, fromMs), toMs: Math.min(stall.toMs, endMs) }))
+    .filter((stall) => lengthOf(stall) > 0)
+    .reverse();
 }
 
 /**
@@ -55,7 +79,7 @@ const lengthOf = ({ fromMs, toMs }: Outage): number => toMs - fromMs;
 
 /** Measures from `fromMs` on, normally the first fault. Before that, the clients may still be connecting. */
 export function availabilityOf(done: readonly Done[], endMs: number, fromMs = 0): Availability {
-  const all = [...gaps(acknowledgedAt(done, fromMs, endMs))];
+  const all = stallsOf(done, fromMs, endMs);
   const outages = all.filter((gap) => lengthOf(gap) > outageMinMs);
   const out = outages.reduce((sum, gap) => sum + lengthOf(gap), 0);
   return {
@@ -64,7 +88,8 @@ export function availabilityOf(done: readonly Done[], endMs: number, fromMs = 0)
     longestMs: Math.round(all.reduce((most, gap) => Math.max(most, lengthOf(gap)), 0)),
     calls: done.length,
     answered: done.filter(({ ok }) => ok).length,
-    writes: done.filter(({ ok, write }) => ok && write).length,
+    writes: done.filter(isAcknowledged).length,
+    isMeasured: outages.length > 0 || done.some((call) => call.write && call.endMs > fromMs && call.startMs < endMs),
   };
 }
 
@@ -72,7 +97,7 @@ export interface FaultSummary {
   readonly fault: string;
   readonly count: number;
   readonly leaderHits: number;
-  /** the median, over all faults of this kind, of the longest gap between writes that each fault caused */
+  /** the median, over all faults of this kind, of the longest stall that each fault caused */
   readonly medianMs: number;
   readonly longestMs: number;
 }
@@ -88,7 +113,7 @@ export function causeOf(gap: Outage, faults: readonly FaultRecord[]): FaultRecor
 }
 
 export function outagesByFault(faults: readonly FaultRecord[], done: readonly Done[], endMs: number): FaultSummary[] {
-  const all = [...gaps(acknowledgedAt(done, faults[0]?.fromMs ?? 0, endMs))];
+  const all = stallsOf(done, faults[0]?.fromMs ?? 0, endMs);
   const byKind = new Map<string, { lengths: number[]; leaderHits: number }>();
   const longestOf = new Map<FaultRecord | undefined, number>();
   for (const gap of all) {

@@ -1,4 +1,5 @@
 import { escapeText, htmlPage, table } from '../../base/text/html-page.ts';
+import type { Availability } from './availability.ts';
 import { hasFigures } from './run-result.ts';
 import type { ChaosResult, RunResult } from './run-result.ts';
 import { textReport } from './text-report.ts';
@@ -11,14 +12,18 @@ const figure = (value: string, what: string, mark = ''): string =>
 /** Returns the timeline chart, the key numbers and the violations, all based on what the built-in clients saw. */
 function clientSections(result: RunResult): string {
   const { violations, faults, etcd, kubernetes } = result;
-  const percent = (share: number): string => `${(share * 100).toFixed(2)} %`;
+  const availability = (api: string, { isMeasured, available, longestMs, outages }: Availability): string =>
+    figure(
+      isMeasured ? `${(available * 100).toFixed(2)} %` : 'not measured',
+      `write availability of the ${api} API${outages.length > 0 ? ` (longest outage ${longestMs} ms)` : ''}`,
+    );
   const verdict = violations.length === 0 ? 'No violations' : `${violations.length} violations`;
   return `<div class="numbers">
 ${figure(verdict, 'found by the checkers', violations.length === 0 ? 'good' : 'bad')}
 ${figure(String(faults.length), 'faults')}
 ${figure(String(result.leaderChanges), 'leader changes')}
-${figure(percent(etcd.available), `write availability of the etcd API (longest outage ${etcd.longestMs} ms)`)}
-${figure(percent(kubernetes.available), `write availability of the Kubernetes API (longest outage ${kubernetes.longestMs} ms)`)}
+${availability('etcd', etcd)}
+${availability('Kubernetes', kubernetes)}
 </div>
 <div class="picture">${timelineSvg(result)}</div>
 ${violations.length === 0 ? '' : `<h2>Violations</h2>${violations.map(({ checker, text }) => `<h3>${escapeText(checker)}</h3><pre>${escapeText(text)}</pre>`).join('')}`}

@@ -1,6 +1,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
+import { seededRandom } from '../../base/random.ts';
+import type { Done } from '../load/activity.ts';
 import { availabilityOf, outagesByFault, throughputOf, tooLong } from './availability.ts';
 import { htmlReport } from './html-report.ts';
 import { sampleCalls, sampleFaults, sampleResult } from './testing/sample-result.ts';
@@ -22,15 +24,21 @@ void t.test('timelineSvg escapes untrusted strings', (t) => {
   t.end();
 });
 
-void t.test('availabilityOf counts the time without acknowledged writes', (t) => {
+void t.test('availabilityOf counts the time from the first failed call to the last', (t) => {
   const { outages, longestMs, available, calls, answered } = availabilityOf(sampleCalls, 10_000);
-  t.strictSame(outages, [{ fromMs: 2950, toMs: 4250 }]);
-  t.strictSame([longestMs, available, calls, answered], [1300, 0.87, 100, 88]);
+  t.strictSame(outages, [{ fromMs: 3000, toMs: 4150 }]);
+  t.strictSame([longestMs, available, calls, answered], [1150, 0.885, 100, 88]);
   t.end();
 });
 
 void t.test('tooLong reports an outage of more than a minute', (t) => {
-  const done = [1, 2, 70, 71, 131].map((s) => ({ startMs: s * 1000, endMs: s * 1000, ok: true, write: true }));
+  // reads succeed all the time, which does not end an outage
+  const done = Array.from({ length: 132 }, (_, s) => ({
+    startMs: s * 1000,
+    endMs: s * 1000,
+    ok: s % 2 === 1 || s < 2 || s > 70,
+    write: s % 2 === 0,
+  }));
   t.strictSame(tooLong('etcd', availabilityOf(done, 132_000)), [
     'no write to the etcd API was acknowledged from 2.0 s to 70.0 s',
   ]);
@@ -39,20 +47,47 @@ void t.test('tooLong reports an outage of more than a minute', (t) => {
 
 void t.test('the time before the first fault is not an outage', (t) => {
   const late = sampleCalls.filter(({ startMs }) => startMs >= 4200);
-  t.hasStrict(availabilityOf(late, 10_000, 4200), { available: 1, longestMs: 100 });
-  t.strictSame(outagesByFault([{ ...sampleFaults[0]!, fromMs: 4000 }], late, 10_000)[0]?.longestMs, 250);
+  t.hasStrict(availabilityOf(late, 10_000, 4200), { available: 1, longestMs: 50 });
+  t.strictSame(outagesByFault([{ ...sampleFaults[0]!, fromMs: 4000 }], late, 10_000)[0]?.longestMs, 50);
   t.end();
 });
 
-void t.test('availabilityOf reports an availability of 0 for a run without writes', (t) => {
-  t.strictSame(availabilityOf([], 5000).available, 0);
+void t.test('the reports give no availability if the clients tried no write', (t) => {
+  const idle = { ...sampleResult, etcd: { ...sampleResult.etcd, ...availabilityOf([], 5000) } };
+  t.match(textReport(idle), /etcd API .*too few writes to measure outages/);
+  t.match(htmlReport(idle), /not measured/);
+  t.end();
+});
+
+void t.test('at any period, an outage lies within the real one and covers all calls that met it', (t) => {
+  for (let seed = 1; seed <= 200; seed++) {
+    const random = seededRandom(seed);
+    const periodMs = 25 * 2 ** random.below(12);
+    const downMs = random.below(20_000);
+    const upMs = downMs + random.below(2) * random.below(10_000);
+    const hangs = random.below(2) === 0;
+    const done: Done[] = [];
+    for (let clients = 1 + random.below(5); clients > 0; clients--) {
+      for (let startMs = 0; startMs < 40_000; startMs = done.at(-1)!.endMs + random.below(2 * periodMs)) {
+        const isDown = startMs >= downMs && startMs < upMs;
+        const endMs = (isDown && hangs ? upMs : startMs) + 1;
+        done.push({ startMs, endMs, ok: hangs || !isDown, write: random.below(2) === 0 });
+      }
+    }
+    const met = done.filter(({ startMs }) => startMs >= downMs && startMs < upMs);
+    const metMs = Math.max(...met.map(({ endMs }) => endMs)) - Math.min(...met.map(({ startMs }) => startMs));
+    const { outages, available, longestMs } = availabilityOf(done, 40_000);
+    const outMs = outages.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
+    const isRight = longestMs >= metMs - 5 && outMs <= upMs - downMs + 5 && available === 1 - outMs / 40_000;
+    t.ok(isRight, `seed ${seed}`);
+  }
   t.end();
 });
 
 void t.test('outagesByFault returns the longest outage during or shortly after each fault', (t) => {
   t.strictSame(outagesByFault(sampleFaults, sampleCalls, 10_000), [
-    { fault: 'kill', count: 1, leaderHits: 1, medianMs: 1250, longestMs: 1250 },
-    { fault: 'mute', count: 1, leaderHits: 0, medianMs: 100, longestMs: 100 },
+    { fault: 'kill', count: 1, leaderHits: 1, medianMs: 1150, longestMs: 1150 },
+    { fault: 'mute', count: 1, leaderHits: 0, medianMs: 50, longestMs: 50 },
   ]);
   t.end();
 });
@@ -62,8 +97,8 @@ void t.test('outagesByFault counts an outage once, even if a second fault begins
   const second = { ...kill, fault: 'pause', fromMs: kill.fromMs + 1000 } as const;
   const lengths = outagesByFault([kill, second], sampleCalls, 10_000).map(({ fault, longestMs }) => [fault, longestMs]);
   t.strictSame(lengths, [
-    ['kill', 1250],
-    ['pause', 100],
+    ['kill', 1150],
+    ['pause', 50],
   ]);
   t.end();
 });

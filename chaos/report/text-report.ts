@@ -11,11 +11,14 @@ const withoutViolations: Partial<Record<RunResult['verdict'], string>> = {
 };
 
 function apiLine(result: RunResult, api: 'etcd' | 'kubernetes'): string {
-  const { calls, answered, writes, available, longestMs, outages } = result[api];
+  const { calls, answered, writes, available, longestMs, outages, isMeasured } = result[api];
+  const longest = outages.length > 0 ? `, the longest ${seconds(longestMs)}` : '';
+  const availability = isMeasured
+    ? `writes got through ${percent(available)} of the time, ${counted(outages.length, 'outage')}${longest}`
+    : 'too few writes to measure outages (use a shorter --period)';
   return (
     `  ${apiNames[api].padEnd(16)}${String(calls).padStart(8)} calls, ${percent(answered / Math.max(1, calls))} answered; ` +
-    `${writes} writes acknowledged; writes got through ${percent(available)} of the time, ` +
-    `${counted(outages.length, 'outage')}, the longest ${seconds(longestMs)}`
+    `${writes} writes acknowledged; ${availability}`
   );
 }
 
@@ -23,6 +26,7 @@ function apiLine(result: RunResult, api: 'etcd' | 'kubernetes'): string {
 export function textReport(result: RunResult): string {
   const { checked, violations, faultSummary } = result;
   const none = withoutViolations[result.verdict] ?? 'No violations.';
+  const outage = (ms: number): string => (result.etcd.isMeasured ? seconds(ms) : '-');
   const lines = [
     '',
     `${result.scenario}, seed ${result.seed}: ${counted(result.replicas, 'replica')}, ${seconds(result.durationMs)}, ` +
@@ -35,7 +39,7 @@ export function textReport(result: RunResult): string {
     ...faultSummary.map(
       ({ fault, count, leaderHits, medianMs, longestMs }) =>
         `  ${fault.padEnd(18)}${String(count).padStart(6)}${String(leaderHits).padStart(11)}` +
-        `${seconds(medianMs).padStart(15)}${seconds(longestMs).padStart(10)}`,
+        `${outage(medianMs).padStart(15)}${outage(longestMs).padStart(10)}`,
     ),
     '',
     `  checked in ${seconds(checked.checkMs)}: ${checked.operations} etcd operations (${checked.unknown} of unknown outcome), ` +
