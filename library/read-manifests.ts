@@ -34,6 +34,15 @@ async function buildKustomization(folder: string): Promise<string> {
   throw new UserError(`${folder} is a kustomization. Install kustomize or kubectl to build it, or pass its files`);
 }
 
+/** Returns the paths of the manifests directly in a folder. Any other path is returned as it is. */
+export function manifestFilesAt(path: string): string[] {
+  if (!statSync(path, { throwIfNoEntry: false })?.isDirectory()) return [path];
+  return readdirSync(path)
+    .filter(isManifestName)
+    .sort()
+    .map((name) => join(path, name));
+}
+
 /**
  * Returns the name and content of each manifest file at a path. For a folder, it returns the built kustomization if
  * there is one, and otherwise the files that `kubectl apply -f` reads.
@@ -46,11 +55,7 @@ async function textsAt(path: string): Promise<{ readonly name: string; readonly 
   if (kustomizationNames.some((name) => existsSync(join(path, name)))) {
     return [{ name: path, text: await buildKustomization(path) }];
   }
-  const paths = readdirSync(path)
-    .filter(isManifestName)
-    .sort()
-    .map((name) => join(path, name));
-  const files = paths.filter((file) => !statSync(file).isDirectory());
+  const files = manifestFilesAt(path).filter((file) => !statSync(file).isDirectory());
   if (files.length === 0) throw new UserError(`${path} has no .yaml, .yml or .json files`);
   return files.map(read);
 }

@@ -1,7 +1,8 @@
 /** A command that writes a result at its end calls these checks first, so that a bad path does not lose its work. */
-import { accessSync, constants, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { UserError } from '../user-error.ts';
+import { isSameFile } from './same-file.ts';
 
 /** Throws unless files can be created in the folder. The folder may be missing if it can be created. */
 export function checkWritableFolder(folder: string): void {
@@ -14,11 +15,13 @@ export function checkWritableFolder(folder: string): void {
   }
 }
 
-/** Throws unless the file can be overwritten or created. */
-export function checkWritableFile(file: string): void {
+/** Throws unless the file can be overwritten or created, and is none of `inputs`. An input may be any word. */
+export function checkWritableFile(file: string, inputs: readonly string[] = []): void {
   const path = resolve(file);
   const stats = statSync(path, { throwIfNoEntry: false });
   if (stats?.isDirectory()) throw new UserError(`${path} is a folder. Use the path of a file`);
+  if (stats?.isFile() && inputs.some((input) => existsSync(input) && isSameFile(input, path)))
+    throw new UserError(`${path} is an input of this command, and would be overwritten. Use another path`);
   if (stats === undefined) checkWritableFolder(dirname(path));
   else accessSync(path, constants.W_OK);
 }

@@ -6,7 +6,7 @@ import type { Deployment } from '../../api/types/apps-v1.ts';
 import type { RoleBinding } from '../../api/types/rbac-v1.ts';
 import { readText } from '../../base/files/read-text.ts';
 import { UserError } from '../../base/user-error.ts';
-import { readManifests } from '../../library/read-manifests.ts';
+import { manifestFilesAt, readManifests } from '../../library/read-manifests.ts';
 import type { FoundObject } from '../../library/read-manifests.ts';
 
 import { withAnswers } from './answers.ts';
@@ -64,6 +64,10 @@ function namesIn(folder: string): string[] {
   if (names.length === 0) throw new UserError(`${folder} has no manifests, such as 00-crd.yaml and 01-apply.yaml`);
   return names.sort((a, b) => numberOf(a) - numberOf(b) || (a < b ? -1 : 1));
 }
+
+/** Returns the files that the steps in a folder are read from. */
+export const stepFilesIn = (folder: string): string[] =>
+  namesIn(folder).flatMap((name) => manifestFilesAt(join(folder, name)));
 
 const idOf = ({ name, namespace }: { name?: string; namespace?: string }): string =>
   `${namespace || 'default'}/${name}`;

@@ -11,18 +11,19 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ChaosCluster } from '../../chaos/cluster/chaos-cluster.ts';
 import { checkManifests } from '../../chaos/parts/prepare.ts';
-import { htmlReport } from '../../chaos/report/html-report.ts';
+import { reportFiles, writeReport } from '../../chaos/report/report-folder.ts';
 import { hasFigures } from '../../chaos/report/run-result.ts';
 import type { Entry } from '../../chaos/report/run-result.ts';
 import { textReport } from '../../chaos/report/text-report.ts';
-import { timelineSvg } from '../../chaos/report/timeline-svg.ts';
 import { junitReport, verdictText } from '../../chaos/report/verdict.ts';
 import { runChaos } from '../../chaos/run-chaos.ts';
 import type { ChaosOutcome } from '../../chaos/run-chaos.ts';
+import { builtInScenarios } from '../../chaos/scenario/built-in.ts';
 import { planLines } from '../../chaos/scenario/fault-plan.ts';
 import { scenarioText } from '../../chaos/scenario/read-scenario.ts';
 import { hasFaultOf, hasNeed } from '../../chaos/scenario/scenario.ts';
 import { readableErrorText } from '../../cluster/process.ts';
+import { manifestFilesAt } from '../../library/read-manifests.ts';
 import { colors as pc } from '../colors.ts';
 import { refuseFlags, scenarioNameOf, settingsOf } from './chaos-options.ts';
 import type { ChaosFlags, ChaosSettings } from './chaos-options.ts';
@@ -42,11 +43,7 @@ function report({ result, history }: ChaosOutcome, { report: dir, junit }: Chaos
   print(`\n${verdictText(result)}`);
   if (junit !== undefined) writeFileSync(junit, junitReport(result));
   if (dir !== undefined) {
-    writeFileSync(join(dir, 'report.html'), htmlReport(result));
-    writeFileSync(join(dir, 'report.json'), `${JSON.stringify(result, null, 1)}\n`);
-    if (hasFigures(result)) writeFileSync(join(dir, 'timeline.svg'), `${timelineSvg(result)}\n`);
-    // save the history of client calls, so that a developer can run the consistency checks on it again
-    if (result.violations?.length) writeFileSync(join(dir, 'history.json'), JSON.stringify(history));
+    writeReport(dir, result, history);
     print(`Report: ${resolve(dir, 'report.html')}`);
   }
   if (result.recording !== undefined)
@@ -77,11 +74,24 @@ async function clusterFor(settings: ChaosSettings, flags: ChaosFlags, signal: Ab
   }
 }
 
+function prepareOutputs(
+  command: readonly string[],
+  { scenario }: ChaosSettings,
+  { report: dir, junit }: ChaosFlags,
+): void {
+  const manifests = scenario.setUp.flatMap((step) => ('apply' in step ? manifestFilesAt(step.apply) : []));
+  const inputs = [...(builtInScenarios.has(scenario.name) ? [] : [scenario.name]), ...manifests, ...command];
+  if (junit !== undefined) checkWritableFile(junit, inputs);
+  if (dir !== undefined) {
+    checkWritableFolder(dir);
+    for (const name of reportFiles) checkWritableFile(join(dir, name), inputs);
+  }
+  for (const folder of [dir, junit && dirname(junit)]) if (folder) makeFolderSync(folder);
+}
+
 /** Resolves with the exit code. */
 async function runWith(command: readonly string[], settings: ChaosSettings, flags: ChaosFlags): Promise<number> {
-  if (flags.report !== undefined) checkWritableFolder(flags.report);
-  if (flags.junit !== undefined) checkWritableFile(flags.junit);
-  for (const dir of [flags.report, flags.junit && dirname(flags.junit)]) if (dir) makeFolderSync(dir);
+  prepareOutputs(command, settings, flags);
   // ignore write errors: if the terminal has been closed, this process must still go on to stop the cluster
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   const signal = abortOnEndSignals((name) => new UserError(`interrupted by ${name} before anything was checked`));

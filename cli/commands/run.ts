@@ -10,6 +10,7 @@ import { readableErrorText } from '../../cluster/process.ts';
 import { problemsText } from '../../diagnosis/problems-text.ts';
 import { readCluster } from '../../diagnosis/read-cluster.ts';
 import { startCluster } from '../../library/start-cluster.ts';
+import { manifestFilesAt } from '../../library/read-manifests.ts';
 import { recordCluster } from '../recording/record-cluster.ts';
 import { commandName } from './greeting.ts';
 import { runCommand } from './run-command.ts';
@@ -68,7 +69,7 @@ export async function run(command: readonly string[], options: RunOptions): Prom
   const { apply = [], record, ...choices } = options;
   const [name = '', ...args] = command;
   if (record !== undefined) {
-    checkWritableFile(record);
+    checkWritableFile(record, [...apply.flatMap(manifestFilesAt), ...command]);
     checkWritableFolder(dirname(record)); // a recording replaces the old file by a rename
   }
   // print warnings as kubectl does, without the PID and hint that Node.js adds

@@ -16,7 +16,7 @@ import { parseIgnored } from '../../chaos/shake/judge/ignored.ts';
 import { findingDetails, junitReport, summary } from '../../chaos/shake/report.ts';
 import { shake } from '../../chaos/shake/shake.ts';
 import type { ShakeSettings } from '../../chaos/shake/shake.ts';
-import { readScenario } from '../../chaos/shake/steps.ts';
+import { readScenario, stepFilesIn } from '../../chaos/shake/steps.ts';
 import { colors as pc } from '../colors.ts';
 import { couldNotRun, timeOf, wholeNumber } from './fault-flags.ts';
 import { commandName } from './greeting.ts';
@@ -119,8 +119,9 @@ async function shakeWith(command: readonly string[], flags: ShakeFlags, signal: 
   const settings = await settingsOf(command, flags);
   checkCommand(command);
   const { junit, json, recordings } = flags;
+  const inputs = [...stepFilesIn(flags.steps), flags.ignore ?? '', ...command];
   for (const file of [junit, json].filter((each) => each !== undefined)) {
-    checkWritableFile(file);
+    checkWritableFile(file, inputs);
     makeFolderSync(dirname(file));
   }
   const folder = recordings === undefined ? mkdtempSync(resolve(tmpdir(), 'kuorum-shake-')) : resolve(recordings);

@@ -1,0 +1,37 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import t from 'tap';
+import { kuorum } from '../testing/local-cluster.ts';
+
+t.setTimeout(700_000); // only catches a hang; busy machines are slow
+
+void t.test('no output flag of chaos, shake or run overwrites an input', async (t) => {
+  const manifest = '{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}';
+  const scenario = 'setup: [{apply: steps}]\nfaults: [kill]';
+  const dir = t.testdir({
+    's.yaml': scenario,
+    'report.json': scenario,
+    link: t.fixture('symlink', 's.yaml'),
+    ignore: '',
+    'test.sh': 'true',
+    steps: { '01-apply.yaml': manifest },
+  });
+  const at = (name: string): string => join(dir, name);
+  const chaos = ['chaos', '--scenario', at('s.yaml'), '--junit'];
+  const shake = ['shake', '--steps', at('steps'), '--ignore', at('ignore')];
+  const step = at('steps/01-apply.yaml');
+  for (const args of [
+    [...chaos, at('link')],
+    [...chaos, step],
+    [...chaos, at('test.sh')],
+    ['chaos', '--scenario', at('report.json'), '--report', dir],
+    [...shake, '--json', step],
+    [...shake, '--junit', at('ignore')],
+    ['run', '--apply', at('steps'), '--record', step],
+  ]) {
+    const { code, stderr } = await kuorum([...args, '--', 'sh', at('test.sh')]);
+    t.not(code, 0);
+    t.match(stderr, /is an input of this command/, args.join(' '));
+  }
+  t.strictSame([readFileSync(at('s.yaml'), 'utf8'), readFileSync(step, 'utf8')], [scenario, manifest]);
+});

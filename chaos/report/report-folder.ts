@@ -1,0 +1,18 @@
+/** The files in the folder of `--report`. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { History } from '../../check/history.ts';
+import { htmlReport } from './html-report.ts';
+import { hasFigures } from './run-result.ts';
+import type { ChaosResult } from './run-result.ts';
+import { timelineSvg } from './timeline-svg.ts';
+
+export const reportFiles = ['report.html', 'report.json', 'timeline.svg', 'history.json', 'recording.tgz'];
+
+export function writeReport(dir: string, result: ChaosResult, history?: History): void {
+  writeFileSync(join(dir, 'report.html'), htmlReport(result));
+  writeFileSync(join(dir, 'report.json'), `${JSON.stringify(result, null, 1)}\n`);
+  if (hasFigures(result)) writeFileSync(join(dir, 'timeline.svg'), `${timelineSvg(result)}\n`);
+  // save the history of client calls, so that a developer can run the consistency checks on it again
+  if (result.violations?.length) writeFileSync(join(dir, 'history.json'), JSON.stringify(history));
+}
