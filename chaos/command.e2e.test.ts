@@ -51,4 +51,5 @@ void t.test('kuorum chaos kills and restarts a running cluster’s leader while 
   const ended = await kuorum(['chaos', ...flags, '--', 'sh', '-c', 'kill $PPID; sleep 600'], 400_000);
   t.match([ended.code, ended.stdout], [2, /Interrupted after/]);
   t.hasStrict(JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')), { isInterrupted: true });
+  t.notOk(existsSync(join(report, 'recording.tgz')), 'the recording of the earlier run is gone');
 });

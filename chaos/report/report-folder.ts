@@ -1,5 +1,5 @@
 /** The files in the folder of `--report`. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { History } from '../../check/history.ts';
 import { htmlReport } from './html-report.ts';
@@ -15,4 +15,23 @@ export function writeReport(dir: string, result: ChaosResult, history?: History)
   if (hasFigures(result)) writeFileSync(join(dir, 'timeline.svg'), `${timelineSvg(result)}\n`);
   // save the history of client calls, so that a developer can run the consistency checks on it again
   if (result.violations?.length) writeFileSync(join(dir, 'history.json'), JSON.stringify(history));
+}
+
+/** Removes the files that an earlier run wrote, going by its report.json. The folder may also hold the user's files. */
+export function removeReport(dir: string): void {
+  let old: Partial<ChaosResult> | null;
+  try {
+    old = JSON.parse(readFileSync(join(dir, 'report.json'), 'utf8')) as typeof old;
+  } catch {
+    return; // the folder has no report of ours
+  }
+  if (old?.seed === undefined) return;
+  const names = [
+    old.checked && 'timeline.svg',
+    old.violations?.length && 'history.json',
+    old.recording && 'recording.tgz',
+    'report.html',
+    'report.json',
+  ];
+  for (const name of names) if (name) rmSync(join(dir, name), { force: true });
 }

@@ -11,7 +11,7 @@ import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { ChaosCluster } from '../../chaos/cluster/chaos-cluster.ts';
 import { checkManifests } from '../../chaos/parts/prepare.ts';
-import { reportFiles, writeReport } from '../../chaos/report/report-folder.ts';
+import { removeReport, reportFiles, writeReport } from '../../chaos/report/report-folder.ts';
 import { hasFigures } from '../../chaos/report/run-result.ts';
 import type { Entry } from '../../chaos/report/run-result.ts';
 import { textReport } from '../../chaos/report/text-report.ts';
@@ -85,6 +85,7 @@ function prepareOutputs(
   if (dir !== undefined) {
     checkWritableFolder(dir);
     for (const name of reportFiles) checkWritableFile(join(dir, name), inputs);
+    removeReport(dir);
   }
   for (const folder of [dir, junit && dirname(junit)]) if (folder) makeFolderSync(folder);
 }

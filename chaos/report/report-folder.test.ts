@@ -1,0 +1,21 @@
+import { readdirSync } from 'node:fs';
+import t from 'tap';
+import { removeReport, writeReport } from './report-folder.ts';
+import { sampleResult } from './testing/sample-result.ts';
+
+void t.test('removeReport removes all files of a run', async (t) => {
+  const dir = t.testdir({ 'recording.tgz': '', 'notes.txt': '' });
+  const violations = [{ checker: 'Durable', text: 'a write is gone', operations: [] }];
+  writeReport(dir, { ...sampleResult, violations, recording: 'recording.tgz' }, {} as never);
+  removeReport(dir);
+  t.strictSame(readdirSync(dir), ['notes.txt']);
+});
+
+void t.test('removeReport keeps files that no run wrote, even if they have the same names', async (t) => {
+  const dir = t.testdir({ 'history.json': '', 'recording.tgz': '', 'report.json': '{}' });
+  removeReport(dir);
+  t.equal(readdirSync(dir).length, 3);
+  writeReport(dir, sampleResult);
+  removeReport(dir);
+  t.strictSame(readdirSync(dir).sort(), ['history.json', 'recording.tgz']);
+});
