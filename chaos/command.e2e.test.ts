@@ -47,6 +47,21 @@ void t.test('kuorum chaos kills and restarts a running cluster’s leader while 
   await eventually('it names the command', () => output.includes('no more faults; waiting for sh to exit'), 120_000);
   writeFileSync(join(report, 'end'), '');
   t.strictSame(await exited, [0, null]);
+  t.notMatch(output, /recovers/, 'without a fault, no recovery was tried');
+
+  const spec = {
+    replicas: 0,
+    selector: { matchLabels: { a: 'b' } },
+    template: { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'a', image: 'a' }] } },
+  };
+  const zero = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'zero' }, spec };
+  writeFileSync(join(report, 'zero.json'), JSON.stringify(zero));
+  writeFileSync(
+    join(report, 's.yaml'),
+    'setup: [{apply: zero.json}]\nfaults: [pause]\nexpect: [{ready: deployment/zero}]',
+  );
+  const empty = await kuorum(['chaos', '--data-dir', cluster.dataDir, '--scenario', join(report, 's.yaml')], 400_000);
+  t.match([empty.code, empty.stderr], [2, /s.yaml:3: deployment\/zero has 0 pods/]);
 
   const ended = await kuorum(['chaos', ...flags, '--', 'sh', '-c', 'kill $PPID; sleep 600'], 400_000);
   t.match([ended.code, ended.stdout], [2, /Interrupted after/]);

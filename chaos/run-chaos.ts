@@ -147,7 +147,8 @@ class ChaosRun {
       const unhealed = await this.#heal(runner, faults);
       const problems = runner.records.flatMap(({ fault, problem }) => (problem ? [`${fault}: ${problem}`] : []));
       if (scenario.faults.length > 0) this.checks.push(checkFaultsHappened(scenario, runner, ending));
-      const recovery = checkOf('the cluster recovers', [...problems, ...unhealed]);
+      const goal = scenario.faults.length > 0 ? 'the cluster recovers' : 'the cluster is healthy at the end';
+      const recovery = checkOf(goal, [...problems, ...unhealed]);
       // after an interruption the cluster has had too little time to heal, so being unhealthy is not a failure
       this.checks.push(signal.aborted && problems.length === 0 ? { ...recovery, outcome: 'not tried' } : recovery);
     }

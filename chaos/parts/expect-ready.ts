@@ -92,6 +92,7 @@ export async function untilReady(run: Run, expected: Parameters<typeof podsOf>[1
 export async function expectReady(run: Run, expected: ReadyExpectation): Promise<Part> {
   const { ready, namespace, withinMs, place } = expected;
   const { labelSelector, wanted } = await untilReady(run, expected);
+  if (wanted === 0) throw new Error(`${ready} has 0 pods, so there is nothing to check`);
   const factory = new InformerFactory(run.client);
   const informer = factory.informer<Pod>(pods, { namespace, labelSelector });
   factory.start();

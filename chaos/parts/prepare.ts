@@ -68,10 +68,11 @@ function expectCommand(run: Run, { run: script, withinMs, place }: RunExpectatio
     if (problem !== undefined) problems.push(`after ${faultText(record)}, ${problem}`);
   };
   const name = `\`${firstLineOf(script)}\` succeeds ${withinMs ? `within ${secondsText(withinMs)} ` : ''}after each fault`;
-  const finish: Part['finish'] = async () =>
-    runs === 0
-      ? { name, place, outcome: 'not tried', problems: ['it never ran, because no fault happened'] }
-      : { ...checkOf(name, problems), place, measured: `checked after ${counted(runs, 'fault')}` };
+  const finish: Part['finish'] = async () => ({
+    ...checkOf(name, problems),
+    place,
+    measured: `checked after ${counted(runs, 'fault')}`,
+  });
   return { afterFault, finish };
 }
 

@@ -70,6 +70,7 @@ const mistakes: readonly (readonly [text: string, message: string])[] = [
   ['faults:\n- {fault: kill, weight: 2}', '2: weight has no effect without "order: random"'],
   ['order: random\nfaults:\n- {fault: kill, at: 2s}', '3: at has no effect with "order: random"'],
   ['faults:\n- {fault: kill, at: 2s}\n- {fault: kill, at: 1s}', '3: the fault is earlier than the one before'],
+  ['faults: []\nexpect: [{run: x}]', '2: expect has no effect without faults'],
   ['faults: []\nleaderChance: 0.5', '2: leaderChance must be from 0% to 100%'],
   ['faults: []\nsetup:\n- apply: absent.yaml', '3: apply names /absent.yaml, which does not exist'],
   ['faults: []\nexpect:\n- ready: a=b', '3: ready has a label selector, so it needs a pod count'],

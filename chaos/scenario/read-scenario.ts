@@ -147,7 +147,7 @@ export function parseScenario(text: string, name: string, folder: string): Scena
       [fields.overlapChance],
       'without "order: random". To make listed faults overlap, set their start times with "at"',
     );
-  return {
+  const scenario: Scenario = {
     name,
     folder,
     replicas: fields.replicas && Number(fields.replicas.oneOf(['1', '3', '5'])),
@@ -162,6 +162,9 @@ export function parseScenario(text: string, name: string, folder: string): Scena
     faults: faultsOf(fields.faults ?? root.refuse('needs a list "faults"'), isRandom),
     expect: fields.expect?.list('the expectation').map(expectationOf) ?? [],
   };
+  if (scenario.faults.length === 0 && scenario.expect.length > 0)
+    refuseAll([fields.expect], 'without faults, because expectations apply from the first fault on');
+  return scenario;
 }
 
 /** Returns the text of a built-in scenario, or of a scenario file. */
