@@ -67,4 +67,8 @@ void t.test('kuorum chaos kills and restarts a running cluster’s leader while 
   t.match([ended.code, ended.stdout], [2, /Interrupted after/]);
   t.hasStrict(JSON.parse(readFileSync(join(report, 'report.json'), 'utf8')), { isInterrupted: true });
   t.notOk(existsSync(join(report, 'recording.tgz')), 'the recording of the earlier run is gone');
+
+  await kuorum(['pause', 'replica-1', '--data-dir', cluster.dataDir]);
+  const refused = await kuorum(['chaos', ...flags]);
+  t.match([refused.code, refused.stderr], [2, /cut off: .*replica-1.*\n.*kuorum down --data-dir/]);
 });

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sleep, systemClock } from '../../base/clock.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import {
   Cluster,
@@ -116,8 +117,11 @@ export class ChaosCluster {
       (name) => cluster.stateOf(name).state !== 'running' || cluster.isCutOff(name),
     );
     if (unhealthy.length === 0) return new ChaosCluster(cluster.layout, undefined, progress);
+    const flag = `--data-dir ${shellQuote(dataDir)}`;
     throw new UserError(
-      `faults need a healthy cluster, but these are down, paused or cut off in ${dataDir}: ${unhealthy.join(', ')}`,
+      `faults need a healthy cluster, but these are down, paused or cut off: ${unhealthy.join(', ')}\n` +
+        `To restart the cluster with its data, run \`kuorum down ${flag}\` and \`kuorum up --detach ${flag}\`. ` +
+        'For a cure without a full restart, see `kuorum why`',
     );
   }
 
