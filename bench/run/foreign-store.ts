@@ -125,12 +125,12 @@ export async function prepareForeignStore(
     const side = { api: 'etcd', target: urls.join(',') } as const;
     progress(`writing below ${target.prefix}`);
     try {
-      const { usage } = foreignTarget(
+      const distinct = foreignTarget(
         members.map(({ url }) => url),
         access,
         target.prefix,
       );
-      await run.measureForeign(limited, { ...target, usage, checkRoom }, side);
+      await run.measureForeign(limited, { ...distinct, urls, checkRoom }, side);
       const puts = run.measurements.find((one) => one.target === side.target);
       if (((puts?.perSecond ?? 0) * durationMs) / 1000 > writes)
         run.warn(
