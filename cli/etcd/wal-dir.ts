@@ -1,8 +1,10 @@
 import { makeFolderSync } from '../../base/files/make-folder.ts';
-import { existsSync, lstatSync, mkdirSync, readlinkSync, realpathSync, symlinkSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { existsSync, lstatSync, readlinkSync, realpathSync, symlinkSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { hasContent } from '../../base/files/data-folder.ts';
 import { UserError } from '../../base/user-error.ts';
 import { logFolderFault, refuse } from '../../cluster/files.ts';
+import { checkLogOwner, ownerName } from '../../raft/runtime/disk/raft-dir-lock.ts';
 
 /**
  * Puts the write-ahead log into a separate folder. `<data-dir>/raft/wal` becomes a link to it, so that all programs
@@ -12,18 +14,20 @@ import { logFolderFault, refuse } from '../../cluster/files.ts';
 export function linkWalDir(dataDir: string, walDir: string): void {
   const inside = join(dataDir, 'raft', 'wal');
   const wanted = resolve(walDir);
-  mkdirSync(join(dataDir, 'raft'), { recursive: true, mode: 0o700 });
   const found = lstatSync(inside, { throwIfNoEntry: false });
   if (found === undefined) {
     makeFolderSync(wanted, 0o700);
     refuse(logFolderFault(wanted));
+    checkLogOwner(dirname(inside), wanted);
+    makeFolderSync(dirname(inside), 0o700);
     symlinkSync(wanted, inside);
     return;
   }
   if (!found.isSymbolicLink()) {
-    throw new UserError(
-      `--wal-dir: ${inside} already contains a log. First move its files to ${wanted}, and delete ${inside}`,
-    );
+    const advice = hasContent(wanted, ownerName)
+      ? `${wanted} is not empty either, so it may hold another log. Leave out --wal-dir, or name an empty folder`
+      : `First move its files to ${wanted}, and delete ${inside}`;
+    throw new UserError(`--wal-dir: ${inside} already contains a log. ${advice}`);
   }
   const target = existsSync(inside) ? realpathSync(inside) : readlinkSync(inside);
   if (target !== (existsSync(wanted) ? realpathSync(wanted) : wanted)) {

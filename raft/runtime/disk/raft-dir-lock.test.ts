@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { seededRandom } from '../../../base/random.ts';
@@ -6,6 +6,7 @@ import { lockRaftDir } from './raft-dir-lock.ts';
 
 function linkedMember(folder: string, name: string): string {
   mkdirSync(join(folder, 'log'));
+  writeFileSync(join(folder, 'log', '1.wal'), '');
   mkdirSync(join(folder, name));
   symlinkSync(join(folder, 'log'), join(folder, name, 'wal'));
   return join(folder, name);
@@ -14,7 +15,7 @@ function linkedMember(folder: string, name: string): string {
 const outcomeOf = (dir: string) =>
   lockRaftDir(dir).then(
     (lock) => lock.release().then(() => 'locked'),
-    (error: Error) => (/link to the same log/.test(error.message) ? 'refused' : error.message),
+    (error: Error) => (/which holds the log of/.test(error.message) ? 'refused' : error.message),
   );
 
 void t.test('after any copies, moves and deletions, exactly one folder may write to a linked log', async (t) => {

@@ -1,4 +1,4 @@
-import { lstatSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isMissing } from '../../../base/files/is-missing.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
@@ -14,29 +14,35 @@ function isSameFolder(a: string, b: string): boolean {
 }
 
 /**
- * With `--wal-dir`, `dir/wal` is a link, so a copy of the data directory points to the original's log. The file
- * `.owner` in the log's folder names the only directory that may write to it. If that one has been moved or deleted,
- * `dir` takes its place.
+ * With `--wal-dir`, `dir/wal` is a link, so a copy of the data directory points to the original's log. This file in the
+ * log's folder names the only Raft folder that may write to it.
  */
+export const ownerName = '.owner';
+
+const ownerOf = (log: string): string | undefined =>
+  isMissing(join(log, ownerName)) ? undefined : readFileSync(join(log, ownerName), 'utf8');
+
+/** Throws if `log` holds the log of a Raft folder other than `dir`, and that folder still links to it. */
+export function checkLogOwner(dir: string, log = join(dir, 'wal')): void {
+  const owner = ownerOf(log);
+  if (owner === undefined || isSameFolder(owner, dir) || !isSameFolder(join(owner, 'wal'), log)) return;
+  if (!readdirSync(log).some((name) => name.endsWith('.wal'))) return;
+  throw new WrongDataDirError(
+    `${dirname(dir)} cannot use ${realpathSync(log)}, which holds the log of ${dirname(owner)}. Each data directory needs its own log, ` +
+      `so copy one with \`cp -aL\`. If this one replaces ${dirname(owner)}, delete the link ${join(owner, 'wal')}`,
+  );
+}
+
 function claimLinkedLog(dir: string): void {
   const link = join(dir, 'wal');
   if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return;
-  const log = readlinkSync(link);
   if (isMissing(link)) {
     throw new WrongDataDirError(
-      `${dirname(dir)} keeps its log in ${log}, which is missing. Mount or restore that folder`,
+      `${dirname(dir)} keeps its log in ${readlinkSync(link)}, which is missing. Mount or restore that folder`,
     );
   }
-  const file = join(link, '.owner');
-  const owner = isMissing(file) ? undefined : readFileSync(file, 'utf8');
-  if (owner !== undefined && isSameFolder(owner, dir)) return;
-  if (owner !== undefined && isSameFolder(join(owner, 'wal'), link)) {
-    throw new WrongDataDirError(
-      `${dirname(dir)} and ${dirname(owner)} link to the same log, ${log}. A copy of a data directory needs its own log: ` +
-        `make it with \`cp -aL\`. If it replaces the original, delete the link ${join(owner, 'wal')}`,
-    );
-  }
-  writeWholeSync(file, realpathSync(dir));
+  checkLogOwner(dir);
+  if (ownerOf(link) !== realpathSync(dir)) writeWholeSync(join(link, ownerName), realpathSync(dir));
 }
 
 /** Locks a member's Raft folder for writing. Rejects if it is in use, or if its log belongs to another folder. */

@@ -9,6 +9,7 @@ import {
   confStateAt,
   readOfflineLog,
 } from '../../../raft/runtime/log/offline-log.ts';
+import { checkLogOwner } from '../../../raft/runtime/disk/raft-dir-lock.ts';
 import { readStoreCopy } from '../../backend/store-copy.ts';
 import type { Identity } from '../state-machine/identity.ts';
 import { checkDataVersion } from '../state-machine/data-version.ts';
@@ -112,6 +113,7 @@ export async function readLockedSurvivor(dataDir: string, log: Log): Promise<Sur
  */
 export async function readSurvivor(dataDir: string, log: Log): Promise<Survivor> {
   if (!holdsMember(dataDir)) throw new NoMemberError(`${dataDir} does not contain the data of a member`);
+  checkLogOwner(raftDir(dataDir));
   return readLocked(raftDir(dataDir), () => readLockedSurvivor(dataDir, log));
 }
 
