@@ -48,9 +48,9 @@ async function finding(name: string, dataDir: string): Promise<Finding> {
   }
 }
 
-const unlessRejected = ({ name, found }: Finding): Finding => ({
+const unlessRejected = ({ name, found }: Finding, hint = ''): Finding => ({
   name,
-  found: typeof found !== 'string' && found.isRejected ? removalText(found.memberId) : found,
+  found: typeof found !== 'string' && found.isRejected ? `${removalText(found.memberId)}${hint}` : found,
 });
 
 /** Reads a replica's data. Like `kuorum up`, it rejects data that belongs to another cluster or member. */
@@ -116,7 +116,8 @@ async function recoverMembers(dataDirs: readonly string[], yes: boolean, isDryRu
   const all = await readEach(dataDirs, (dir) => finding(dir, dir));
   // prefer current members: after an earlier recovery, the log of a rejected member can seem newer than theirs
   const hasCurrent = all.some(({ found }) => typeof found !== 'string' && !found.isRejected);
-  const findings = hasCurrent ? all.map(unlessRejected) : all;
+  const hint = '. If that was a mistake, its data may be the newest: name only the removed members';
+  const findings = hasCurrent ? all.map((each) => unlessRejected(each, hint)) : all;
   const choice = chooseSurvivor(findings);
   const base = printReport(choice.report, choice.base);
   if (isDryRun) return printDryRun([`keep a copy of ${base.dataDir}, and make it the only member`]);

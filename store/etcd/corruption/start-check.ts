@@ -1,6 +1,8 @@
 import { messageOf } from '../../../base/message-of.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import type { HashRequest, CallPeer } from '../driver/ask-peer.ts';
+import { MemberRemovedError } from '../driver/membership.ts';
+import { infoFrom } from '../peers/member-identity.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import { hashPath, hashScheme, type HashAnswer } from './peer-hash.ts';
 import { judge } from './verdict.ts';
@@ -61,6 +63,11 @@ export async function checkAtStart(parts: StartCheckParts): Promise<void> {
       'the data of some members differs from the majority; this member agrees with the majority',
     );
     return;
+  }
+  // a peer that has continued alone after --force-new-cluster differs, although this member's data is intact
+  const infos = await Promise.all(others.map(([, { peerUrls }]) => infoFrom(peerUrls, callPeer)));
+  if (infos.some((info) => info?.clusterId === clusterId && info.removed.includes(memberId))) {
+    throw new MemberRemovedError(memberId, options.dataDir);
   }
   throw new DataInconsistencyError(
     `member ${memberId} (${options.name}) found data inconsistency with peers: the data in ${options.dataDir} at revision ${revision} ` +

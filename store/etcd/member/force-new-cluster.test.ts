@@ -129,6 +129,20 @@ void t.test('recovery works even if the log already has uncommitted removals of 
   t.strictSame(member.status().confState.voters, [nodeId]);
 });
 
+void t.test('a member whose data differs from a peer that has removed it is not called inconsistent', async (t) => {
+  const { cluster, client } = await start(t, 3);
+  await cluster.settled();
+  await cluster.stopMember(2);
+  await cluster.leader();
+  await client(0).call('KV/Put', { key: bytes('right') });
+  await Promise.all([0, 1].map((i) => cluster.stopMember(i)));
+  cluster.change(2, { forceNewCluster: true });
+  await cluster.startMember(2);
+  await cluster.leader();
+  await client(2).call('KV/Put', { key: bytes('wrong') });
+  await t.rejects(cluster.startMember(0), { name: 'MemberRemovedError' });
+});
+
 void t.test('--force-new-cluster makes a single-member cluster, and may stay set for the next start', async (t) => {
   const { cluster, client } = await start(t, 3);
   await client(0).call('KV/Put', { key: bytes('k'), value: bytes('1') });

@@ -152,7 +152,7 @@ export function checkOwner(
 /**
  * Asks a peer about its cluster. Returns undefined if the peer is down or still starting. Retries if the peer is slow.
  */
-async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promise<ClusterInfo | undefined> {
+export async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promise<ClusterInfo | undefined> {
   for (let attempt = 0; attempt < slowAttempts; attempt++) {
     let slow = false;
     for (const url of peerUrls) {
