@@ -2,8 +2,8 @@ import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statS
 import { dirname, join } from 'node:path';
 import { isMissing } from '../../../base/files/is-missing.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
+import { UserError } from '../../../base/user-error.ts';
 import { type DataDirLock, lockDataDir } from './data-dir-lock.ts';
-import { WrongDataDirError } from './disk-error.ts';
 
 /** Compares inodes, because a folder can have several paths. */
 function isSameFolder(a: string, b: string): boolean {
@@ -27,7 +27,7 @@ export function checkLogOwner(dir: string, log = join(dir, 'wal')): void {
   const owner = ownerOf(log);
   if (owner === undefined || isSameFolder(owner, dir) || !isSameFolder(join(owner, 'wal'), log)) return;
   if (!readdirSync(log).some((name) => name.endsWith('.wal'))) return;
-  throw new WrongDataDirError(
+  throw new UserError(
     `${dirname(dir)} cannot use ${realpathSync(log)}, which holds the log of ${dirname(owner)}. Each data directory needs its own log, ` +
       `so copy one with \`cp -aL\`. If this one replaces ${dirname(owner)}, delete the link ${join(owner, 'wal')}`,
   );
@@ -37,7 +37,7 @@ function claimLinkedLog(dir: string): void {
   const link = join(dir, 'wal');
   if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return;
   if (isMissing(link)) {
-    throw new WrongDataDirError(
+    throw new UserError(
       `${dirname(dir)} keeps its log in ${readlinkSync(link)}, which is missing. Mount or restore that folder`,
     );
   }
