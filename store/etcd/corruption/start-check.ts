@@ -1,8 +1,6 @@
 import { messageOf } from '../../../base/message-of.ts';
 import type { EtcdMemberOptions } from '../options/member-options.ts';
 import type { HashRequest, CallPeer } from '../driver/ask-peer.ts';
-import { MemberRemovedError } from '../driver/membership.ts';
-import { infoFrom } from '../peers/member-identity.ts';
 import type { StoreState } from '../state-machine/store-state.ts';
 import { hashPath, hashScheme, type HashAnswer } from './peer-hash.ts';
 import { judge } from './verdict.ts';
@@ -13,6 +11,8 @@ export interface StartCheckParts {
   readonly clusterId: string;
   readonly state: StoreState;
   readonly callPeer: CallPeer | undefined;
+  /** rejects if a peer lists this member as removed */
+  readonly refuseIfRemoved: () => Promise<void>;
 }
 
 const askTimeoutMs = 2000;
@@ -65,10 +65,7 @@ export async function checkAtStart(parts: StartCheckParts): Promise<void> {
     return;
   }
   // a peer that has continued alone after --force-new-cluster differs, although this member's data is intact
-  const infos = await Promise.all(others.map(([, { peerUrls }]) => infoFrom(peerUrls, callPeer)));
-  if (infos.some((info) => info?.clusterId === clusterId && info.removed.includes(memberId))) {
-    throw new MemberRemovedError(memberId, options.dataDir);
-  }
+  await parts.refuseIfRemoved();
   throw new DataInconsistencyError(
     `member ${memberId} (${options.name}) found data inconsistency with peers: the data in ${options.dataDir} at revision ${revision} ` +
       'differs from theirs. Remove this member and add a new one in its place, or restore the cluster from a backup; ' +

@@ -10,6 +10,7 @@ import {
   checkOwner,
   identifyMember,
   keepRemoved,
+  refuseIfRemoved,
   withKnownUrls,
 } from '../peers/member-identity.ts';
 import { type ClientPort, openClientPort } from '../client-port/client-port.ts';
@@ -210,7 +211,10 @@ class Member implements EtcdMember {
     if (!corruptionCheck.initial) return;
     const { id: memberId, clusterId } = this;
     const callPeer = this.#platform.callPeer?.(peerTls);
-    await checkAtStart({ options: this.#options, memberId, clusterId, state: this.#machine.state, callPeer });
+    const { state } = this.#machine;
+    const own = { memberId, clusterId, dataDir: this.#options.dataDir };
+    const refuse = (): Promise<void> => refuseIfRemoved(own, state.members, callPeer);
+    await checkAtStart({ options: this.#options, memberId, clusterId, state, callPeer, refuseIfRemoved: refuse });
   }
 
   #listener(): MachineListener {

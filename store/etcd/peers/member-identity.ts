@@ -152,7 +152,7 @@ export function checkOwner(
 /**
  * Asks a peer about its cluster. Returns undefined if the peer is down or still starting. Retries if the peer is slow.
  */
-export async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promise<ClusterInfo | undefined> {
+async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer): Promise<ClusterInfo | undefined> {
   for (let attempt = 0; attempt < slowAttempts; attempt++) {
     let slow = false;
     for (const url of peerUrls) {
@@ -165,6 +165,20 @@ export async function infoFrom(peerUrls: readonly string[], callPeer: CallPeer):
     if (!slow) break;
   }
   return undefined;
+}
+
+/** Rejects if one of `members` lists this member as removed. */
+export async function refuseIfRemoved(
+  { memberId, clusterId, dataDir }: Pick<Identity, 'memberId' | 'clusterId'> & { readonly dataDir: string },
+  members: ReadonlyMap<string, MemberRecord>,
+  callPeer: CallPeer | undefined,
+): Promise<void> {
+  if (callPeer === undefined) return;
+  const others = [...members].filter(([id]) => id !== memberId);
+  const infos = await Promise.all(others.map(([, { peerUrls }]) => infoFrom(peerUrls, callPeer)));
+  if (infos.some((info) => info?.clusterId === clusterId && info.removed.includes(memberId))) {
+    throw new MemberRemovedError(memberId, dataDir);
+  }
 }
 
 /** Asks the other members of the initial cluster, and returns the responses that arrive. */
