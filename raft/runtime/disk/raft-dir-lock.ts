@@ -1,17 +1,10 @@
-import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isMissing } from '../../../base/files/is-missing.ts';
+import { isSameFile } from '../../../base/files/same-file.ts';
 import { writeWholeSync } from '../../../base/files/write-whole.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { type DataDirLock, lockDataDir } from './data-dir-lock.ts';
-
-/** Compares inodes, because a folder can have several paths. */
-function isSameFolder(a: string, b: string): boolean {
-  if (isMissing(a) || isMissing(b)) return false;
-  const one = statSync(a, { bigint: true });
-  const other = statSync(b, { bigint: true });
-  return one.dev === other.dev && one.ino === other.ino;
-}
 
 /**
  * With `--wal-dir`, `dir/wal` is a link, so a copy of the data directory points to the original's log. This file in the
@@ -25,7 +18,8 @@ const ownerOf = (log: string): string | undefined =>
 /** Throws if `log` holds the log of a Raft folder other than `dir`, and that folder still links to it. */
 export function checkLogOwner(dir: string, log = join(dir, 'wal')): void {
   const owner = ownerOf(log);
-  if (owner === undefined || isSameFolder(owner, dir) || !isSameFolder(join(owner, 'wal'), log)) return;
+  if (owner === undefined || isMissing(join(owner, 'wal'))) return;
+  if (isSameFile(owner, dir) || !isSameFile(join(owner, 'wal'), log)) return;
   if (!readdirSync(log).some((name) => name.endsWith('.wal'))) return;
   throw new UserError(
     `${dirname(dir)} cannot use ${realpathSync(log)}, which holds the log of ${dirname(owner)}. Each data directory needs its own log, ` +
