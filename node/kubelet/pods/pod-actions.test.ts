@@ -41,6 +41,28 @@ void t.test('a failed container stop is retried after a delay, with only one eve
   t.strictSame(seen, { stops: 2, events: 1, wakes: 1 });
 });
 
+void t.test('the runtime gets one stop for each deadline of a pod, however often the pod is synced', async (t) => {
+  let nowMs = 0;
+  const timeouts: number[] = [];
+  const actions = new PodActions({
+    cri: { call: (_: string, { timeout }: { timeout: number }) => new Promise(() => timeouts.push(timeout)) },
+    clock: { ...systemClock, monotonicMs: () => nowMs },
+    recorder: { event: () => {} },
+  } as unknown as PodActionsOptions);
+  const record = { ...newRecord('u'), pod: {}, endsAtMs: 30_000 };
+  const sync = async (planningMs: number): Promise<void> => {
+    const graceMs = record.endsAtMs - nowMs;
+    nowMs += planningMs;
+    actions.stopInBackground(record, { type: 'stop-container', id: 'i', name: 'c', graceMs, why: '', replaced: false });
+    await new Promise(setImmediate);
+  };
+  for (const planningMs of [3, 2, 1, 0]) await sync(planningMs);
+  t.strictSame(timeouts, [30]);
+  record.endsAtMs = 10_000;
+  for (const planningMs of [3, 2, 1, 0]) await sync(planningMs);
+  t.strictSame(timeouts, [30, 10]);
+});
+
 void t.test('a pod with hostUsers: false gets no sandbox from a runtime without user namespaces', async (t) => {
   const calls: string[] = [];
   const events: string[] = [];

@@ -359,7 +359,7 @@ export class PodActions {
   stopInBackground(record: PodRecord, action: StopAction): void {
     const { clock } = this.#options;
     const { id, graceMs, why, replaced } = action;
-    const untilMs = elapsedMs(clock) + graceMs;
+    const untilMs = Math.min(elapsedMs(clock) + graceMs, record.endsAtMs ?? Infinity);
     const known = record.stopping.get(id);
     if (known !== undefined && untilMs >= known) return;
     record.stopping.set(id, untilMs);
