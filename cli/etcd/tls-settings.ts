@@ -88,13 +88,11 @@ function warnOfPlainUrls(values: FlagValues, { prefix, urls }: Port, log: Log): 
 }
 
 /** Without a CA file, a port either asks for no certificates or trusts only public CAs. */
-function warnOfMissingCa(values: FlagValues, prefix: Port['prefix'], log: Log): void {
+function warnOfMissingCa(prefix: Port['prefix'], requiresCert: boolean, isRestricted: boolean, log: Log): void {
   const without = `without --${prefix}trusted-ca-file`;
-  if (values.boolean(`${prefix}client-cert-auth`)) {
-    return log.warn({}, `${without}, --${prefix}client-cert-auth accepts only certificates of the system's CAs`);
-  }
-  const hasList = values.optional(prefix === '' ? 'client-crl-file' : 'peer-crl-file') !== undefined;
-  if (hasList || Object.values(allowedFrom(values, prefix)).flat().length > 0) {
+  if (requiresCert) {
+    log.warn({}, `${without}, --${prefix}client-cert-auth accepts only certificates of the system's CAs`);
+  } else if (isRestricted) {
     log.warn({}, `${without}, callers need no certificate, so revocation lists and allowed names do not restrict them`);
   }
 }
@@ -111,7 +109,8 @@ export async function tlsFrom(values: FlagValues, port: Port, log: Log): Promise
   if (paths === undefined) return undefined;
   const { isSelfSigned, ...files } = paths;
   const tls = await tlsFromFiles(files, log, allowed);
-  if (files.ca === undefined && !isSelfSigned) warnOfMissingCa(values, port.prefix, log);
   const requireClientCert = files.ca !== undefined || values.boolean(`${port.prefix}client-cert-auth`);
+  const isRestricted = files.crl !== undefined || Object.values(allowed).flat().length > 0;
+  if (files.ca === undefined && !isSelfSigned) warnOfMissingCa(port.prefix, requireClientCert, isRestricted, log);
   return { ...tls, ...protocol, requireClientCert, ...(isSelfSigned && { trustsAnybody: true }) };
 }
