@@ -4,6 +4,8 @@ import t from 'tap';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { eventually } from '../../testing/eventually.ts';
+import { seededRandom } from '../../base/random.ts';
+import { largeBytes } from '../storage/large-bytes.ts';
 import { MemoryEtcd } from '../storage/memory-etcd.ts';
 import { startTestServer } from '../../testing/api-server.ts';
 
@@ -15,6 +17,7 @@ interface Review {
 
 /** v1 has `spec.image`; v2 has it as `spec.picture`. */
 function converted(object: KubeObject, apiVersion: string): KubeObject {
+  if (!object['spec']) return { ...object, apiVersion };
   const { image, picture, ...rest } = object['spec'] as Record<string, unknown>;
   const named = apiVersion.endsWith('/v1') ? { image: image ?? picture } : { picture: picture ?? image };
   return { ...object, apiVersion, spec: { ...rest, ...named } };
@@ -167,6 +170,51 @@ void t.test('a custom resource with several versions', async (t) => {
       t.equal(status, 500, title);
       t.ok(String(json['message']).startsWith(`${head} ${why}`), `${title}: ${String(json['message'])}`);
     }
+    webhook.answer = undefined;
+  });
+
+  await t.test('writes in random versions have the same results as in one version', async (t) => {
+    const withDefault = (version: typeof v2, field: string): object => {
+      const properties = {
+        [field]: { type: 'string' },
+        note: { type: 'string' },
+        max: { type: 'string', default: '9' },
+      };
+      const openAPIV3Schema = { type: 'object', properties: { spec: { type: 'object', properties } } };
+      return { ...version, schema: { openAPIV3Schema } };
+    };
+    const merge = 'application/merge-patch+json';
+    const body = { spec: { versions: [withDefault(v1, 'image'), withDefault(v2, 'picture')] } };
+    await admin.request('PATCH', `${definitionsPath}/crontabs.stable.example.com`, { body, contentType: merge });
+    const random = seededRandom(1);
+    const some = (value: string): string | undefined => (random.next() < 0.5 ? value : undefined);
+    for (let round = 0; round < 9; round++) {
+      const annotations = { padding: 'x'.repeat(round === 0 ? largeBytes : 1) };
+      for (let step = 0; step < 10; step++) {
+        const value = String(random.below(3));
+        const spec = { image: some(value), note: some(value) };
+        const metadata = { labels: { a: value }, annotations };
+        const isApply = step === 0 || random.next() < 0.8;
+        const query = `fieldManager=m${random.below(2)}${isApply && random.next() < 0.5 ? '&force=true' : ''}`;
+        const write = async (name: string, version: string): Promise<unknown> => {
+          const object = { kind: 'CronTab', metadata: { name, ...(step % 3 === 0 && metadata) }, spec };
+          const { status } = await admin.request('PATCH', `${path(version)}/${name}?${query}`, {
+            body: converted(object, `stable.example.com/${version}`),
+            contentType: isApply ? 'application/apply-patch+yaml' : merge,
+          });
+          const { json } = await admin.request('GET', `${path('v1')}/${name}`);
+          return { status, spec: json['spec'], labels: json.metadata?.labels };
+        };
+        const mixed = await write(`mixed-${round}`, random.next() < 0.5 ? 'v1' : 'v2');
+        t.strictSame(mixed, await write(`plain-${round}`, 'v1'), `round ${round}, step ${step}`);
+      }
+    }
+  });
+
+  await t.test('an update in the storage version needs no webhook, whatever version its managers used', async (t) => {
+    webhook.answer = ({ request }) => ({ uid: request.uid, result: { status: 'Failed' } });
+    const change = { body: { spec: { image: 'q' } }, contentType: 'application/merge-patch+json' };
+    t.hasStrict((await admin.request('PATCH', `${path('v1')}/two`, change)).json, { spec: { image: 'q' } });
     webhook.answer = undefined;
   });
 

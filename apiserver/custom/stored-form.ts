@@ -71,6 +71,11 @@ export class StoredForm implements ObjectCodec {
     return stored;
   }
 
+  async toVersion(object: KubeObject, apiVersion: string): Promise<KubeObject> {
+    const [converted] = await this.#options.converter.convert([structuredClone(object)], apiVersion);
+    return converted as KubeObject;
+  }
+
   #convert(
     objects: KubeObject[],
     apiVersion: string,

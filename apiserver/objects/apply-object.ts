@@ -1,3 +1,4 @@
+import type { FieldScope } from '../../api/apply/field-manager.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { newConflict, newNotFound, StatusError } from '../../api/meta/status.ts';
 import { groupResourceOf } from '../registry/resource-names.ts';
@@ -8,12 +9,13 @@ import { keyOfPlace } from './get-object.ts';
 import { checkName, checkVersion, settleNamespace } from './object-preparation.ts';
 import type { ObjectWrite } from './object-write.ts';
 import type { WrittenObject } from './replace-object.ts';
+import { withFieldScope } from './webhook-scope.ts';
 
 /** The maximum number of attempts. An attempt fails if another client creates or deletes the object concurrently. */
 const triesMax = 8;
 
 /** Applies the client's configuration to the live object. `live` is undefined if the object does not exist yet. */
-export type Applier = (live: KubeObject | undefined) => KubeObject;
+export type Applier = (live: KubeObject | undefined, scope: FieldScope) => KubeObject;
 
 export interface ApplyOperation {
   readonly apply: Applier;
@@ -28,13 +30,15 @@ export interface ApplyOperation {
 /** Server-side apply. Creates the object if it does not exist. */
 export async function applyObject(write: ObjectWrite, applying: ApplyOperation): Promise<WrittenObject> {
   const { entry, storage } = write;
-  const { apply, applyLarge, isLarge } = applying;
+  const { applyLarge, isLarge } = applying;
+  const apply = (live?: KubeObject): Promise<KubeObject> =>
+    withFieldScope(write, (scope) => applying.apply(live, scope));
   const key = keyOfPlace(write);
   for (let attempt = 1; ; attempt++) {
     try {
       const known = storage.store.cache.ready ? storage.store.cache.get(key) : undefined;
       if (known === undefined && (await storage.store.read(key)) === undefined) {
-        const object = isLarge ? await applyLarge() : apply(undefined);
+        const object = await (isLarge ? applyLarge() : apply());
         return { object: await create(write, object, applying), created: true };
       }
       const object = await changeObject(write, apply, {

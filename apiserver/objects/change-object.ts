@@ -7,8 +7,8 @@ import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import type { CachedObject } from '../storage/cached-object.ts';
 import type { Change } from '../storage/resource-store.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
-import { guardManagedFields, isUnchanged, manageFields } from './field-management.ts';
-import { checkLarge, completeLarge, isLarge, preparedLarge } from './large-steps.ts';
+import { guardManagedFields, isUnchanged, manageConvertedFields } from './field-management.ts';
+import { checkLarge, completeLarge, isLargeChange, preparedLarge } from './large-steps.ts';
 import {
   bumpGeneration,
   fillDefaults,
@@ -48,7 +48,7 @@ export async function changeObject(
     if (stored === undefined) throw newNotFound(groupResourceOf(entry), name);
     const current = inRequestedVersion(entry, stored).object;
     // with `isComplete`, no worker thread is needed: the defaults are set, and the large fields are unchanged
-    const large = options.isComplete !== true && isLarge(write, stored.storedBytes);
+    const large = options.isComplete !== true && isLargeChange(write, current, stored.storedBytes);
     const madeElsewhere = large ? await options.makeLarge?.(current) : undefined;
     const object = madeElsewhere ?? (await make(current));
     if (!entry.info.namespaced) delete object.metadata?.namespace;
@@ -114,7 +114,7 @@ async function withDefaults(
 ): Promise<KubeObject> {
   if (large && !hasManagers && !isComplete) return completeLarge(write, object, live);
   if (!isComplete) fillDefaults(write.entry, object);
-  if (!hasManagers) manageFields(write, live, object, write.services.clock.nowMs());
+  if (!hasManagers) await manageConvertedFields(write, live, object);
   return object;
 }
 

@@ -6,7 +6,7 @@ import { groupResourceOf, keyOf } from '../registry/resource-names.ts';
 import { CachedObject } from '../storage/cached-object.ts';
 import { noLease } from '../storage/etcd-client.ts';
 import { dropDuplicateOwners } from './duplicate-owners.ts';
-import { guardManagedFields, manageFields } from './field-management.ts';
+import { guardManagedFields, manageConvertedFields } from './field-management.ts';
 import { checkLarge, isLarge } from './large-steps.ts';
 import {
   fillDefaults,
@@ -34,7 +34,7 @@ export async function createObject(
   const { entry, services, user, dryRun } = write;
   settleNamespace(entry, object, write.namespace);
   if (!isComplete) fillDefaults(entry, object);
-  if (!hasManagers) manageFields(write, undefined, object, services.clock.nowMs());
+  if (!hasManagers) await manageConvertedFields(write, undefined, object);
   const { managedFields } = object.metadata ?? {};
   const admitted = admissionRequest(write, 'CreateOptions', {
     operation: 'CREATE',

@@ -1,5 +1,5 @@
 /** Updates and protects managedFields during a write. */
-import { manageUpdate } from '../../api/apply/field-manager.ts';
+import { manageUpdate, type FieldScope } from '../../api/apply/field-manager.ts';
 import { checkManagedFields, ManagedFieldsError } from '../../api/apply/managed.ts';
 import { deepEqual } from '../../api/meta/deep-equal.ts';
 import { withoutManagedFields } from '../../api/meta/kube-object.ts';
@@ -8,6 +8,7 @@ import { rfc3339 } from '../../base/clock.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { fieldScopeOf } from './field-scope.ts';
 import type { ObjectWrite } from './object-write.ts';
+import { withFieldScope } from './webhook-scope.ts';
 
 /** Updates the managedFields of `object`, which replaces `live`. `live` is undefined for a new object. */
 export function manageFields(
@@ -15,9 +16,21 @@ export function manageFields(
   live: KubeObject | undefined,
   object: KubeObject,
   nowMs: number,
+  scope = fieldScopeOf(entry, subresource),
 ): void {
-  const managed = manageUpdate(fieldScopeOf(entry, subresource), live, object, fieldManager, rfc3339(nowMs));
+  const managed = manageUpdate(scope, live, object, fieldManager, rfc3339(nowMs));
   object.metadata = (managed as KubeObject).metadata;
+}
+
+/** Like `manageFields`, but asks the conversion webhook. If the webhook fails, fields are matched by name. */
+export function manageConvertedFields(
+  write: ObjectWrite,
+  live: KubeObject | undefined,
+  object: KubeObject,
+): Promise<void> {
+  const nowMs = write.services.clock.nowMs();
+  const manage = (scope?: FieldScope): void => manageFields(write, live, object, nowMs, scope);
+  return withFieldScope(write, manage).catch(() => manage());
 }
 
 /** Restores the previous managedFields if admission has made them invalid. */

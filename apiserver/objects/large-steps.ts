@@ -8,6 +8,7 @@ import { refusalOf, runStepOnThread, type StepOutput } from '../thread/object-th
 import type { Prepared } from './object-preparation.ts';
 import type { PreviousObject, ObjectWrite } from './object-write.ts';
 import { shareParts } from './shared-parts.ts';
+import { needsWebhook } from './webhook-scope.ts';
 
 /**
  * A step is one task for the worker thread. These fields name the step's resource, so that the thread can look up its
@@ -53,6 +54,10 @@ export interface CheckedObject {
  */
 export const isLarge = ({ bodyBytes }: Pick<ObjectWrite, 'bodyBytes'>, storedBytes = 0): boolean =>
   Math.max(bodyBytes, storedBytes) >= largeBytes;
+
+/** True if the worker thread builds the next version of `live`. That thread cannot call a conversion webhook. */
+export const isLargeChange = (write: ObjectWrite, live: KubeObject, storedBytes = 0): boolean =>
+  isLarge(write, storedBytes) && !needsWebhook(write.entry, live);
 
 /** The flags for an object that the worker thread has built: it already has its defaults and managedFields. */
 export const preparedLarge: Prepared = { hasManagers: true, isComplete: true };

@@ -6,7 +6,7 @@ import type { CachedObject } from '../storage/cached-object.ts';
 import { changeObject } from './change-object.ts';
 import { createObject } from './create-object.ts';
 import { keyOfPlace } from './get-object.ts';
-import { isLarge } from './large-steps.ts';
+import { isLargeChange } from './large-steps.ts';
 import { checkVersion, isAnyVersion } from './object-preparation.ts';
 import type { ObjectWrite } from './object-write.ts';
 
@@ -45,7 +45,7 @@ export async function replaceObject(
       if (isAnyVersion(wanted.resourceVersion) && !entry.unconditionalUpdate) throw missingVersion(write);
       checkVersion(entry, wanted, current);
       // a large body needs no clone, because a worker thread processes its own copy and leaves this object unchanged
-      return isLarge(write) ? body : clone(body);
+      return isLargeChange(write, current) ? body : clone(body);
     });
     return { object, created: false };
   } catch (error) {

@@ -64,7 +64,10 @@ const scaleScope = fieldScopeOfKind(scaleKind, 'scale');
 /** Reads the request once, and returns a function that computes the new Scale from the current one. */
 function scaleMaker(request: ResourceRequest, options: WriteOptions): (live: KubeObject) => KubeObject {
   const { ctx, entry, services } = request;
-  if (ctx.info.verb === 'patch' && isApply(ctx)) return applierOf(ctx, options, scaleScope, services.clock);
+  if (ctx.info.verb === 'patch' && isApply(ctx)) {
+    const apply = applierOf(ctx, options, services.clock);
+    return (live) => apply(live, scaleScope);
+  }
   if (ctx.info.verb === 'patch') patchKindOf(ctx, entry.custom);
   const body = ctx.info.verb === 'update' ? objectOf(ctx, scaleKind, options) : undefined;
   const scaleFrom = body === undefined ? patcherOf(ctx, scaleKind, options.fieldValidation) : () => body;

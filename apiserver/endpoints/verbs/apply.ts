@@ -1,10 +1,9 @@
 import { readApplyPatch } from '../../../api/apply/apply-body.ts';
-import { manageApply, type FieldScope } from '../../../api/apply/field-manager.ts';
+import { manageApply } from '../../../api/apply/field-manager.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import { StatusError } from '../../../api/meta/status.ts';
 import { rfc3339, type Clock } from '../../../base/clock.ts';
 import { applyObject, type Applier } from '../../objects/apply-object.ts';
-import { fieldScopeOf } from '../../objects/field-scope.ts';
 import { isLarge } from '../../objects/large-steps.ts';
 import type { BodyContext } from '../../request/body-context.ts';
 import { sendObject } from '../answer.ts';
@@ -19,11 +18,11 @@ export async function apply(request: ResourceRequest): Promise<void> {
   const form = negotiateOrThrow(ctx, entry);
   const options = writeOptions(ctx, 'PatchOptions');
   const write = { ...writeOf(request, options.dryRun), keepsManagers: true };
-  const applier = (): Applier => applierOf(ctx, options, fieldScopeOf(entry, ctx.info.subresource), services.clock);
+  const applier = (): Applier => applierOf(ctx, options, services.clock);
   const large = isLarge(write);
   const { object, created } = await applyObject(write, {
     // `applier()` parses the body. Defer that call for a large body, which `applyLarge` parses on another thread.
-    apply: large ? (live) => applier()(live) : applier(),
+    apply: large ? (live, scope) => applier()(live, scope) : applier(),
     applyLarge: (live) => buildLargeObject(request, live),
     isLarge: large,
     mayCreate: () => services.authorize(ctx, 'create'),
@@ -35,11 +34,10 @@ export async function apply(request: ResourceRequest): Promise<void> {
 export function applierOf(
   ctx: Pick<BodyContext, 'body' | 'reply'>,
   { fieldManager: manager, force, fieldValidation }: WriteOptions,
-  scope: FieldScope,
   clock: Pick<Clock, 'nowMs'>,
 ): Applier {
   const { config, duplicates, strictError } = readApplyPatch(ctx.body);
-  return (live) => {
+  return (live, scope) => {
     const now = rfc3339(clock.nowMs());
     const object = manageApply(scope, { live, config, manager, force, now }) as KubeObject;
     if (strictError !== undefined && fieldValidation === 'Strict') {
