@@ -1,4 +1,5 @@
-import { rmSync } from 'node:fs';
+import { mkdirSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { advanceWallClock, dayMs, sleep, systemClock } from '../base/clock.ts';
 import { ownDurationMs } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
@@ -174,6 +175,7 @@ class HostedCluster implements HostCalls {
   }
 
   async saveSnapshot(id: number, file: string): Promise<void> {
+    mkdirSync(dirname(file), { recursive: true });
     await saveSnapshotFile(this.#contentOf(id), file);
   }
 

@@ -51,7 +51,7 @@ const book = {
 };
 
 /** The first test saves a snapshot for the second. */
-const saved = { file: join(t.testdir(), 'prepared.db'), uids: [] as readonly string[] };
+const saved = { file: join(t.testdir(), 'new-folder', 'prepared.db'), uids: [] as readonly string[] };
 const books = '/apis/example.com/v1/namespaces/default/books/one';
 
 const isReady = ({ status }: Node | Pod): boolean =>
