@@ -1,6 +1,7 @@
 import { questionEnd } from './dns-message.ts';
 
-const answersMax = 10_000;
+/** The maximum size of all cached queries and answers: about 10,000 usual ones, or 30 of the largest. */
+const bytesMax = 2 * 1024 * 1024;
 /** The size of a record whose name is a compression pointer, by record type (A and AAAA). */
 const recordBytes: Readonly<Record<number, number>> = { 1: 16, 28: 28 };
 
@@ -22,6 +23,7 @@ function rotate(answer: Buffer): void {
 export class AnswerCache {
   readonly #answers = new Map<string, Buffer>();
   #revision = 0;
+  #bytes = 0;
 
   /**
    * Returns the cached answer to the same question, with this query's id. `revision` grows with each change of a
@@ -39,7 +41,11 @@ export class AnswerCache {
   }
 
   keep(query: Buffer, revision: number, answer: Buffer): void {
-    if (revision !== this.#revision || this.#answers.size >= answersMax) this.#answers.clear();
+    if (revision !== this.#revision || this.#bytes >= bytesMax) {
+      this.#answers.clear();
+      this.#bytes = 0;
+    }
+    this.#bytes += query.length + answer.length;
     this.#revision = revision;
     this.#answers.set(query.toString('latin1', 2), Buffer.from(answer));
   }

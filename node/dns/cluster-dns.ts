@@ -1,6 +1,6 @@
 import { AUTHORITATIVE_ANSWER, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
 import type { Answer, Packet, Question, StringAnswer } from 'dns-packet';
-import { failureOf } from './dns-message.ts';
+import { failureOf, headerBytes, isEncodable, messageBytesMax, questionEnd } from './dns-message.ts';
 import { withShortNames } from './dns-records.ts';
 import type { AnswerQuery } from './dns-server.ts';
 import { AnswerCache } from './answer-cache.ts';
@@ -25,9 +25,23 @@ export interface ClusterDnsOptions {
 const noSuchName = 3;
 const aliasesMax = 8;
 const ednsBytes = 1232;
+/** More records than fit in any message, because the smallest has 16 bytes. The server cuts the answer to size. */
+const recordsMax = Math.ceil(messageBytesMax / 16);
 
 /** dns-packet's types lack `ANY`. */
 const isAny = ({ type }: Question): boolean => (type as string) === 'ANY';
+
+/** False if the record points to a name that no message can hold, such as an ExternalName with a long label. */
+function hasValidTarget(record: Answer): boolean {
+  if (record.type === 'SRV') return isEncodable(record.data.target);
+  return (record.type !== 'CNAME' && record.type !== 'PTR') || isEncodable(record.data);
+}
+
+/** False if decoding has changed the question, as it does for a label that has a dot or is not UTF-8. */
+function isDecodedExactly(message: Buffer, question: Question): boolean {
+  const encoded = encode({ questions: [question] }).subarray(headerBytes);
+  return encoded.equals(message.subarray(headerBytes, questionEnd(message)));
+}
 
 interface Response {
   readonly answers?: readonly Answer[];
@@ -63,7 +77,12 @@ export function clusterDns({ domain, source, ready, outside, machineAddresses }:
   const follow = async (alias: StringAnswer, query: Packet, aliases: number): Promise<Answer[]> => {
     const [question] = query.questions ?? [];
     if (question === undefined || question.type === 'CNAME' || aliases >= aliasesMax) return [alias];
-    const next = encode({ ...query, type: 'query', questions: [{ ...question, name: alias.data }] });
+    const next = encode({
+      id: query.id,
+      flags: query.flags,
+      type: 'query',
+      questions: [{ ...question, name: alias.data }],
+    });
     return [alias, ...(decode(await answer(next, aliases + 1)).answers ?? [])];
   };
   const answer = async (message: Buffer, aliases = 0): Promise<Buffer> => {
@@ -76,10 +95,11 @@ export function clusterDns({ domain, source, ready, outside, machineAddresses }:
     const ofMachine = machineAddresses && !isOurs ? findMachine(question.name, machineAddresses) : undefined;
     const found = ofMachine ?? findName(question.name, domain, source);
     if (found === 'outside') return outside(message);
-    const records = found === 'missing' ? [] : found;
+    if (!isDecodedExactly(message, question)) return failureOf(message);
+    const records = found === 'missing' ? [] : found.filter(hasValidTarget);
     const [first] = records;
     if (first?.type === 'CNAME') return response(query, domain, { answers: await follow(first, query, aliases) });
-    const answers = records.filter(({ type }) => type === question.type || isAny(question));
+    const answers = records.filter(({ type }) => type === question.type || isAny(question)).slice(0, recordsMax);
     const code = found === 'missing' ? noSuchName : 0;
     const whole = response(query, domain, { answers, additionals: targetAddresses(answers, domain, source), code });
     if (isOurs) cache.keep(message, source.revision, whole);

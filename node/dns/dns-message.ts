@@ -4,6 +4,12 @@ export const headerBytes = 12;
 export const typeOpt = 41;
 /** The largest UDP answer for a client without EDNS. */
 const plainBytesMax = 512;
+/** The largest payload of a UDP datagram over IPv4. */
+const datagramBytesMax = 65_507;
+/** The largest message over TCP, because its length prefix has 16 bits. */
+export const messageBytesMax = 65_535;
+const nameBytesMax = 255;
+const labelBytesMax = 63;
 const flagTruncated = 0x02;
 const flagIsAnswer = 0x80;
 const codeServerFailure = 2;
@@ -16,16 +22,21 @@ export function withId(message: Buffer, id: number): Buffer {
   return copy;
 }
 
-/** Returns the offset after a message's question. Undefined unless it has exactly one complete question. */
+/** True if a message can hold the name, which has no final dot. Kubernetes accepts names with longer labels. */
+export const isEncodable = (name: string): boolean =>
+  Buffer.byteLength(name) + 2 <= nameBytesMax &&
+  name.split('.').every((label) => label !== '' && Buffer.byteLength(label) <= labelBytesMax);
+
+/** Returns the offset after a message's question. Undefined unless it has exactly one valid question. */
 export function questionEnd(message: Buffer): number | undefined {
   if (message.length < headerBytes || message.readUInt16BE(4) !== 1) return undefined;
   let at = headerBytes;
   for (let length = message[at]; length !== 0; length = message[at]) {
-    if (length === undefined || length > 63) return undefined; // cut off, or compressed (queries never are)
+    if (length === undefined || length > labelBytesMax) return undefined; // cut off, or compressed (queries never are)
     at += length + 1;
   }
   const end = at + 5; // the empty root label (1 byte), type (2) and class (2)
-  return end <= message.length ? end : undefined;
+  return end <= message.length && at - headerBytes < nameBytesMax ? end : undefined;
 }
 
 export const isQuery = (message: Buffer): boolean =>
@@ -36,7 +47,7 @@ export function answerBytesMax(query: Buffer): number {
   const end = questionEnd(query);
   const hasOpt =
     end !== undefined && query.length >= end + 5 && query[end] === 0 && query.readUInt16BE(end + 1) === typeOpt;
-  return hasOpt ? Math.max(plainBytesMax, query.readUInt16BE(end + 3)) : plainBytesMax;
+  return hasOpt ? Math.min(datagramBytesMax, Math.max(plainBytesMax, query.readUInt16BE(end + 3))) : plainBytesMax;
 }
 
 /** Returns an answer without records: the header and question of `query`. */

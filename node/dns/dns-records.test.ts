@@ -1,8 +1,8 @@
 import { decode, encode } from 'dns-packet';
 import type { Answer, Question } from 'dns-packet';
 import t from 'tap';
-import { isTruncated } from './dns-message.ts';
-import { truncateForUdp, withShortNames } from './dns-records.ts';
+import { answerBytesMax, isTruncated } from './dns-message.ts';
+import { truncate, withShortNames } from './dns-records.ts';
 
 const question: Question = { type: 'SRV', name: '_http._tcp.db.shop.svc.cluster.local' };
 const opt: Answer = {
@@ -58,7 +58,7 @@ void t.test('an answer that is too long for UDP keeps the records that fit, and 
     },
   ];
   for (const { name, count, query, answers, isCut } of cases) {
-    const short = truncateForUdp(withShortNames(answerOf(count)), query);
+    const short = truncate(withShortNames(answerOf(count)), answerBytesMax(query));
     const { answers: kept = [], additionals = [] } = decode(short);
     t.equal(kept.length, answers, name);
     t.equal(isTruncated(short), isCut, name);
@@ -70,7 +70,7 @@ void t.test('an answer that is too long for UDP keeps the records that fit, and 
 void t.test('a malformed answer is truncated to its question section', (t) => {
   const bad = Buffer.concat([answerOf(0).subarray(0, 54), Buffer.alloc(700, 7)]);
   bad.writeUInt16BE(3, 6);
-  const short = truncateForUdp(bad, query());
+  const short = truncate(bad, 512);
   t.ok(isTruncated(short));
   t.equal(short.length, query().length);
   t.end();

@@ -5,7 +5,7 @@
  *     [web.shop.svc.cluster.local]         2 bytes instead of 28
  *     db-0.[web.shop.svc.cluster.local]    7 bytes instead of 33
  */
-import { answerBytesMax, emptyAnswer, headerBytes, questionEnd, typeOpt } from './dns-message.ts';
+import { emptyAnswer, headerBytes, questionEnd, typeOpt } from './dns-message.ts';
 
 interface PlacedRecord {
   readonly start: number;
@@ -113,9 +113,8 @@ function cut(answer: Buffer, bytesMax: number): Buffer {
   return short;
 }
 
-/** Truncates an answer that exceeds the client's UDP size limit. The truncation flag tells the client to use TCP. */
-export function truncateForUdp(answer: Buffer, query: Buffer): Buffer {
-  const bytesMax = answerBytesMax(query);
+/** Truncates an answer that exceeds `bytesMax`. Over UDP, the truncation flag tells the client to use TCP. */
+export function truncate(answer: Buffer, bytesMax: number): Buffer {
   if (answer.length <= bytesMax) return answer;
   try {
     return cut(answer, bytesMax);

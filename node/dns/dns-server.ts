@@ -2,12 +2,12 @@ import { createSocket } from 'node:dgram';
 import { createServer, isIPv6 } from 'node:net';
 import type { Socket } from 'node:net';
 import { messageOf } from '../../base/message-of.ts';
-import { framed, isQuery, messageReader } from './dns-message.ts';
-import { truncateForUdp } from './dns-records.ts';
+import { answerBytesMax, failureOf, framed, isQuery, messageBytesMax, messageReader } from './dns-message.ts';
+import { truncate } from './dns-records.ts';
 import { targetText } from '../../base/net/connect-target.ts';
 import type { Target } from '../../base/net/connect-target.ts';
 
-/** Answers a query, synchronously if it can. Never rejects. */
+/** Answers a query, synchronously if it can. */
 export type AnswerQuery = (query: Buffer) => Buffer | Promise<Buffer>;
 
 export interface DnsServer {
@@ -20,6 +20,16 @@ const idleMs = 30_000;
 /** The maximum number of bytes buffered for a client that does not read. */
 const unreadBytesMax = 1024 * 1024;
 
+/** Answers with SERVFAIL if `answer` fails, because one query must not stop the process. */
+function answerOrFailure(query: Buffer, answer: AnswerQuery): Buffer | Promise<Buffer> {
+  try {
+    const found = answer(query);
+    return Buffer.isBuffer(found) ? found : found.catch(() => failureOf(query));
+  } catch {
+    return failureOf(query);
+  }
+}
+
 /** Answers the queries of a connection, each as soon as its answer is ready. */
 export function serveQueries(client: Socket, answer: AnswerQuery): void {
   let pending = 0;
@@ -29,10 +39,10 @@ export function serveQueries(client: Socket, answer: AnswerQuery): void {
   };
   const reply = async (query: Buffer): Promise<void> => {
     pending++;
-    const found = await answer(query);
+    const found = await answerOrFailure(query, answer);
     pending--;
     if (client.destroyed) return;
-    client.write(framed(found));
+    client.write(framed(truncate(found, messageBytesMax)));
     if (client.writableLength > unreadBytesMax) client.destroy();
     endWhenAnswered();
   };
@@ -55,10 +65,11 @@ async function listenUdp({ host, port }: Target, answer: AnswerQuery): Promise<D
     lookup: (name, _options, done) => done(null, name, type === 'udp6' ? 6 : 4),
   });
   socket.on('message', (query, { port: clientPort, address: client }) => {
-    if (!isQuery(query)) return;
+    if (clientPort === 0 || !isQuery(query)) return; // a send to port 0 throws
     // ignore send errors, because the client may be gone
-    const reply = (found: Buffer): void => socket.send(truncateForUdp(found, query), clientPort, client, () => {});
-    const found = answer(query);
+    const reply = (found: Buffer): void =>
+      socket.send(truncate(found, answerBytesMax(query)), clientPort, client, () => {});
+    const found = answerOrFailure(query, answer);
     if (Buffer.isBuffer(found)) reply(found);
     else void found.then(reply);
   });
