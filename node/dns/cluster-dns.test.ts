@@ -2,6 +2,7 @@ import { decode, encode } from 'dns-packet';
 import t from 'tap';
 import type { Service } from '../../api/types/core-v1.ts';
 import type { EndpointSlice } from '../../api/types/discovery-v1.ts';
+import { seededRandom } from '../../base/random.ts';
 import { clusterDns } from './cluster-dns.ts';
 import type { NameSource } from './cluster-names.ts';
 
@@ -41,6 +42,7 @@ const source: NameSource = {
 const dns = clusterDns({
   domain: 'cluster.local',
   source,
+  random: { next: () => 0, below: () => 0 },
   machineAddresses: ['10.95.0.1', 'fd00:10:95::1'],
   ready: () => Promise.resolve(true),
   outside: (query) => {
@@ -109,6 +111,17 @@ void t.test('the addresses of a headless Service rotate between answers', async 
   const name = 'DB.shop.svc.cluster.local';
   const answers = [await ask('A', name), await ask('A', name), await ask('A', name)];
   t.strictSame(answers, ['10.244.1.5 10.244.2.6', '10.244.2.6 10.244.1.5', '10.244.1.5 10.244.2.6']);
+});
+
+void t.test('each address of a headless Service comes first in some answers that are not cached', async (t) => {
+  const options = { domain: 'cluster.local', source, random: seededRandom(1), ready: () => Promise.resolve(true) };
+  const query = encode({ type: 'query', questions: [{ type: 'A', name: 'db.shop.svc.cluster.local' }] });
+  const firsts = new Set<unknown>();
+  for (let i = 0; i < 20; i++) {
+    const [first] = decode(await clusterDns({ ...options, outside: (each) => each })(query)).answers ?? [];
+    firsts.add(first?.type === 'A' && first.data);
+  }
+  t.strictSame(firsts, new Set(['10.244.1.5', '10.244.2.6']));
 });
 
 void t.test('answers with SRV records include the targets’ addresses', async (t) => {

@@ -1,5 +1,7 @@
 import { AUTHORITATIVE_ANSWER, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
 import type { Answer, Packet, Question, StringAnswer } from 'dns-packet';
+import { systemRandom } from '../../base/random.ts';
+import type { Random } from '../../base/random.ts';
 import { failureOf, headerBytes, isEncodable, messageBytesMax, questionEnd } from './dns-message.ts';
 import { withShortNames } from './dns-records.ts';
 import type { AnswerQuery } from './dns-server.ts';
@@ -20,6 +22,7 @@ export interface ClusterDnsOptions {
    * resolve to them. If absent, queries for those names go to `outside`
    */
   readonly machineAddresses?: readonly string[];
+  readonly random?: Random;
 }
 
 const noSuchName = 3;
@@ -72,7 +75,8 @@ function response(query: Packet, domain: string, { answers = [], additionals = [
 }
 
 /** Answers queries for Services and pods, and passes all others to `outside`. */
-export function clusterDns({ domain, source, ready, outside, machineAddresses }: ClusterDnsOptions): AnswerQuery {
+export function clusterDns(options: ClusterDnsOptions): AnswerQuery {
+  const { domain, source, ready, outside, machineAddresses, random = systemRandom } = options;
   const cache = new AnswerCache();
   const follow = async (alias: StringAnswer, query: Packet, aliases: number): Promise<Answer[]> => {
     const [question] = query.questions ?? [];
@@ -99,7 +103,10 @@ export function clusterDns({ domain, source, ready, outside, machineAddresses }:
     const records = found === 'missing' ? [] : found.filter(hasValidTarget);
     const [first] = records;
     if (first?.type === 'CNAME') return response(query, domain, { answers: await follow(first, query, aliases) });
-    const answers = records.filter(({ type }) => type === question.type || isAny(question)).slice(0, recordsMax);
+    const asked = records.filter(({ type }) => type === question.type || isAny(question));
+    // the cache rotates addresses, but queries with a DNS cookie never hit it
+    const start = question.type === 'A' || question.type === 'AAAA' ? random.below(asked.length) : 0;
+    const answers = [...asked.slice(start), ...asked.slice(0, start)].slice(0, recordsMax);
     const code = found === 'missing' ? noSuchName : 0;
     const whole = response(query, domain, { answers, additionals: targetAddresses(answers, domain, source), code });
     if (isOurs) cache.keep(message, source.revision, whole);
