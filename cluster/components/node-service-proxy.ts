@@ -16,7 +16,7 @@ import type { Part } from '../processes/lifecycle/process-life.ts';
  */
 export async function serviceProxyOf(
   layout: Layout,
-  { name }: NodePlace,
+  { name, podCidr }: NodePlace,
   log: Log,
 ): Promise<Part & Pick<KubeletOptions, 'untilUnused'>> {
   const { createKubeClient } = await import('../../client/kube-client.ts');
@@ -46,7 +46,8 @@ export async function serviceProxyOf(
   const machineRange = machineRangeOf(layout);
   // the proxy must not reject traffic to these addresses when CoreDNS has no pods: the built-in nameserver answers it
   const answeredElsewhere = layout.dnsServiceAddresses;
-  const options = { client, nodeName: name, podCidrs, machineRange, answeredElsewhere, families, log: own };
+  const ranges = { podCidrs, localPodCidrs: familyItems(podCidr), machineRange };
+  const options = { client, nodeName: name, ...ranges, answeredElsewhere, families, log: own };
   const start = (): ServiceProxy => startServiceProxy(options);
   let proxy = start();
   const waitsForNft = onceNftIsInstalled(() => {

@@ -21,6 +21,8 @@ export interface ServiceProxyOptions {
   readonly nodeName: string;
   /** the cluster's pod CIDRs. If empty, all traffic counts as coming from inside the cluster */
   readonly podCidrs: readonly string[];
+  /** the CIDRs of this node's pods, if known. By default `podCidrs`, as with kube-proxy's --cluster-cidr */
+  readonly localPodCidrs?: readonly string[];
   /** IPv4 and IPv6 by default */
   readonly families?: readonly Family[];
   readonly nodePortAddresses?: readonly string[];
@@ -182,11 +184,11 @@ class Proxy implements ServiceProxy {
   }
 
   #view(): ProxyView {
-    const { nodeName, podCidrs, machineRange, answeredElsewhere } = this.#options;
+    const { nodeName, podCidrs, localPodCidrs = podCidrs, machineRange, answeredElsewhere } = this.#options;
     const nodeOf = (name: string | undefined): Node | undefined => this.#nodes.lister.get(name ?? '');
     return {
       nodeName,
-      podCidrs,
+      podCidrs: localPodCidrs,
       machineRange,
       answeredElsewhere,
       zone: zoneOf(nodeOf(nodeName)),

@@ -247,7 +247,7 @@ class PortRules {
 
   /**
    * Returns the chain for NodePorts, external IPs and load balancer IPs. With the policy Local, clients outside the
-   * cluster reach only local endpoints, but pods and the node itself still reach all endpoints.
+   * cluster reach only local endpoints, but this node and its pods still reach all endpoints.
    */
   #external(isLocal: boolean): string | undefined {
     const cluster = this.#pool('cluster');

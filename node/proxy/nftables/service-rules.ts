@@ -9,7 +9,10 @@ import { poolRules } from './pool-rules.ts';
 import { familyKeywords, markForMasquerade, type RulePart } from './rule-part.ts';
 
 export interface ProxyView extends NodeView {
-  /** the pod CIDRs. Clients with other addresses are outside the cluster */
+  /**
+   * the CIDRs of this node's pods. Other clients count as external, even pods of other nodes: an endpoint on a third
+   * node or on their own would reply to them directly, past this node's NAT
+   */
   readonly podCidrs: readonly string[];
   /** the host machine's loopback range that routes to Services, if any, such as `127.25.43.0/24` */
   readonly machineRange?: string;
@@ -132,8 +135,8 @@ class PortRules {
 
   /**
    * Returns the destination for clients outside the cluster. With the policy Cluster, they reach any endpoint,
-   * masqueraded as this node. With Local, they reach only this node's endpoints, which see the client's address. Pods
-   * and this node always reach all endpoints.
+   * masqueraded as this node. With Local, they reach only this node's endpoints, which see the client's address. This
+   * node and its pods always reach all endpoints.
    */
   #external(): Destination {
     const cluster = this.#pool('cluster');
