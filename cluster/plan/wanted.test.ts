@@ -77,6 +77,9 @@ void t.test('up says that the cluster keeps the settings of a deleted cluster.ya
   const notes = () => wantedFor({ dataDir }, folderToStart({ dataDir }), dataDir).notes.join();
   t.equal(notes(), '');
   noteOrigin(dataDir, { file: 'cluster.yaml', given: { 'network.openOn': ['eth0'] } });
-  t.match(notes(), /keeps the settings of a file that is gone: network\.openOn\./);
+  t.match(notes(), /keeps the settings of a file that is gone: network\.openOn\. An empty cluster\.yaml resets/);
+  const given = { port: 7443, 'network.openOn': ['eth0'], 'store.endpoints': ['http://127.0.0.1:2379'] };
+  noteOrigin(dataDir, { file: 'cluster.yaml', given });
+  t.match(notes(), /\. A new cluster\.yaml must repeat port, store\.endpoints, and resets/);
   t.end();
 });

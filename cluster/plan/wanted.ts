@@ -26,6 +26,9 @@ export interface UpOptions extends ClusterPlace, Choices {
 /** `--port 0` asks for any free port. An existing cluster keeps the port that it has. */
 const anyPort = 0;
 
+/** The keys that an existing cluster cannot reset: its identity, its ranges, and its access to an external etcd. */
+const lastingKeys = /^(name|port|network\.(service|pod)Cidr|store\.(endpoints|caFile|certFile|keyFile))$/;
+
 /**
  * Returns the data folder of the cluster that `up` starts. With --name or --port, it looks only in the current folder,
  * and ignores a cluster in a parent folder.
@@ -121,7 +124,12 @@ export function wantedFor(options: UpOptions, place: FoundFolder, dataDir: strin
   if (file === undefined) {
     const { given = {} } = last;
     const keys = existing === undefined ? '' : Object.keys(given).join(', ');
-    const gone = `The cluster keeps the settings of a file that is gone: ${keys}. An empty cluster.yaml resets them`;
+    const needed = Object.keys(given).filter((key) => lastingKeys.test(key));
+    const next =
+      needed.length === 0
+        ? 'An empty cluster.yaml resets them'
+        : `A new cluster.yaml must repeat ${needed.join(', ')}, and resets those that it leaves out`;
+    const gone = `The cluster keeps the settings of a file that is gone: ${keys}. ${next}`;
     return { config, origin: { given }, notes: keys === '' ? warnings : [...warnings, gone] };
   }
   const kept = keptFromFlags(config, now.given, options);
