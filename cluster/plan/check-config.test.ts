@@ -13,3 +13,15 @@ void t.test('checkConfig names the fields of nodes.kubeletConfig that have no ef
   await checkConfig(layout, layout, (line) => void said.push(line));
   t.strictSame(said, ['These settings of the kubelets have no effect here: resolvConf, featureGates']);
 });
+
+void t.test('checkConfig refuses a podCidr that the controllers cannot divide among stock kubelets', async (t) => {
+  const dataDir = t.testdir();
+  for (const podCidr of ['10.244.0.0/25', 'fd01::/40']) {
+    const source = `{ nodes: { count: 0 }, apiServer: { address: 192.0.2.1 }, network: { podCidr: '${podCidr}' } }`;
+    const layout = layoutOf({ ...parseClusterConfig(source, 'c'), dataDir });
+    await t.rejects(
+      checkConfig(layout, layout, () => {}),
+      { message: /^network\.podCidr: nodes cannot get ranges/ },
+    );
+  }
+});

@@ -4,11 +4,11 @@ import { throwIfFault } from '../../base/system/finding.ts';
 import { UserError } from '../../base/user-error.ts';
 import { outsideAddresses } from '../balancer/sockets/outside-addresses.ts';
 import { checkIpv6 } from '../state/config/check-kernel.ts';
-import { checkNetworks } from '../state/config/check-networks.ts';
+import { checkAsComponent, checkNetworks } from '../state/config/check-networks.ts';
 import type { ClusterConfig } from '../state/config/config-schema.ts';
 import { requireOwnStore } from '../state/config/external-store.ts';
 import { refuseRemoved } from '../state/config/machine-table.ts';
-import { nodeProcessesMax } from '../state/config/network-ranges.ts';
+import { blocksOf, nodeBits, nodeProcessesMax } from '../state/config/network-ranges.ts';
 import { readKubeletConfiguration } from '../state/layout/kubelet-configuration.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { checkPortsFree, listenError } from '../processes/ports.ts';
@@ -31,12 +31,16 @@ function checkKubelets(config: ClusterConfig, say: ReportProgress): void {
   } else if (ignored.length > 0) say(`These settings of the kubelets have no effect here: ${ignored.join(', ')}`);
 }
 
-async function checkApiAddress({ apiServer: { address }, nodes }: ClusterConfig): Promise<void> {
+async function checkApiAddress({ apiServer: { address }, nodes, network }: ClusterConfig): Promise<void> {
   if (address === '') return;
   if (nodes.count > 0) {
     throw new UserError(
       "apiServer.address needs nodes.count: 0, because the pods of Kuorum's nodes and of stock kubelets cannot reach each other",
     );
+  }
+  const { checkDivision } = await import('../../controllers/manager/node-ipam/range-pool.ts');
+  for (const block of blocksOf(network.podCidr)) {
+    checkAsComponent('podCidr', () => checkDivision(String(block), nodeBits[block.family]));
   }
   const code = await listenError(0, address);
   if (code !== undefined)

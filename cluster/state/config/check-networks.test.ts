@@ -36,6 +36,15 @@ void t.test('checkNetworks throws an error naming ranges that overlap, are too s
   t.end();
 });
 
+void t.test('checkNetworks refuses the ranges that an API server or a node refuses', (t) => {
+  t.throws(check('fd00:10:96::/48', 'fd01::/56'), /network\.serviceCidr: .* IPv6 with \/64 to \/126/);
+  t.throws(check('12.0.0.0/7', '10.244.0.0/16'), /network\.serviceCidr: .* IPv4 with \/8/);
+  t.throws(check('10.96.0.0/16', '10.244.0.0/31', 1), /network\.podCidr: invalid pod CIDR/);
+  t.throws(check('fd00::/112', 'fd01::/127', 1), /network\.podCidr: invalid pod CIDR/);
+  t.doesNotThrow(check('fd00::/64', 'fd01::/126', 1));
+  t.end();
+});
+
 void t.test('checkNetworks accepts the defaults, and adjacent ranges', (t) => {
   t.doesNotThrow(() => checkNetworks(parseClusterConfig('nodes: {count: 50}', 'c')));
   t.doesNotThrow(check('10.0.0.0/16', '10.1.0.0/16'));

@@ -1,4 +1,6 @@
-import { UserError } from '../../../base/user-error.ts';
+import { ServiceRanges } from '../../../apiserver/registry/service-addresses/service-ranges.ts';
+import { messageOf, UserError } from '../../../base/user-error.ts';
+import { PodAddresses } from '../../../node/cri/pod-addresses.ts';
 import { blocksOf, familiesOf, nodeBits, nodeProcessesMax } from './network-ranges.ts';
 import type { NetworkRanges } from './network-ranges.ts';
 
@@ -28,14 +30,26 @@ function checkFamilies({ podCidr, serviceCidr, nodeCidr }: NetworkRanges): void 
   }
 }
 
+/** Runs a component's own check of a range, so that `up` saves no range that the component refuses. */
+export function checkAsComponent(key: keyof NetworkRanges, check: () => unknown): void {
+  try {
+    check();
+  } catch (error) {
+    throw new UserError(`network.${key}: ${messageOf(error)}`, 1, { cause: error });
+  }
+}
+
 function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: number): void {
   for (const block of blocksOf(serviceCidr)) {
     const bitsMax = block.addressBits - serviceHostBitsMin;
     if (block.bits <= bitsMax) continue;
     throw new UserError(`network.serviceCidr (${String(block)}) is too small. Choose a /${bitsMax} or a larger range`);
   }
+  checkAsComponent('serviceCidr', () => new ServiceRanges(serviceCidr));
   for (const block of blocksOf(podCidr)) {
     const bits = nodeBits[block.family];
+    // a single node gets all of a range that is too small to divide
+    if (count === 1 && block.bits > bits) checkAsComponent('podCidr', () => new PodAddresses(String(block)));
     if (count <= 1 || count < block.countOf(bits)) continue;
     throw new UserError(
       `network.podCidr (${String(block)}) is too small for ${count} nodes: each needs a /${bits} of its own, and the first one stays unused. Choose a larger range`,
