@@ -176,5 +176,18 @@ else {
     for (const host of ['127.0.0.1', '::1']) {
       await eventually(`the NodePort answers at ${host}`, async () => (await statusAt(host, nodePort)) === 200);
     }
+
+    await run('web-2', 'node-2', [server], { readinessProbe: { httpGet: { port: 8080 }, periodSeconds: 1 } });
+    await cluster.kubectl(['label', 'pod/web-2', 'app=web', '--overwrite']);
+    await cluster.kubectl(['patch', 'service/web', '-p', '{"spec":{"externalTrafficPolicy":"Local"}}']);
+    await cluster.kubectl(['wait', 'pod/web-2', '--for=condition=Ready', '--timeout=120s']);
+    const atNode = (internal ?? []).map(({ address }) => `http://${hostPort(address, nodePort)}/`);
+    const repeated = Array.from({ length: 8 }, () => atNode).flat();
+    await run('remote', 'node-2', [client, ...repeated]);
+    t.strictSame(
+      (await answersOf('remote')).slice(1),
+      repeated.map((url) => `${url} 200`),
+      'with externalTrafficPolicy: Local, the NodePort of another node answers every connection of a pod',
+    );
   });
 }
