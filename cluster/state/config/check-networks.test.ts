@@ -41,6 +41,11 @@ void t.test('checkNetworks refuses the ranges that an API server or a node refus
   t.throws(check('12.0.0.0/7', '10.244.0.0/16'), /network\.serviceCidr: .* IPv4 with \/8/);
   t.throws(check('10.96.0.0/16', '10.244.0.0/31', 1), /network\.podCidr: invalid pod CIDR/);
   t.throws(check('fd00::/112', 'fd01::/127', 1), /network\.podCidr: invalid pod CIDR/);
+  t.throws(check('10.96.0.0/16', '169.254.4.0/22'), /podCidr .* the link-local/);
+  t.throws(check('10.96.0.0/16', '10.244.0.0/16', 2, '169.254.7.0/24'), /nodeCidr .* the link-local/);
+  t.throws(check('10.96.0.0/16', '224.1.0.0/16'), /podCidr .* the multicast/);
+  t.throws(check('10.96.0.0/16', '10.244.0.5/24', 1), /Write 10\.244\.0\.0\/24/);
+  t.doesNotThrow(check('169.254.4.0/24', '10.244.0.0/16'));
   t.doesNotThrow(check('fd00::/64', 'fd01::/126', 1));
   t.end();
 });

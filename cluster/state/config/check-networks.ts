@@ -1,4 +1,5 @@
 import { ServiceRanges } from '../../../apiserver/registry/service-addresses/service-ranges.ts';
+import { familyItems } from '../../../base/net/ip-block.ts';
 import { messageOf, UserError } from '../../../base/user-error.ts';
 import { PodAddresses } from '../../../node/cri/pod-addresses.ts';
 import { blocksOf, familiesOf, nodeBits, nodeProcessesMax } from './network-ranges.ts';
@@ -11,6 +12,8 @@ const overlap = (a: string, b: string): boolean =>
 const notForClusters = {
   IPv4: { range: '127.0.0.0/8', name: 'the loopback addresses of this machine' },
   IPv6: { range: '::/127', name: 'the loopback address of this machine' },
+  linksIpv4: { range: '169.254.0.0/16', name: 'the link-local addresses' },
+  groupsIpv4: { range: '224.0.0.0/4', name: 'the multicast addresses' },
   links: { range: 'fe80::/10', name: 'the link-local addresses' },
   groups: { range: 'ff00::/8', name: 'the multicast addresses' },
 } as const;
@@ -39,6 +42,15 @@ export function checkAsComponent(key: keyof NetworkRanges, check: () => unknown)
   }
 }
 
+/** A single node gets a range that is too small to divide as it is written, and its Node and routes need a prefix. */
+function checkUndivided(cidr: string): void {
+  const [block] = blocksOf(cidr);
+  if (block === undefined || block.bits < nodeBits[block.family]) return;
+  checkAsComponent('podCidr', () => new PodAddresses(cidr));
+  if (block.offsetOf(cidr.split('/')[0] ?? '') === 0n) return;
+  throw new UserError(`network.podCidr (${cidr}) does not start at the range's first address. Write ${String(block)}`);
+}
+
 function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: number): void {
   for (const block of blocksOf(serviceCidr)) {
     const bitsMax = block.addressBits - serviceHostBitsMin;
@@ -46,10 +58,9 @@ function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: nu
     throw new UserError(`network.serviceCidr (${String(block)}) is too small. Choose a /${bitsMax} or a larger range`);
   }
   checkAsComponent('serviceCidr', () => new ServiceRanges(serviceCidr));
+  if (count === 1) familyItems(podCidr).forEach(checkUndivided);
   for (const block of blocksOf(podCidr)) {
     const bits = nodeBits[block.family];
-    // a single node gets all of a range that is too small to divide
-    if (count === 1 && block.bits > bits) checkAsComponent('podCidr', () => new PodAddresses(String(block)));
     if (count <= 1 || count < block.countOf(bits)) continue;
     throw new UserError(
       `network.podCidr (${String(block)}) is too small for ${count} nodes: each needs a /${bits} of its own, and the first one stays unused. Choose a larger range`,
@@ -85,7 +96,8 @@ export function checkNetworks({ network, nodes }: Networks): void {
   }
   for (const [key, ranges] of Object.entries({ serviceCidr, podCidr, nodeCidr })) {
     for (const { range, name } of Object.values(notForClusters)) {
-      if (!overlap(ranges, range)) continue;
+      // the API refuses link-local endpoints, but such cluster IPs work
+      if (!overlap(ranges, range) || (key === 'serviceCidr' && range === notForClusters.linksIpv4.range)) continue;
       throw new UserError(`network.${key} (${ranges}) overlaps ${range}, ${name}. Choose another range`);
     }
   }
