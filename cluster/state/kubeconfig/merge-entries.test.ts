@@ -77,7 +77,8 @@ void t.test('mergeEntry keeps the user’s additions to the entry', (t) => {
 });
 
 void t.test('mergeEntry refuses files that are not a kubeconfig', (t) => {
-  for (const source of ['- a\n', 'clusters: {a: b}\n', 'a: [b\n']) t.throws(() => mergeEntry(source, entry), source);
+  for (const source of ['- a\n', 'clusters: {a: b}\n', 'a: [b\n', 'replicas: 3\n'])
+    t.throws(() => mergeEntry(source, entry), source);
   t.end();
 });
 

@@ -20,6 +20,7 @@ export class KubeconfigMergeError extends Error {
 }
 
 type List = 'clusters' | 'users' | 'contexts';
+const topKeys = ['apiVersion', 'kind', 'clusters', 'users', 'contexts', 'current-context', 'preferences'];
 export const userOf = (name: string): string => `${name}-admin`;
 
 /** Parses the text. All scalars stay strings, so that the user's other entries do not change. */
@@ -38,6 +39,9 @@ function read(source: string): Document {
   const kind = document.get('kind');
   if (!isEmpty(document.get('kind', true)) && kind !== 'Config') {
     throw new KubeconfigMergeError(`this is not a kubeconfig: its kind is ${String(kind)}`);
+  }
+  if (document.contents.items.length > 0 && !topKeys.some((key) => document.has(key))) {
+    throw new KubeconfigMergeError('this is not a kubeconfig: it has no kind, clusters, users or contexts');
   }
   return document;
 }
