@@ -10,5 +10,6 @@ void t.test('scopeOfObject knows the short names that the server lists', async (
     resource: () => ({ get: async () => ({ spec: { selector: { app: 'web' } } }) }),
   } as unknown as KubeClient;
   t.strictSame(await scopeOfObject(client, 'ro', 'web', 'shop'), { namespace: 'shop', labelSelector: 'app=web' });
+  t.strictSame(await scopeOfObject(client, 'node', 'a,b=c', ''), { fieldSelector: 'spec.nodeName=a\\,b\\=c' });
   await t.rejects(scopeOfObject(client, 'rx', 'web', 'shop'), { message: 'the cluster has no resource type "rx"' });
 });

@@ -1,5 +1,6 @@
 import { lookupTable } from '../../base/lookup-table.ts';
 import { selectorText } from '../../api/columns/cell-text.ts';
+import { escapeValue } from '../../api/meta/fields.ts';
 import type { Pod } from '../../api/types/core-v1.ts';
 import type { LabelSelector } from '../../api/types/meta-v1.ts';
 import { ifFound } from '../api-errors.ts';
@@ -108,8 +109,8 @@ export async function scopeOfObject(
   namespace: string,
 ): Promise<PodScope> {
   const ref = await resourceNamed(client, kind);
-  if (ref === pods) return { namespace, fieldSelector: `metadata.name=${name}` };
-  if (ref === nodes) return { fieldSelector: `spec.nodeName=${name}` };
+  if (ref === pods) return { namespace, fieldSelector: `metadata.name=${escapeValue(name)}` };
+  if (ref === nodes) return { fieldSelector: `spec.nodeName=${escapeValue(name)}` };
   const object = await client.resource<Selecting>(ref).get(name, namespace);
   if (ref === cronJobs) {
     const isOwn = (job: string): boolean => job.startsWith(`${name}-`) && /^\d+$/.test(job.slice(name.length + 1));
