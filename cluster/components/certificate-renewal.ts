@@ -4,18 +4,17 @@ import { messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../members/changes/cluster-lock.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { noteStarted } from '../members/lost-replicas.ts';
-import { ensurePki } from '../state/pki/cluster-pki.ts';
+import { loadState } from '../state/layout/state.ts';
+import { certificateCheckMs, dueCertificates, ensurePki } from '../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
 
-/**
- * How often certificates are checked. The shortest lifetime is a day, and renewal begins when a third of it remains,
- * which leaves eight attempts.
- */
-const periodMs = 3_600_000;
+/** Other commands leave work for this task, such as a kubeconfig that was locked. So it also runs this often. */
+const pauseMsMax = 3_600_000;
 
-async function renew({ dataDir }: Layout, log: Log): Promise<void> {
+async function renew({ dataDir }: Layout, log: Log, isForced: boolean): Promise<void> {
   try {
+    if (!isForced && dueCertificates(loadState(dataDir)).length === 0) return;
     const change = async (now: Layout): Promise<void> => {
       noteStarted(now); // a command may have started a replica and died before it recorded the start
       const renewed = await ensurePki(now);
@@ -24,7 +23,7 @@ async function renew({ dataDir }: Layout, log: Log): Promise<void> {
     };
     await changeCluster(dataDir, change, (line) => log.info({}, line));
   } catch (error) {
-    log.warn({ error: messageOf(error) }, 'could not check or renew the certificates; trying again in an hour');
+    log.warn({ error: messageOf(error) }, 'could not check or renew the certificates; trying again');
   }
 }
 
@@ -32,10 +31,12 @@ async function renew({ dataDir }: Layout, log: Log): Promise<void> {
  * Renews the certificates of a running cluster. This runs in the balancer process, because each machine has exactly one
  * balancer.
  */
-export function certificateRenewal(layout: Layout, log: Log, everyMs = periodMs): Part {
+export function certificateRenewal(layout: Layout, log: Log): Part {
   let renewing: Promise<void> | undefined;
-  const cancel = systemClock.every(everyMs, () => {
-    renewing ??= renew(layout, log).finally(() => (renewing = undefined));
+  let checks = 0;
+  const cancel = systemClock.every(certificateCheckMs, () => {
+    const isForced = ++checks % (pauseMsMax / certificateCheckMs) === 0;
+    renewing ??= renew(layout, log, isForced).finally(() => (renewing = undefined));
   });
   const stop = async (): Promise<void> => {
     cancel();

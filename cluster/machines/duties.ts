@@ -8,6 +8,7 @@ import { messageOf } from '../../base/user-error.ts';
 import { changeCluster } from '../members/changes/cluster-lock.ts';
 import { removalReasonOf, isVoting, linkName, otherMachines, ownMachine } from '../state/config/machine-table.ts';
 import type { Machine } from '../state/config/machine-table.ts';
+import { certificateCheckMs } from '../state/pki/cluster-pki.ts';
 import { renewKubeconfigs } from '../state/kubeconfig/merged-contexts.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import type { Part } from '../processes/lifecycle/process-life.ts';
@@ -29,7 +30,6 @@ type Duty = (host: Host, own: Machine, log: Log) => Promise<void> | undefined;
 const periodMs = 1000;
 const retryMs = 3000;
 const tableCheckMs = 60_000;
-const certificateCheckMs = 3_600_000;
 const signMs = 30_000;
 
 const withLock = (layout: Layout, log: Log, work: (layout: Layout) => Promise<void>): Promise<void> =>

@@ -1,12 +1,11 @@
-import { X509Certificate } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import t from 'tap';
-import { silentLog } from '../../base/log.ts';
+import { withClusterLock } from '../../cluster/members/changes/cluster-lock.ts';
+import { renewKubeconfigs } from '../../cluster/state/kubeconfig/merged-contexts.ts';
 import { loadState } from '../../cluster/state/layout/state.ts';
 import type { Layout } from '../../cluster/state/layout/layout.ts';
-import { certificateRenewal } from '../../cluster/components/certificate-renewal.ts';
 import { ensurePki, readPair } from '../../cluster/state/pki/cluster-pki.ts';
 import { eventually } from '../../testing/eventually.ts';
 import { pause, startCluster } from '../../testing/local-cluster.ts';
@@ -29,9 +28,9 @@ const names = [
 ];
 
 /** Replaces all certificates with new ones that expire soon. */
-async function shorten(layout: Layout): Promise<void> {
+async function shorten(layout: Layout, toMs = lifeMs): Promise<void> {
   const { config, pkiDir } = layout;
-  const short = { ...layout, config: { ...config, tls: { ...config.tls, certificateDays: lifeMs / dayMs } } };
+  const short = { ...layout, config: { ...config, tls: { ...config.tls, certificateDays: toMs / dayMs } } };
   for (const name of names) rmSync(join(pkiDir, `${name}.crt`));
   t.equal((await ensurePki(short)).length, names.length);
 }
@@ -58,13 +57,14 @@ void t.test('a running cluster renews its certificates without a restart', async
   const layout = loadState(cluster.dataDir);
   const api = layout.replicas[0]!.apiUrl;
   const before = (await cluster.status()).replicas[0]?.pid;
-  await shorten(layout);
-  const endMs = Date.now() + lifeMs;
-  await eventually(
-    'the port serves the short-lived certificate',
-    async () => (await leftMs(api, layout)) < lifeMs,
-    60_000,
-  );
+  // the lock keeps the balancer from renewing the certificates before the port has served them
+  const endMs = await withClusterLock(layout.dataDir, async () => {
+    await shorten(layout);
+    const endMs = Date.now() + lifeMs;
+    const isServed = async (): Promise<boolean> => (await leftMs(api, layout)) < lifeMs;
+    await eventually('the port serves the short-lived certificate', isServed, 60_000);
+    return endMs;
+  });
 
   const again = await cluster.tryRun('up', '--detach');
   t.equal(again.code, 0, again.stderr);
@@ -96,13 +96,16 @@ void t.test('a running cluster renews its certificates without a restart', async
   t.equal(log.status, 200, log.text);
   t.equal((await cluster.status()).replicas[0]?.pid, before, 'the replica was not restarted');
 
-  await t.test('the balancer’s periodic task renews certificates that expire soon', async (t) => {
-    await shorten(layout);
-    const renewal = certificateRenewal(layout, silentLog, 100);
-    t.teardown(() => renewal.stop());
-    const isNew = (name: string): boolean =>
-      Date.parse(new X509Certificate(readPair(layout.pkiDir, name).cert).validTo) > Date.now() + dayMs;
-    await eventually('all certificates are renewed', () => names.every(isNew), 60_000);
+  await t.test('the cluster heals by itself after its certificates have expired, as after a suspend', async () => {
+    await withClusterLock(layout.dataDir, async () => {
+      await shorten(layout, 1);
+      renewKubeconfigs(layout);
+      await eventually('the port serves an expired certificate', async () => (await leftMs(api, layout)) < 0, 60_000);
+    });
+    await eventually('the port serves a renewed certificate', async () => (await leftMs(api, layout)) > dayMs, 120_000);
+    const healed = RestClient.of(cluster.kubeconfig);
+    t.teardown(() => healed.close());
+    await eventually('the kubeconfig works', async () => (await healed.request('GET', '/api/v1/nodes')).status === 200);
   });
 
   await t.test('a key that does not match its certificate is replaced, and so is the certificate', async (t) => {

@@ -177,6 +177,12 @@ function ensureTokenKeys(dir: string, isDurable: boolean): void {
   writeWholeSync(join(dir, 'sa.pub'), publicKey, { mode: 0o644, isDurable });
 }
 
+/**
+ * How often a running cluster looks for due certificates. Timers stand still while the machine is suspended, and
+ * certificates may expire meanwhile. So this period is the time that the cluster may then be unusable.
+ */
+export const certificateCheckMs = 30_000;
+
 /** Returns the names of the certificates that are missing or need renewal. */
 export function dueLeafCertificates(layout: Layout): string[] {
   const dir = layout.pkiDir;

@@ -1,4 +1,4 @@
-import { machineTimeMs, sleep } from '../../../base/clock.ts';
+import { machineTimeMs, sleep, sleepOrAdvance } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { messageOf } from '../../../client/api-errors.ts';
@@ -21,8 +21,6 @@ export interface RotatingCertificateOptions {
 
 const retryMsFirst = 2000;
 const retryMsMax = 5 * 60_000;
-/** The longest single sleep. After each sleep we check the renewal time again, as the wall clock may have jumped. */
-const waitMsMax = 60 * 60_000;
 
 /** Renews a certificate before it expires. */
 export class RotatingCertificate {
@@ -80,10 +78,10 @@ export class RotatingCertificate {
   async #rotate(client: KubeClient): Promise<void> {
     const { clock, chance } = this.#options;
     const { signal } = this.#abort;
-    for (;;) {
+    while (!signal.aborted) {
       const dueMs = this.#pair === undefined ? 0 : this.#dueMs(this.#pair, chance);
       const waitMs = dueMs - machineTimeMs(clock);
-      if (waitMs > 0) await sleep(Math.min(waitMs, waitMsMax), clock, signal);
+      if (waitMs > 0) await sleepOrAdvance(waitMs, clock, signal);
       else await this.ask(client);
     }
   }
