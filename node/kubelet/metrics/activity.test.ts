@@ -1,6 +1,12 @@
+import { mock } from 'node:test';
 import t from 'tap';
 import { systemClock } from '../../../base/clock.ts';
+import { seededRandom } from '../../../base/random.ts';
+import { pods } from '../../../client/resources.ts';
+import { eventually } from '../../../testing/eventually.ts';
+import { startNode } from '../testing/node.ts';
 import { KubeletActivity } from './activity.ts';
+import { probeMetrics } from './kubelet-metrics.ts';
 
 void t.test('a container’s exit is counted once', (t) => {
   const activity = new KubeletActivity(systemClock);
@@ -16,3 +22,34 @@ void t.test('a container’s exit is counted once', (t) => {
   );
   t.end();
 });
+
+void t.test('a probe that outlasts its pod leaves no counter', async (t) => {
+  const activity = new KubeletActivity(systemClock);
+  const run = activity.watchProbes(() => Promise.resolve({ success: true, output: '' }));
+  const target = { pod: { metadata: { uid: 'u' } }, container: { name: 'c' }, containerId: '1', podIp: '' };
+  const probing = run({}, target, 'readiness');
+  activity.probes.delete('u');
+  await probing;
+  t.equal(activity.probes.size, 0);
+});
+
+for (const seed of [1, 2]) {
+  void t.test(`only the pods that exist have probe metrics, seed ${seed}`, async (t) => {
+    const random = seededRandom(seed);
+    const spy = mock.method(KubeletActivity.prototype, 'watchProbes');
+    const node = await startNode(t);
+    const activity = spy.mock.calls[0]?.this as KubeletActivity;
+    spy.mock.restore();
+    const readinessProbe = { exec: { command: ['true'] }, periodSeconds: 1 };
+    const names = ['a', 'b', 'c', 'd', 'e'];
+    const probed = (): string[] => names.filter((name) => probeMetrics(activity).includes(`pod="${name}"`));
+    for (const name of names) node.create(name, { containers: [{ name: 'c', image: 'app', readinessProbe }] });
+    await eventually('all pods are probed', () => probed().length === names.length);
+    while (names.length > 0) {
+      const [name = ''] = names.splice(random.below(names.length), 1);
+      node.server.store.delete(pods, 'default', name, { gracePeriodSeconds: random.below(2) });
+      await eventually('its series are gone', () => !probeMetrics(activity).includes(`pod="${name}"`));
+      t.strictSame(probed(), names);
+    }
+  });
+}

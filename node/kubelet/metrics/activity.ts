@@ -36,13 +36,11 @@ const operationName = (method: string): string =>
 const probeResult = ({ success, isError }: ProbeOutcome): string =>
   isError ? 'unknown' : success ? 'successful' : 'failed';
 
-/** When there are this many probe counters, all are cleared, so that counters of deleted pods do not pile up. */
-const probesMax = 20_000;
-
 /** Counts the kubelet's actions since its start, for its metrics. */
 export class KubeletActivity {
   readonly operations = new Map<string, OperationCounts>();
-  readonly probes = new Map<string, Counted>();
+  /** the probe counters of each pod, by its UID. The pod's worker deletes them when it cleans up after the pod */
+  readonly probes = new Map<string, Map<string, Counted>>();
   readonly terminations = new Map<string, Counted>();
   /** how long each relist (a listing of all pods in the runtime) takes, and the intervals between relists */
   readonly relists = new DurationHistogram();
@@ -114,8 +112,11 @@ export class KubeletActivity {
   /** Wraps a probe runner, to count the results of its probes. */
   watchProbes(run: ProbeRunner): ProbeRunner {
     return async (probe, target, kind) => {
-      const outcome = await run(probe, target, kind);
       const { name = '', namespace = '', uid = '' } = target.pod.metadata ?? {};
+      // get the counters first, so that a probe that outlasts its pod cannot bring them back
+      const counts = this.probes.get(uid) ?? new Map<string, Counted>();
+      this.probes.set(uid, counts);
+      const outcome = await run(probe, target, kind);
       const labels = {
         container: target.container.name,
         namespace,
@@ -124,8 +125,7 @@ export class KubeletActivity {
         probe_type: `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`,
         result: probeResult(outcome),
       };
-      if (this.probes.size >= probesMax) this.probes.clear();
-      countIn(this.probes, labels);
+      countIn(counts, labels);
       return outcome;
     };
   }

@@ -114,5 +114,5 @@ export const probeMetrics = ({ probes }: KubeletActivity): string =>
     'prober_probe_total',
     'counter',
     'Cumulative number of a liveness, readiness or startup probe for a container by result.',
-    [...probes.values()].map(({ labels, count }) => [labels, count] as const),
+    [...probes.values()].flatMap((pod) => [...pod.values()].map(({ labels, count }) => [labels, count] as const)),
   );

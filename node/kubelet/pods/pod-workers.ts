@@ -369,7 +369,7 @@ export class PodWorkers {
   }
 
   async #forget(record: PodRecord, observed: ObservedPod): Promise<void> {
-    const { actions, files, probes, log } = this.#options;
+    const { actions, files, probes, activity, log } = this.#options;
     try {
       for (const action of planEnd({ pod: record.pod, observed, record }, 0, true).actions) {
         if (action.type !== 'stop-container') await actions.perform(record, observed, action);
@@ -380,7 +380,8 @@ export class PodWorkers {
       log.warn({ uid: record.uid, error: messageOf(error) }, 'could not clean up after a pod; trying again');
       throw error;
     }
-    for (const { id } of observed.containers) probes.forget(id);
+    probes.forgetPod(record.uid);
+    activity?.probes.delete(record.uid);
     this.#records.delete(record.uid);
     this.#times.forget(record.uid);
     if (record.returned) this.set(record.returned);
