@@ -74,7 +74,7 @@ additionalPrometheusRulesMap:
             annotations:
               summary: The store works, but the loss of one more replica stops all writes.
           - alert: KuorumLeaderChangesOften
-            expr: sum by (reason) (increase(kuorum_raft_leader_changes_total[15m])) > 4
+            expr: sum by (reason) (round(increase(kuorum_raft_leader_changes_total{job="kube-etcd"}[15m]))) > 4
             for: 5m
             labels: { severity: warning }
             annotations:

@@ -68,8 +68,9 @@ for (const { name, reason, own, happens } of cases) {
     for (const node of others) {
       const isExpected = (r: LeaderRecord): boolean => r.term > term && r.leader !== '' && reason.test(r.reason);
       const last = await eventually('the change is reported', () => of(node).find(isExpected));
-      const { leaderChangesByReason } = node.member.status();
-      t.ok((leaderChangesByReason.get(kindOfReason(last.reason)) ?? 0) > 0, 'it is counted under its reason');
+      const kind = kindOfReason(last.reason);
+      const won = of(node).filter((r) => r.leader === node.id && kindOfReason(r.reason) === kind);
+      t.equal(node.member.status().leaderChangesByReason.get(kind), won.length, 'only the new leader counts it');
     }
     if (own !== undefined) {
       await eventually(

@@ -105,7 +105,7 @@ export interface NodeStatus extends RaftStatus {
   readonly recentLeaderChanges: readonly LeaderRecord[];
   /** the number of leaders seen since the start */
   readonly leaderChanges: number;
-  /** `leaderChanges` by the category of `LeaderRecord.reason`; there are only a few categories */
+  /** how often this member became the leader, by the category of `LeaderRecord.reason`; there are only a few */
   readonly leaderChangesByReason: ReadonlyMap<string, number>;
   /** the longest time between two heartbeats of one leader that this member heard as a follower */
   readonly heartbeatGapMaxMs: number;

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import type { LeaderChange } from '../../core/types.ts';
+import type { LeaderChange, NodeId } from '../../core/types.ts';
 import type { LeaderRecord } from '../types.ts';
 
 const recentMax = 16;
@@ -33,14 +33,17 @@ export function kindOfReason(reason: string): string {
  * details that the caller passes.
  */
 export class LeaderHistory {
+  readonly #id: NodeId;
   readonly #clock: Clock;
   readonly #log: Log;
-  readonly #byReason = new Map<string, number>();
+  /** Each kind starts at 0, because Prometheus sees no increase in a series that first appears at 1. */
+  readonly #byReason = new Map([...kinds, 'other'].map((kind) => [kind, 0]));
   #count = 0;
   #recent: LeaderRecord[] = [];
   #lostAtMs: number;
 
-  constructor(clock: Clock, log: Log) {
+  constructor(id: NodeId, clock: Clock, log: Log) {
+    this.#id = id;
     this.#clock = clock;
     this.#log = log;
     this.#lostAtMs = clock.monotonicMs();
@@ -60,7 +63,7 @@ export class LeaderHistory {
     return this.#recent;
   }
 
-  /** the number of leaders seen, by the kind of reason */
+  /** how often this member became the leader, by the kind of reason. The sum over members counts each change once */
   get byReason(): ReadonlyMap<string, number> {
     return this.#byReason;
   }
@@ -77,7 +80,8 @@ export class LeaderHistory {
       if (hadLeader) this.#lostAtMs = nowMs;
       const withoutLeaderMs = leader === '' ? 0 : Math.round(nowMs - this.#lostAtMs);
       // Count only new leaders, so that losing one leader and electing the next is a single change.
-      if (leader !== '') this.#seen(reason);
+      if (leader !== '') this.#count++;
+      if (leader === this.#id) this.#won(reason);
       this.#recent = [...this.#recent, { reason, atMs: this.#clock.nowMs(), term, leader, withoutLeaderMs }];
       if (this.#recent.length > recentMax) this.#recent.shift();
       const fields = { term, leader, reason, withoutLeaderMs, ...circumstances };
@@ -85,8 +89,7 @@ export class LeaderHistory {
     }
   }
 
-  #seen(reason: string): void {
-    this.#count++;
+  #won(reason: string): void {
     const kind = kindOfReason(reason);
     this.#byReason.set(kind, (this.#byReason.get(kind) ?? 0) + 1);
   }

@@ -46,7 +46,7 @@ export class Leadership {
 
   constructor(host: LeadershipHost) {
     this.#host = host;
-    this.history = new LeaderHistory(host.clock, host.log);
+    this.history = new LeaderHistory(host.id, host.clock, host.log);
     this.#diskWatch = new DiskWatch(host, (to, reason) => this.#handOver(to, reason));
     this.#applyWatch = new ApplyWatch(host, (to, reason) => this.#handOver(to, reason));
   }

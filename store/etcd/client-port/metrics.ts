@@ -56,7 +56,7 @@ function more(
   const [major, minor] = storageVersion.split('.');
   const changes = Object.entries(leaderChangesByReason).map(([reason, n]) => [{ reason }, n] as const);
   return [
-    metric('kuorum_raft_leader_changes_total', 'counter', 'Changes of leader seen, by reason.', changes),
+    metric('kuorum_raft_leader_changes_total', 'counter', 'Times this member became leader, by reason.', changes),
     ...(['put', 'delete', 'range', 'txn'] as const).map((kind) =>
       metric(`etcd_mvcc_${kind}_total`, 'counter', `Number of ${kind} operations.`, [[{}, machine.operations[kind]]]),
     ),
