@@ -19,7 +19,8 @@ import { MissingSourceError } from '../sources/missing-source.ts';
  *     .made/pvc-…    an empty file for each volume that was ever made here
  *
  * A volume without a folder counts as new only if its annotation matches `.made/id` and `.made` has no file for it.
- * Otherwise its data is lost or on another machine.
+ * Otherwise its data is lost or on another machine. The file outlasts its volume, because a backup of any age may bring
+ * the PersistentVolume back. Without the file, its pod would silently start with an empty folder.
  */
 export class LocalVolumes {
   readonly folder: string;
