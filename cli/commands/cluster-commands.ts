@@ -65,6 +65,7 @@ function registerUp(program: Command): void {
     .option('--otlp-endpoint <url>', 'send logs to this OpenTelemetry Collector, by OTLP over HTTP')
     .option('--otlp-logs <kinds>', 'logs to send: any of containers, components, events and audit (default: all)')
     .option('--detach', 'return as soon as the cluster is ready and leave it running')
+    .option('--unless-gone', "start nothing if the cluster's project was deleted or moved; for systemd units")
     .option('--dry-run', 'print the startup steps, and change nothing')
     .action(async (options: UpOptions) => (await import('./up.ts')).up(options));
   examples(

@@ -28,6 +28,7 @@ import {
 import type { ClusterPlace } from '../../cluster/files.ts';
 import { removeLeftoverCgroups } from '../../node/namespaces/left-cgroups.ts';
 import { ask, canAsk } from '../ask.ts';
+import { printLeftUnits } from '../service/service-actions.ts';
 
 /** Stops a cluster, and deletes its data and the project's symlinks to it. `folder` is the path that the user gave. */
 export async function deleteCluster(folder: string, printsResult = true): Promise<void> {
@@ -53,6 +54,7 @@ export async function deleteCluster(folder: string, printsResult = true): Promis
   if (!printsResult) return;
   const stay = kept.length === 0 ? '' : `. Other files in that folder stay: ${kept.join(', ')}`;
   print(`Deleted ${config.name} and all its data in ${dataDir}${stay}`);
+  printLeftUnits(dataDir);
   if (!hasOwnStore(config)) print(`Its objects stay in the etcd at ${config.store.endpoints.join(', ')}`);
   const own = config.machines && ownMachine(config.machines);
   if (own && !isHalted && otherMachines(config.machines).length > 0) {

@@ -6,6 +6,7 @@ import { messageOf } from '../../base/message-of.ts';
 import { print } from '../../base/print.ts';
 import { longWaits } from '../../base/time/long-wait.ts';
 import { enterDelegatedCgroup } from '../../base/system/cgroup-mounts.ts';
+import { shellQuote } from '../../base/text/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import {
   Cluster,
@@ -26,12 +27,21 @@ import {
   withClusterLock,
 } from '../../cluster/cluster.ts';
 import type { Plan, UpOptions } from '../../cluster/cluster.ts';
-import { clusterFolderFault, componentsOf, findState, layoutOf, originalOf, refuse } from '../../cluster/files.ts';
+import {
+  clusterFolderFault,
+  componentsOf,
+  findState,
+  hasLostProject,
+  layoutOf,
+  originalOf,
+  refuse,
+} from '../../cluster/files.ts';
 import type { FoundFolder } from '../../cluster/files.ts';
 import { checkFlags } from '../components/check-flags.ts';
 import { reportLongWaits } from '../choice/change-cluster.ts';
 import { colors as pc } from '../colors.ts';
 import { printDryRun } from '../print-dry-run.ts';
+import { goneExitCode } from '../service/unit-text.ts';
 import { statusLine } from '../status/status-line.ts';
 import { greeting, logsLines } from './greeting.ts';
 import { printHeading, printProgress, printSteps } from './plan-text.ts';
@@ -151,6 +161,12 @@ export async function up(options: UpOptions): Promise<void> {
   for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
   reportLongWaits();
   const place = folderToStart(options);
+  if (options.unlessGone === true && hasLostProject(place.folder)) {
+    throw new UserError(
+      `the project of this cluster is gone. If you have moved it, run \`kuorum up\` in the new place. \`kuorum prune\` deletes the cluster; \`kuorum up --data-dir ${shellQuote(place.folder)}\` keeps it without a project`,
+      goneExitCode,
+    );
+  }
   if (options.dryRun === true) return dryRun(options, place);
   const notifySocket = takeNotifySocket();
   const isService = notifySocket !== undefined;

@@ -8,7 +8,7 @@ import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
 import { loadState } from '../../cluster/files.ts';
 import { ownProgram } from '../../cluster/process.ts';
-import { conditionOf, unitMark, unitText } from './unit-text.ts';
+import { conditionOf, conditionPathIn, unitMark, unitText } from './unit-text.ts';
 
 export interface ServiceOptions {
   readonly system?: boolean;
@@ -43,6 +43,12 @@ function ownUnits(folder: string): Map<string, string> {
 
 const unitOfCluster = (folder: string, dataDir: string): string | undefined =>
   [...ownUnits(folder)].find(([, text]) => text.split('\n').includes(conditionOf(dataDir)))?.[0];
+
+/** True if `install` has written the unit, and its cluster has been deleted since. */
+function isOrphan(folder: string, unit: string): boolean {
+  const path = conditionPathIn(ownUnits(folder).get(unit) ?? '');
+  return path !== undefined && statSync(path, { throwIfNoEntry: false }) === undefined;
+}
 
 const scopeOf = (isSystem: boolean): string[] => (isSystem ? [] : ['--user']);
 const commandText = (isSystem: boolean, ...args: string[]): string =>
@@ -84,12 +90,13 @@ export function install(dataDir: string, { system = false, unit, dryRun }: Servi
   if (existing !== undefined && existing !== chosen) {
     throw new UserError(`${existing} runs this cluster already. Remove it first with \`kuorum service uninstall\``);
   }
-  if (existing === undefined && existsSync(file)) {
+  const isOfOther = existing === undefined && existsSync(file);
+  if (isOfOther && !isOrphan(folder, chosen)) {
     throw new UserError(`${file} exists, and does not run this cluster. Choose another name with --unit`);
   }
   makeFolderSync(folder);
   writeWholeSync(file, text, { mode: 0o644 });
-  print(`Wrote ${file}`);
+  print(isOfOther ? `Replaced ${file}, whose cluster is gone` : `Wrote ${file}`);
   const failure = systemctl(system, 'enable', chosen);
   if (failure !== undefined)
     throw new UserError(`${failure}\nThe unit file was written. Retry that command once systemd runs`);
@@ -117,4 +124,17 @@ export function uninstall(dataDir: () => string, { system = false, unit }: Servi
   if (failure === undefined) systemctl(system, 'daemon-reload');
   print(`Removed ${join(folder, chosen)}. The cluster's data is kept`);
   if (failure !== undefined) print(`${failure}\nIf the cluster still runs, stop it with \`kuorum down\``);
+}
+
+/** Tells the user about the units that remain of a deleted cluster. */
+export function printLeftUnits(dataDir: string): void {
+  for (const isSystem of [false, true]) {
+    try {
+      const unit = unitOfCluster(unitFolder(isSystem), dataDir);
+      const flags = `${isSystem ? '--system ' : ''}--unit ${unit}`;
+      if (unit !== undefined) print(`Its systemd unit stays. To remove it: kuorum service uninstall ${flags}`);
+    } catch {
+      // this user may not read the folder or one of its units
+    }
+  }
 }

@@ -16,6 +16,9 @@ export interface UnitFacts {
 export const unitMark =
   '# Written by `kuorum service install`, which overwrites changes. Use `systemctl edit` for yours.';
 
+/** The exit code of `up --unless-gone` if the project is gone. It is EX_CONFIG of sysexits.h. */
+export const goneExitCode = 78;
+
 /**
  * Escapes `%`, because systemd expands specifiers such as %h in all settings. It adds no quotes, so use it directly
  * only where systemd reads the rest of the line as one value.
@@ -32,6 +35,10 @@ const argument = (text: string): string => quoted(text).replaceAll('$', '$$$$');
 
 /** Lets the unit start only if its cluster exists. Without this, it would create a new one after `kuorum reset`. */
 export const conditionOf = (dataDir: string): string => `ConditionPathExists=${plain(join(dataDir, 'cluster.json'))}`;
+
+/** Returns the state file that a unit's condition names. */
+export const conditionPathIn = (text: string): string | undefined =>
+  /^ConditionPathExists=(.*)$/m.exec(text)?.[1]?.replaceAll('%%', '%');
 
 export function unitText({ clusterName, dataDir, program: [node, kuorum], environment, uid }: UnitFacts): string {
   if (/["'\\]/.test(node))
@@ -52,9 +59,10 @@ export function unitText({ clusterName, dataDir, program: [node, kuorum], enviro
     'NotifyAccess=all',
     ...(isSystem ? [`User=${uid}`] : []),
     ...Object.entries(environment).map(([name, value]) => `Environment=${quoted(`${name}=${value}`)}`),
-    `ExecStart=${command('up')}`,
+    `ExecStart=${command('up --unless-gone')}`,
     `ExecReload=${command('upgrade')}`,
     'Restart=on-failure',
+    `RestartPreventExitStatus=${goneExitCode}`,
     'RestartSec=5',
     'TimeoutSec=15min',
     '# `kuorum up` stops the nodes before the replicas',

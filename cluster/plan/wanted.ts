@@ -21,6 +21,7 @@ import type { ClusterPlace, FoundFolder } from '../state/project/find-folder.ts'
 export interface UpOptions extends ClusterPlace, Choices {
   readonly detach?: boolean;
   readonly dryRun?: boolean;
+  readonly unlessGone?: boolean;
 }
 
 /** `--port 0` asks for any free port. An existing cluster keeps the port that it has. */

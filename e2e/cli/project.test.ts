@@ -123,6 +123,12 @@ void t.test('deleting a project stops its cluster; prune keeps that of a moved, 
   renameSync(at('shop'), at('moved'));
   await eventually('the copy has stopped', async () => (await listed()).every(({ state }) => state === 'stopped'));
   await runIn('moved', 'up --detach');
+  const gone = (await listed()).find(({ isProjectGone }) => isProjectGone)?.dataDir;
+  const unit = await runIn('.', `service install --dry-run --data-dir ${gone}`);
+  const atBoot = /^ExecStart=.*" (up .*)--data-dir/m.exec(unit)?.[1];
+  const { code, stderr } = await tryIn('.', `${atBoot}--detach --data-dir ${gone}`);
+  t.match(stderr, /the project of this cluster is gone/, 'a boot neither starts the cluster nor clears its mark');
+  t.match(unit, `RestartPreventExitStatus=${code}\n`);
   t.strictSame(
     (await listed()).map(({ project, state, isProjectGone }) => [project, state, isProjectGone]),
     [

@@ -1,5 +1,5 @@
 /** `kuorum service`, with a stand-in for systemctl that records its arguments. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { parseClusterConfig, saveState } from '../../cluster/files.ts';
@@ -19,18 +19,23 @@ function clusterIn(name: string): string {
   return dataDir;
 }
 
-function service(dataDir: string, ...words: string[]) {
-  const { command, args, env } = kuorumProgram(['service', ...words, '--data-dir', dataDir]);
+function kuorum(...words: string[]) {
+  const { command, args, env } = kuorumProgram(words);
   return execute(command, args, {
     env: { ...env, XDG_CONFIG_HOME: folder, PATH: `${join(folder, 'bin')}:${process.env['PATH']}` },
   });
 }
 
+const service = (dataDir: string, ...words: string[]) => kuorum('service', ...words, '--data-dir', dataDir);
+
 const awkward = clusterIn('my 100%h "real" $HOME\\ cluster');
 
 void t.test('a unit is installed and removed, and another cluster cannot replace or remove it', { skip }, async (t) => {
   t.match(await service(awkward, 'install'), { code: 0, stdout: /systemctl --user start kuorum.service/ });
-  t.match(readFileSync(unit, 'utf8'), `up --data-dir "${folder}/my 100%%h \\"real\\" $$HOME\\\\ cluster"\n`);
+  t.match(
+    readFileSync(unit, 'utf8'),
+    `up --unless-gone --data-dir "${folder}/my 100%%h \\"real\\" $$HOME\\\\ cluster"\n`,
+  );
   const other = clusterIn('other');
   t.match(await service(other, 'install'), {
     code: 1,
@@ -44,6 +49,19 @@ void t.test('a unit is installed and removed, and another cluster cannot replace
     '--user disable --now kuorum.service',
     '--user daemon-reload',
   ]);
+});
+
+void t.test('reset names the unit that it leaves, and another cluster may replace that unit', { skip }, async (t) => {
+  const deleted = clusterIn('100% deleted');
+  const next = clusterIn('next');
+  await service(deleted, 'install');
+  t.equal((await service(next, 'install')).code, 1);
+  t.match(await kuorum('reset', '--yes', '--data-dir', deleted), { stdout: /service uninstall --unit kuorum.service/ });
+  t.match(await service(next, 'install'), { code: 0, stdout: /^Replaced .*, whose cluster is gone/ });
+  t.equal((await service(next, 'uninstall')).code, 0);
+  writeFileSync(unit, `[Unit]\nConditionPathExists=${deleted}/cluster.json\n`);
+  t.equal((await service(next, 'install')).code, 1, 'a unit that the user wrote stays');
+  rmSync(unit);
 });
 
 void t.test(
