@@ -211,6 +211,25 @@ void t.test('a custom resource with several versions', async (t) => {
     }
   });
 
+  await t.test('an update that changes nothing stores new defaults, once', async (t) => {
+    const contentType = 'application/merge-patch+json';
+    const setDefault = (value: string): Promise<unknown> => {
+      const patch = (i: number): object => {
+        const path = `/spec/versions/${i}/schema/openAPIV3Schema/properties/spec/properties/late`;
+        return { op: 'add', path, value: { type: 'string', default: value } };
+      };
+      const change = { body: [patch(0), patch(1)], contentType: 'application/json-patch+json' };
+      return admin.request('PATCH', `${definitionsPath}/crontabs.stable.example.com`, change);
+    };
+    const touch = async (url: string): Promise<unknown> =>
+      (await admin.request('PATCH', url, { body: {}, contentType })).json.metadata?.resourceVersion;
+    const urls = [`${path('v1')}/one`, `${path('v2')}/seen`];
+    await setDefault('old');
+    for (const url of urls) t.equal(await touch(url), await touch(url));
+    await setDefault('new');
+    for (const url of urls) t.hasStrict((await admin.request('GET', url)).json, { spec: { late: 'old' } });
+  });
+
   await t.test('an update in the storage version needs no webhook, whatever version its managers used', async (t) => {
     webhook.answer = ({ request }) => ({ uid: request.uid, result: { status: 'Failed' } });
     const change = { body: { spec: { image: 'q' } }, contentType: 'application/merge-patch+json' };

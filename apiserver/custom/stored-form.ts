@@ -40,12 +40,10 @@ export class StoredForm implements ObjectCodec {
   readonly #options: StoredFormOptions;
 
   readonly fromLarge?: (json: string) => Promise<KubeObject>;
-  readonly storedVersion?: string;
 
   constructor(options: StoredFormOptions) {
     this.#options = options;
-    const { convertLarge, group, storage, kinds } = options;
-    if (kinds.size > 1) this.storedVersion = `${group}/${storage}`;
+    const { convertLarge } = options;
     if (convertLarge !== undefined) this.fromLarge = (json) => convertLarge(json, 'shown');
   }
 

@@ -119,3 +119,25 @@ void t.test('a write has an unknown outcome if its response is lost and etcd the
   const store = await storeLosing(t, new MemoryEtcd(), gone, 2);
   t.equal(await store.create(key, object).catch((error: EtcdError) => error.kind), 'unknown-outcome');
 });
+
+void t.test('an update that is refused or changes nothing is decided once for each version', async (t) => {
+  const etcd = new MemoryEtcd();
+  const store = await storeLosing(t, etcd, async () => {}, 0);
+  const created = await store.create(key, object);
+  await store.cache.waitFor(created!.modRevision, 60_000);
+  for (const isOvertaken of [false, true]) {
+    for (const isRefused of [false, true]) {
+      const seen: (number | undefined)[] = [];
+      const decide = async (current: CachedObject | undefined) => {
+        if (seen.push(current?.modRevision) === 1 && isOvertaken) await store.update(key, () => ({ object }));
+        if (isRefused) throw new Error('refused');
+        return { object: current!.object };
+      };
+      const answer = await store.update(key, decide).catch(() => undefined);
+      const latest = (await store.read(key))!.modRevision;
+      t.strictSame([seen.length, seen.at(-1)], [isOvertaken ? 2 : 1, latest]);
+      t.equal(answer?.object.modRevision, isRefused ? undefined : latest);
+      await store.cache.waitFor(latest, 60_000);
+    }
+  }
+});

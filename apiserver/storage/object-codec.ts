@@ -5,8 +5,6 @@ import type { KubeObject } from '../../api/meta/kube-object.ts';
  * because they may be stored in another version or with an older schema.
  */
 export interface ObjectCodec {
-  /** The apiVersion in which objects are written to the store. Absent if the resource has only one version. */
-  readonly storedVersion?: string;
   /** Converts a batch of stored objects, in place or by returning new objects. Throws StatusError. */
   fromStored(objects: KubeObject[]): KubeObject[] | Promise<KubeObject[]>;
   toStored(object: KubeObject): KubeObject | Promise<KubeObject>;

@@ -1,4 +1,5 @@
 import { clone } from '../../api/meta/clone.ts';
+import { deepEqual } from '../../api/meta/deep-equal.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import { withoutManagedFields } from '../../api/meta/kube-object.ts';
 import { CachedObject } from './cached-object.ts';
@@ -52,6 +53,16 @@ export interface ChangeResult {
 type Refused = Extract<CommitResult, { done: false }>;
 
 const cacheLagMsMax = 5000;
+
+type Decide = (current: CachedObject | undefined) => Change | Promise<Change>;
+
+async function outcomeOf(change: Decide, current: CachedObject | undefined): Promise<Change | { error: unknown }> {
+  try {
+    return await change(current);
+  } catch (error) {
+    return { error };
+  }
+}
 
 /**
  * Writes objects of one resource. Each write is conditional on the object's revision. The callers turn failures into
@@ -161,13 +172,10 @@ export class ResourceStore {
 
   /**
    * A read-modify-write that retries on a conflict. It starts from the cached version. If `change` then throws or
-   * changes nothing, it retries with the latest version. The object keeps its lease unless `lease` is given.
+   * changes nothing, it retries only if a newer version exists, because `change` may call webhooks. The object keeps
+   * its lease unless `lease` is given.
    */
-  async update(
-    key: string,
-    change: (current: CachedObject | undefined) => Change | Promise<Change>,
-    lease?: string,
-  ): Promise<ChangeResult> {
+  async update(key: string, change: Decide, lease?: string): Promise<ChangeResult> {
     let current = this.cache.ready ? this.cache.get(key) : undefined;
     let isLatest = false;
     if (current === undefined) {
@@ -175,30 +183,20 @@ export class ResourceStore {
       isLatest = true;
     }
     for (;;) {
-      const decided = await this.#decide(change, current, isLatest);
-      if (decided === undefined || (!isLatest && decided.object === current?.object)) {
-        current = await this.read(key);
-        isLatest = true;
-        continue;
+      const outcome = await outcomeOf(change, current);
+      if (!isLatest && ('error' in outcome || outcome.object === current?.object)) {
+        const latest = await this.read(key);
+        if (latest?.modRevision !== current?.modRevision) {
+          current = latest;
+          isLatest = true;
+          continue;
+        }
       }
-      const result = await this.#carryOut(key, current, decided, lease);
+      if ('error' in outcome) throw outcome.error;
+      const result = await this.#carryOut(key, current, outcome, lease);
       if ('object' in result) return result;
       current = result.current;
       isLatest = true;
-    }
-  }
-
-  /** Returns undefined if `change` threw for a version that may be outdated. */
-  async #decide(
-    change: (current: CachedObject | undefined) => Change | Promise<Change>,
-    current: CachedObject | undefined,
-    isLatest: boolean,
-  ): Promise<Change | undefined> {
-    try {
-      return await change(current);
-    } catch (error) {
-      if (isLatest) throw error;
-      return undefined;
     }
   }
 
@@ -228,15 +226,15 @@ export class ResourceStore {
   }
 
   /**
-   * True if the stored value uses an old encryption key or an old storage version. Even a no-op update rewrites such a
-   * value, so that old encryption keys and storage versions can be retired.
+   * True if the stored value uses an old encryption key or storage version, or differs from what its schema now makes
+   * of it. Even a no-op update rewrites such a value, so that old keys, versions and defaults can be retired.
    */
-  async #isOutdated({ key, form }: CachedObject): Promise<boolean> {
+  async #isOutdated(current: CachedObject): Promise<boolean> {
+    const { key, form } = current;
     if (form !== undefined && this.#client.formOf !== undefined && this.#client.formOf(key) !== form) return true;
-    const wanted = this.#codec?.storedVersion;
-    if (wanted === undefined) return false;
-    const { kvs } = await this.#client.range({ key });
-    return kvs[0] !== undefined && CachedObject.decode(kvs[0]).object.apiVersion !== wanted;
+    if (this.#codec === undefined) return false;
+    const [kv] = (await this.#client.range({ key })).kvs;
+    return kv !== undefined && !deepEqual(CachedObject.decode(kv).object, await this.#codec.toStored(current.object));
   }
 
   async #written(
