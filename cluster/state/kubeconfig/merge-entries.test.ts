@@ -77,7 +77,13 @@ void t.test('mergeEntry keeps the user’s additions to the entry', (t) => {
 });
 
 void t.test('mergeEntry refuses files that are not a kubeconfig', (t) => {
-  for (const source of ['- a\n', 'clusters: {a: b}\n', 'a: [b\n', 'replicas: 3\n'])
+  const others = [
+    'replicas: 3',
+    'apiVersion: v1\nname: chart',
+    'apiVersion: skaffold/v4\nkind: Config',
+    'users: []\npackages: []',
+  ];
+  for (const source of ['- a\n', 'clusters: {a: b}\n', 'a: [b\n', ...others])
     t.throws(() => mergeEntry(source, entry), source);
   t.end();
 });

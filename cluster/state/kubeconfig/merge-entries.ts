@@ -20,8 +20,16 @@ export class KubeconfigMergeError extends Error {
 }
 
 type List = 'clusters' | 'users' | 'contexts';
-const topKeys = ['apiVersion', 'kind', 'clusters', 'users', 'contexts', 'current-context', 'preferences'];
 export const userOf = (name: string): string => `${name}-admin`;
+
+const ownKeys = ['apiVersion', 'kind', 'clusters', 'users', 'contexts', 'current-context', 'preferences', 'extensions'];
+
+/** Returns a key that gives away another kind of file, which must not get the admin's private key. */
+function foreignKeyOf(top: YAMLMap): string | undefined {
+  if (!isEmpty(top.get('apiVersion', true)) && top.get('apiVersion') !== 'v1') return 'apiVersion';
+  if (['kind', 'clusters', 'contexts'].some((key) => top.has(key))) return undefined;
+  return top.items.map(({ key }) => String(key)).find((key) => !ownKeys.includes(key));
+}
 
 /** Parses the text. All scalars stay strings, so that the user's other entries do not change. */
 function read(source: string): Document {
@@ -40,9 +48,8 @@ function read(source: string): Document {
   if (!isEmpty(document.get('kind', true)) && kind !== 'Config') {
     throw new KubeconfigMergeError(`this is not a kubeconfig: its kind is ${String(kind)}`);
   }
-  if (document.contents.items.length > 0 && !topKeys.some((key) => document.has(key))) {
-    throw new KubeconfigMergeError('this is not a kubeconfig: it has no kind, clusters, users or contexts');
-  }
+  const other = foreignKeyOf(document.contents);
+  if (other !== undefined) throw new KubeconfigMergeError(`this is not a kubeconfig, because of its key ${other}`);
   return document;
 }
 
