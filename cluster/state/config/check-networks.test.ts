@@ -23,7 +23,7 @@ void t.test('checkNetworks throws an error naming ranges that overlap, are too s
   t.throws(check(service, pod, 6, '10.95.0.0/29'), /nodeCidr .* too small for 6 nodes/);
   t.doesNotThrow(check(service, pod, 5, '10.95.0.0/29'));
   t.throws(check('fd00::/112', 'fd00::/56'), both, 'IPv6');
-  t.throws(check('fd00::/126', 'fd01::/56'), /serviceCidr \(fd00::\/126\) is too small\. .* \/125 or a larger/);
+  t.throws(check('fd00::/126', 'fd01::/56'), /serviceCidr \(fd00::\/126\) is too small\. .* \/124 or a larger/);
   t.throws(check('fd00::/112', 'fd01::/62', 4), /podCidr \(fd01::\/62\) is too small for 4 nodes: each needs a \/64/);
   t.throws(check('fe80::/112', 'fd01::/56'), /serviceCidr .* overlaps fe80/);
   t.throws(check('::/112', 'fd01::/56'), /serviceCidr .* overlaps ::\/127/);

@@ -20,6 +20,8 @@ const notForClusters = {
 
 /** A Service CIDR needs room for the `kubernetes` Service and a few others. */
 const serviceHostBitsMin = 3;
+/** Enough for the address of `kube-dns`. */
+const serviceHostBitsForDns = 4;
 
 function checkFamilies({ podCidr, serviceCidr, nodeCidr }: NetworkRanges): void {
   const wanted = familiesOf(podCidr);
@@ -53,8 +55,8 @@ function checkUndivided(cidr: string): void {
 
 function checkSizes({ podCidr, serviceCidr, nodeCidr }: NetworkRanges, count: number): void {
   for (const block of blocksOf(serviceCidr)) {
-    const bitsMax = block.addressBits - serviceHostBitsMin;
-    if (block.bits <= bitsMax) continue;
+    if (block.bits <= block.addressBits - serviceHostBitsMin) continue;
+    const bitsMax = block.addressBits - serviceHostBitsForDns;
     throw new UserError(`network.serviceCidr (${String(block)}) is too small. Choose a /${bitsMax} or a larger range`);
   }
   checkAsComponent('serviceCidr', () => new ServiceRanges(serviceCidr));
@@ -114,6 +116,6 @@ export function missingDnsService({ network, nodes }: Networks): { what: string;
   if (small === undefined || nodes.count === 0) return undefined;
   return {
     what: `network.serviceCidr (${String(small)}) is too small for the Service kube-dns, which needs the range's tenth address`,
-    next: `Choose a /${small.bits - 1} or a larger range. A cluster that has data needs \`kuorum reset\` first, which deletes the data`,
+    next: `Choose a /${small.addressBits - serviceHostBitsForDns} or a larger range. A cluster that has data needs \`kuorum reset\` first, which deletes the data`,
   };
 }
