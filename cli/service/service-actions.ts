@@ -6,7 +6,7 @@ import { makeFolderSync } from '../../base/files/make-folder.ts';
 import { print } from '../../base/print.ts';
 import { UserError } from '../../base/user-error.ts';
 import { writeWholeSync } from '../../base/files/write-whole.ts';
-import { loadState } from '../../cluster/files.ts';
+import { hasLostProject, loadState } from '../../cluster/files.ts';
 import { ownProgram } from '../../cluster/process.ts';
 import { conditionOf, conditionPathIn, unitMark, unitText } from './unit-text.ts';
 
@@ -92,7 +92,9 @@ export function install(dataDir: string, { system = false, unit, dryRun }: Servi
   }
   const isOfOther = existing === undefined && existsSync(file);
   if (isOfOther && !isOrphan(folder, chosen)) {
-    throw new UserError(`${file} exists, and does not run this cluster. Choose another name with --unit`);
+    throw new UserError(
+      `${file} exists, and does not run this cluster. Choose another name with --unit. If its project is gone, run \`kuorum prune\` first`,
+    );
   }
   makeFolderSync(folder);
   writeWholeSync(file, text, { mode: 0o644 });
@@ -103,6 +105,8 @@ export function install(dataDir: string, { system = false, unit, dryRun }: Servi
   print(
     `The cluster starts when ${system ? 'the machine starts' : 'you log in'}. To start it now: ${commandText(system, 'start', chosen)}`,
   );
+  if (hasLostProject(dataDir))
+    print('Its project has moved. The unit starts it only after one `kuorum up` in the new place');
   if (!system) print('To start it at boot, and keep it running after you log out: loginctl enable-linger');
 }
 
