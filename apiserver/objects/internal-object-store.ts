@@ -13,6 +13,7 @@ import type { ResourceCatalog } from '../registry/catalog.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
 import type { WatchCache } from '../storage/watch-cache.ts';
 import type { ObjectServices, ObjectWrite } from './object-write.ts';
+import { inRequestedVersion } from './stored-version.ts';
 
 /** The maximum number of lists that are cached as arrays. Lists of many namespaces could otherwise fill the memory. */
 const listsMax = 4_096;
@@ -37,6 +38,11 @@ export class InternalObjectStore implements ObjectStore {
     this.#services = services;
   }
 
+  #find(group: string, resource: string, version?: string): ResourceEntry | undefined {
+    if (version === undefined) return this.#catalog.entryOfGroup(group, resource);
+    return this.#catalog.entryFor(group, version, resource);
+  }
+
   #entry(group: string, resource: string): ResourceEntry {
     const entry = this.#catalog.entryOfGroup(group, resource);
     if (entry === undefined) throw new Error(`this server does not store ${resource}.${group}`);
@@ -44,18 +50,19 @@ export class InternalObjectStore implements ObjectStore {
   }
 
   /** Returns the same array while nothing changes, so that callers may use it as a key for derived data. */
-  async list(group: string, resource: string, namespace = ''): Promise<readonly KubeObject[]> {
+  async list(group: string, resource: string, namespace = '', version?: string): Promise<readonly KubeObject[]> {
     // A resource that is not served has no objects.
-    const entry = this.#catalog.entryOfGroup(group, resource);
+    const entry = this.#find(group, resource, version);
     if (entry === undefined) return [];
     const { prefix, cache } = this.#filledCache(entry);
     const { changes } = cache;
     const listed = namespace === '' ? prefix : `${prefix}${namespace}/`;
-    const known = this.#lists.get(listed);
+    const key = `${group}/${entry.info.version}${listed}`;
+    const known = this.#lists.get(key);
     if (known?.changes === changes && known.cache.deref() === cache) return known.objects;
-    const objects = [...cache.range(listed)].map(({ object }) => object);
+    const objects = [...cache.range(listed)].map((stored) => inRequestedVersion(entry, stored).object);
     if (this.#lists.size >= listsMax) this.#lists.clear();
-    this.#lists.set(listed, { cache: new WeakRef(cache), changes, objects });
+    this.#lists.set(key, { cache: new WeakRef(cache), changes, objects });
     return objects;
   }
 
@@ -67,25 +74,33 @@ export class InternalObjectStore implements ObjectStore {
 
   /** Lists with a consistent read, so the result includes all acknowledged writes. */
   async listNow(group: string, resource: string): Promise<readonly KubeObject[]> {
-    const { prefix, reader } = this.#services().storageOf(this.#entry(group, resource));
+    const entry = this.#entry(group, resource);
+    const { prefix, reader } = this.#services().storageOf(entry);
     const query = { prefix, limit: 0, continue: '', resourceVersion: undefined, match: undefined };
-    return (await reader.list(query)).items.map(({ object }) => object);
+    return (await reader.list(query)).items.map((stored) => inRequestedVersion(entry, stored).object);
   }
 
-  async get(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined> {
-    const entry = this.#catalog.entryOfGroup(group, resource);
+  async get(
+    group: string,
+    resource: string,
+    namespace: string,
+    name: string,
+    version?: string,
+  ): Promise<KubeObject | undefined> {
+    const entry = this.#find(group, resource, version);
     if (entry === undefined) return undefined;
     const { prefix, store } = this.#services().storageOf(entry);
     const key = keyOf(entry, prefix, namespace, name);
     // The cache may lack a very new object, so look in the store, too.
     const found = (store.cache.ready ? store.cache.get(key) : undefined) ?? (await store.read(key));
-    return found?.object;
+    return found && inRequestedVersion(entry, found).object;
   }
 
   getCached(group: string, resource: string, namespace: string, name: string): KubeObject | undefined {
     const entry = this.#entry(group, resource);
     const { prefix, cache } = this.#filledCache(entry);
-    return cache.get(keyOf(entry, prefix, namespace, name))?.object;
+    const found = cache.get(keyOf(entry, prefix, namespace, name));
+    return found && inRequestedVersion(entry, found).object;
   }
 
   #filledCache(entry: ResourceEntry): { readonly prefix: string; readonly cache: WatchCache } {

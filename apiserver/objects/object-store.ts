@@ -3,14 +3,20 @@ import type { ResourceInfo } from '../../api/schema/resources.ts';
 
 /**
  * The API server's own access to objects, which bypasses authentication and admission. It is used for RBAC, bootstrap
- * objects and reviews such as TokenReview.
+ * objects and reviews such as TokenReview. Reads return objects in `version`, by default the storage version.
  */
 export interface ObjectStore {
   /**
    * lists from the watch cache; throws if it is not filled yet. Never change the objects, because they are shared
    */
-  list(group: string, resource: string, namespace?: string): Promise<readonly KubeObject[]>;
-  get(group: string, resource: string, namespace: string, name: string): Promise<KubeObject | undefined>;
+  list(group: string, resource: string, namespace?: string, version?: string): Promise<readonly KubeObject[]>;
+  get(
+    group: string,
+    resource: string,
+    namespace: string,
+    name: string,
+    version?: string,
+  ): Promise<KubeObject | undefined>;
   /** like `get`, but only from the watch cache, which may lack a very new object. Throws if it is not filled yet */
   getCached(group: string, resource: string, namespace: string, name: string): KubeObject | undefined;
   /** returns the resource of a built-in or custom kind */

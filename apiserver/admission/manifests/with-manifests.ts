@@ -24,14 +24,14 @@ function listing(store: ObjectStore, list: ObjectStore['list']): ObjectStore {
  */
 export function hookSource(store: ObjectStore, manifests: (() => AdmissionManifests) | undefined): HookSource {
   if (manifests === undefined) return (request) => (isExempt(request) ? undefined : store);
-  const both = listing(store, async (group, resource, namespace) => {
-    const others = await store.list(group, resource, namespace);
+  const both = listing(store, async (group, resource, ...rest) => {
+    const others = await store.list(group, resource, ...rest);
     const own = manifests().get(resource) ?? [];
     return own.length === 0 ? others : [...own, ...others];
   });
-  const files = listing(store, async (group, resource, namespace) => {
+  const files = listing(store, async (group, resource, ...rest) => {
     const own = manifests().get(resource);
-    return own ?? (await store.list(group, resource, namespace));
+    return own ?? (await store.list(group, resource, ...rest));
   });
   return (request) => (isExempt(request) ? files : both);
 }

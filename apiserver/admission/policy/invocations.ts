@@ -65,34 +65,31 @@ const paramNamespace = (info: ResourceInfo, ref: ParamRef, request: AdmissionReq
   return namespace;
 };
 
-const withKind = (object: KubeObject, { apiVersion, kind }: ParamKind): KubeObject => ({ ...object, apiVersion, kind });
-
 /**
  * Returns the parameter objects. `[undefined]` means that the policy runs once without parameters. Throws if the
  * binding is invalid.
  */
 const paramsOf = async (
-  paramKind: ParamKind | undefined,
   info: ResourceInfo | undefined,
   ref: ParamRef | undefined,
   request: AdmissionRequest,
   store: ObjectStore,
 ): Promise<readonly (KubeObject | undefined)[]> => {
-  if (paramKind === undefined || info === undefined || ref === undefined) return [undefined];
+  if (info === undefined || ref === undefined) return [undefined];
   const namespace = paramNamespace(info, ref, request);
   let found: readonly KubeObject[];
   if (ref.name) {
-    const one = await store.get(info.group, info.resource, namespace, ref.name);
+    const one = await store.get(info.group, info.resource, namespace, ref.name, info.version);
     found = one === undefined ? [] : [one];
   } else if (ref.selector !== undefined) {
     const matcher = matcherOfSelector(ref.selector);
-    const all = await store.list(info.group, info.resource, namespace);
+    const all = await store.list(info.group, info.resource, namespace, info.version);
     found = all.filter(({ metadata }) => matcher.matches(metadata?.labels ?? {}));
   } else throw new Error('one of name or selector must be provided');
   if (found.length === 0 && ref.parameterNotFoundAction === 'Deny') {
     throw new Error('no params found for policy binding with `Deny` parameterNotFoundAction');
   }
-  return found.map((object) => withKind(object, paramKind));
+  return found;
 };
 
 const hooksOf = async <P extends Policy, B extends Binding>(
@@ -119,7 +116,7 @@ const hooksOf = async <P extends Policy, B extends Binding>(
     try {
       const { paramRef, matchResources: match } = binding.spec ?? {};
       if (match !== undefined && (await matchResources(match, request, store)) === undefined) continue;
-      const params = await paramsOf(paramKind, info, paramRef, request, store);
+      const params = await paramsOf(info, paramRef, request, store);
       if (params.length > 0) hooks.push({ policy, binding, shown, params });
     } catch (error) {
       hooks.push({ policy, binding, message: `failed to configure binding: ${messageOf(error)}` });

@@ -59,11 +59,11 @@ class WebhookServer {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Makes `path` return an AdmissionReview whose `response` is `{uid, ...what(review)}`. */
+  /** Makes `path` return a review of the request's kind whose `response` is `{uid, ...what(review)}`. */
   at(path: string, what: Respond): void {
     this.#paths.set(path, (review) => {
       const response = { uid: review.request.uid, ...what(review) };
-      return { code: 200, body: JSON.stringify({ apiVersion: review.apiVersion, kind: 'AdmissionReview', response }) };
+      return { code: 200, body: JSON.stringify({ apiVersion: review.apiVersion, kind: review.kind, response }) };
     });
   }
 

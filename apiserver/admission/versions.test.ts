@@ -1,0 +1,112 @@
+import t, { type Test } from 'tap';
+import type { KubeObject } from '../../api/meta/kube-object.ts';
+import type { RestAnswer } from '../../client/rest-client.ts';
+import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
+import { setUp, until } from './testing/webhook-server.ts';
+
+const group = 'stable.example.com';
+const cronTabsPath = `/apis/${group}/v1/namespaces/default/crontabs`;
+
+const versionWith = (name: string, field: string): object => {
+  const spec = { type: 'object', properties: { [field]: { type: 'string' } } };
+  return {
+    name,
+    served: true,
+    storage: name === 'v1',
+    schema: { openAPIV3Schema: { type: 'object', properties: { spec } } },
+  };
+};
+
+/** The stored v1 has `spec.image`; v2 has it as `spec.picture`. */
+function converted(object: KubeObject, apiVersion: string): KubeObject {
+  const { image, picture } = object['spec'] as Record<string, unknown>;
+  return { ...object, apiVersion, spec: apiVersion.endsWith('/v1') ? { image: picture } : { picture: image } };
+}
+
+/** Starts a server with a CRD that has a conversion webhook. */
+async function start(t: Test) {
+  const setup = await setUp(t);
+  const { server, hooks, ca } = setup;
+  const post = (path: string, body: object): Promise<RestAnswer> => server.admin.request('POST', path, { body });
+  const create = async (path: string, body: object): Promise<void> => {
+    const made = await post(path, body);
+    if (made.status !== 201) throw new Error(made.text);
+  };
+  hooks.at('/convert', ({ request }) => ({
+    result: { status: 'Success' },
+    convertedObjects: (request['objects'] as KubeObject[]).map((one) =>
+      converted(one, request['desiredAPIVersion'] as string),
+    ),
+  }));
+  const clientConfig = {
+    url: `https://127.0.0.1:${hooks.port}/convert`,
+    caBundle: Buffer.from(ca.cert).toString('base64'),
+  };
+  const definition = cronTabs();
+  definition['spec'] = {
+    ...(definition['spec'] as object),
+    versions: [versionWith('v1', 'image'), versionWith('v2', 'picture')],
+    conversion: { strategy: 'Webhook', webhook: { conversionReviewVersions: ['v1'], clientConfig } },
+  };
+  await create(definitionsPath, definition);
+  await waitServed(server.admin, `crontabs.${group}`);
+  const cronTab = { apiVersion: `${group}/v1`, kind: 'CronTab', metadata: { name: 'a' }, spec: { image: 'i' } };
+  return {
+    ...setup,
+    post,
+    create,
+    cronTab,
+    tryCronTab: () => post(`${cronTabsPath}?dryRun=All`, cronTab),
+    breakConversion: () => hooks.raw('/convert', { code: 500, body: 'down' }),
+    installPolicy: async (sort: string, spec: object, binding: object = {}): Promise<void> => {
+      const path = `/apis/admissionregistration.k8s.io/v1/${sort}admission`;
+      const actions = sort === 'validating' && { validationActions: ['Deny'] };
+      await create(`${path}policies`, { metadata: { name: 'p' }, spec });
+      await create(`${path}policybindings`, {
+        metadata: { name: 'b' },
+        spec: { policyName: 'p', ...actions, ...binding },
+      });
+    },
+  };
+}
+
+/** Returns the part of a policy's spec that puts the value of a CEL expression in the response. */
+function showing(sort: string, expression: string): object {
+  if (sort === 'validating')
+    return { validations: [{ expression: 'false', messageExpression: `'saw ' + ${expression}` }] };
+  const patch = `[JSONPatch{op: 'add', path: '/metadata/annotations', value: {'a': 'saw ' + ${expression}}}]`;
+  return { reinvocationPolicy: 'Never', mutations: [{ patchType: 'JSONPatch', jsonPatch: { expression: patch } }] };
+}
+
+for (const [sort, paramRef] of [
+  ['validating', { name: 'a' }],
+  ['mutating', { selector: {} }],
+] as const) {
+  const shown = async (t: Test, paramKind: object, expression: string): Promise<string> => {
+    const { create, post, cronTab, installPolicy } = await start(t);
+    await create(cronTabsPath, cronTab);
+    await create('/apis/autoscaling/v2/namespaces/default/horizontalpodautoscalers', {
+      metadata: { name: 'a' },
+      spec: { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' } },
+    });
+    const resourceRules = [{ apiGroups: [''], apiVersions: ['v1'], operations: ['CREATE'], resources: ['secrets'] }];
+    const spec = {
+      paramKind,
+      matchConstraints: { resourceRules },
+      ...showing(sort, `params.apiVersion + ' ' + ${expression}`),
+    };
+    await installPolicy(sort, spec, { paramRef: { ...paramRef, parameterNotFoundAction: 'Deny' } });
+    const ask = () => post('/api/v1/namespaces/default/secrets?dryRun=All', { metadata: { name: 'a' } });
+    return (await until(ask, ({ text }) => text.includes('saw '))).text;
+  };
+
+  void t.test(`a ${sort} policy gets custom params in the version of paramKind`, async (t) => {
+    const text = await shown(t, { apiVersion: `${group}/v2`, kind: 'CronTab' }, 'params.spec.picture');
+    t.match(text, /saw stable.example.com\/v2 i"/);
+  });
+
+  void t.test(`a ${sort} policy gets built-in params in the version of paramKind`, async (t) => {
+    const paramKind = { apiVersion: 'autoscaling/v1', kind: 'HorizontalPodAutoscaler' };
+    t.match(await shown(t, paramKind, 'string(params.spec.targetCPUUtilizationPercentage)'), /saw autoscaling\/v1 80"/);
+  });
+}
