@@ -2,10 +2,11 @@ import t, { type Test } from 'tap';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { RestAnswer } from '../../client/rest-client.ts';
 import { cronTabs, definitionsPath, waitServed } from '../testing/custom-definitions.ts';
-import { setUp, until } from './testing/webhook-server.ts';
+import { install, setUp, until } from './testing/webhook-server.ts';
 
 const group = 'stable.example.com';
 const cronTabsPath = `/apis/${group}/v1/namespaces/default/crontabs`;
+const v2Rule = { apiGroups: [group], apiVersions: ['v2'], operations: ['CREATE'], resources: ['crontabs'] };
 
 const versionWith = (name: string, field: string): object => {
   const spec = { type: 'object', properties: { [field]: { type: 'string' } } };
@@ -108,5 +109,35 @@ for (const [sort, paramRef] of [
   void t.test(`a ${sort} policy gets built-in params in the version of paramKind`, async (t) => {
     const paramKind = { apiVersion: 'autoscaling/v1', kind: 'HorizontalPodAutoscaler' };
     t.match(await shown(t, paramKind, 'string(params.spec.targetCPUUtilizationPercentage)'), /saw autoscaling\/v1 80"/);
+  });
+}
+
+for (const [sort, failurePolicy, status, text] of [
+  ['validating', 'Fail', 422, /failed to configure binding: failed to convert object version: conversion webhook/],
+  ['validating', 'Ignore', 201, /"image":"i"/],
+  ['mutating', 'Fail', 403, /denied request: failed to configure policy: conversion webhook/],
+  ['mutating', 'Ignore', 201, /"image":"i"/],
+] as const) {
+  void t.test(`a ${sort} policy with ${failurePolicy} gives ${status} if the conversion fails`, async (t) => {
+    const { installPolicy, tryCronTab, breakConversion } = await start(t);
+    await installPolicy(sort, {
+      failurePolicy,
+      matchConstraints: { resourceRules: [v2Rule] },
+      ...showing(sort, 'object.spec.picture'),
+    });
+    t.match((await until(tryCronTab, ({ text }) => text.includes('saw i'))).text, /saw i/);
+    breakConversion();
+    t.match(await tryCronTab(), { status, text });
+  });
+}
+
+for (const sort of ['validating', 'mutating'] as const) {
+  void t.test(`a ${sort} webhook with Ignore is not skipped if the conversion fails`, async (t) => {
+    const setup = await start(t);
+    setup.hooks.at('/deny', () => ({ allowed: false }));
+    await install(setup, sort, 'deny', { rules: [v2Rule], failurePolicy: 'Ignore' });
+    t.equal((await until(setup.tryCronTab, ({ status }) => status === 400)).status, 400);
+    setup.breakConversion();
+    t.match((await setup.tryCronTab()).json, { code: 500, message: /^Internal error occurred: conversion webhook/ });
   });
 }

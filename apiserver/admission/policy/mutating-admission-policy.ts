@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/message-of.ts';
 import { newForbidden, type StatusError } from '../../../api/meta/status.ts';
 import type {
   MutatingAdmissionPolicy,
@@ -8,7 +9,7 @@ import { groupResourceOf } from '../../registry/resource-names.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
-import type { Authorization } from '../evaluation.ts';
+import type { Authorization, Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
 import { inVersion, replaceContents } from '../matching.ts';
 import { hooksFor, nameOf, type Hook, type Invocation } from './invocations.ts';
@@ -42,22 +43,15 @@ const refusal = (request: AdmissionRequest, problems: readonly Problem[]): Statu
   return error;
 };
 
-interface Run {
-  readonly request: AdmissionRequest;
-  readonly namespace: KubeObject | undefined;
-  readonly authorization: Authorization;
-}
-
 /** Runs a policy with one binding and parameter. Returns an error message, or ''. */
 const invoke = async (
-  run: Run,
-  { policy, binding, shown }: Invocation<Policy, Binding>,
+  first: Subject,
+  authorization: Authorization,
+  { policy, binding }: Invocation<Policy, Binding>,
   param: KubeObject | undefined,
 ): Promise<string> => {
-  const { request, namespace, authorization } = run;
+  const { request, shown, namespace } = first;
   const program = compileMutatingPolicy(policy);
-  const subject = () => subjectOf(request, shown, namespace, authorization);
-  const first = await subject();
   const match = await authorization.settle(() => conditionsOf(program, first, param));
   if ('error' in match) return policy.spec?.failurePolicy === 'Ignore' ? '' : match.error;
   if (!match.matches || request.object === undefined) return '';
@@ -66,7 +60,7 @@ const invoke = async (
   if (policy.spec?.reinvocationPolicy === 'IfNeeded') request.reinvocation?.mayRunAgain(pluginName, key);
   let problem = '';
   for (const mutation of program.mutations) {
-    const latest = await subject();
+    const latest = await subjectOf(request, shown, namespace, authorization);
     const result = await authorization.settle(() => mutateOnce(program, mutation, latest, param));
     if ('error' in result) {
       problem ||= result.error;
@@ -93,11 +87,8 @@ export const mutatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authori
     const hooks: Hook<Policy, Binding>[] = await hooksFor(resource, 'mutatingadmissionpolicybindings', request, store);
     if (hooks.length === 0) return;
     request.reinvocation?.begins(pluginName, request.object);
-    const run = {
-      request,
-      namespace: await namespaceFor(request, store),
-      authorization: authorizationOf(authorizer, request),
-    };
+    const namespace = await namespaceFor(request, store);
+    const authorization = authorizationOf(authorizer, request);
     const problems: Problem[] = [];
     const note = (policy: Policy, binding: Binding | undefined, message: string, reason: string): void => {
       if (policy.spec?.failurePolicy !== 'Ignore')
@@ -109,7 +100,11 @@ export const mutatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Authori
         continue;
       }
       for (const param of hook.params) {
-        const problem = await invoke(run, hook, param);
+        const subject = await subjectOf(request, hook.shown, namespace, authorization).catch((error: unknown) =>
+          note(hook.policy, undefined, `failed to configure policy: ${messageOf(error)}`, ''),
+        );
+        if (subject === undefined) break;
+        const problem = await invoke(subject, authorization, hook, param);
         if (problem !== '') note(hook.policy, hook.binding, problem, 'Invalid');
       }
     }

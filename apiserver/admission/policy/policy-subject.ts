@@ -38,7 +38,7 @@ export const namespaceFor = async (request: AdmissionRequest, store: ObjectStore
   return found;
 };
 
-/** Returns the request as a policy sees it: with its objects in the API version that the policy matched (`shown`). */
+/** Returns the request as a policy or webhook sees it: with its objects in the API version that matched (`shown`). */
 export const subjectOf = async (
   request: AdmissionRequest,
   shown: ResourceEntry,

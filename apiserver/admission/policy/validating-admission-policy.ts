@@ -1,3 +1,4 @@
+import { messageOf } from '../../../base/message-of.ts';
 import { newForbidden, type StatusError } from '../../../api/meta/status.ts';
 import type {
   ValidatingAdmissionPolicy,
@@ -67,6 +68,11 @@ class Outcome {
     this.#request = request;
   }
 
+  /** Denies the request because a policy cannot run, unless its failurePolicy is `Ignore`. */
+  cannotRun({ policy, binding }: Hook<Policy, Binding>, message: string): void {
+    if (policy.spec?.failurePolicy !== 'Ignore') this.denials.push({ policy, binding, message, reason: 'Invalid' });
+  }
+
   add({ policy, binding }: Invocation<Policy, Binding>, verdict: Verdict): void {
     const actions = binding.spec?.validationActions ?? [];
     for (const [index, { message, reason }] of verdict.failures.entries()) {
@@ -126,13 +132,14 @@ export const validatingAdmissionPolicy = (hooksOf: HookSource, authorizer: Autho
     const namespace = await namespaceFor(request, store);
     for (const hook of hooks) {
       if ('message' in hook) {
-        const { policy, binding, message } = hook;
-        if (policy.spec?.failurePolicy !== 'Ignore')
-          outcome.denials.push({ policy, binding, message, reason: 'Invalid' });
+        outcome.cannotRun(hook, hook.message);
         continue;
       }
       const program = compileValidatingPolicy(hook.policy);
-      const subject = await subjectOf(request, hook.shown, namespace, authorization);
+      const subject = await subjectOf(request, hook.shown, namespace, authorization).catch((error: unknown) =>
+        outcome.cannotRun(hook, `failed to configure binding: failed to convert object version: ${messageOf(error)}`),
+      );
+      if (subject === undefined) continue;
       for (const param of hook.params) {
         outcome.add(hook, await authorization.settle(() => validateOnce(program, subject, param)));
       }

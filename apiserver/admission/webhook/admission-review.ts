@@ -4,10 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { normalizeObject } from '../../../api/codec/body.ts';
 import { isObject } from '../../../base/json-object.ts';
 import type { Status } from '../../../api/types/meta-v1.ts';
-import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import type { ResourceEntry } from '../../registry/resource-entry.ts';
-import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
-import { inVersion } from '../matching.ts';
+import type { Subject } from '../evaluation.ts';
 import { reviewRequest } from '../review-request.ts';
 
 const group = 'admission.k8s.io';
@@ -32,24 +29,18 @@ export interface ReviewAnswer {
  * Creates an AdmissionReview, in the first of the webhook's `accepted` versions that this server supports. v1 and
  * v1beta1 have the same fields.
  */
-export const reviewOf = async (
-  request: AdmissionRequest,
-  shown: ResourceEntry,
-  accepted: readonly string[],
-): Promise<Review> => {
+export const reviewOf = ({ request, shown, object, old }: Subject, accepted: readonly string[]): Review => {
   const version = accepted.map((name) => versions.find((known) => known === name)).find((known) => known !== undefined);
   if (version === undefined) throw new Error('webhook does not accept known AdmissionReview versions (v1, v1beta1)');
   const uid = randomUUID();
-  const present = async (object: KubeObject | undefined): Promise<KubeObject | null> =>
-    object === undefined ? null : inVersion(object, request.entry, shown);
   const body = {
     kind: 'AdmissionReview',
     apiVersion: `${group}/${version}`,
     request: {
       uid,
       ...reviewRequest(request, shown),
-      object: await present(request.object),
-      oldObject: await present(request.old),
+      object: object ?? null,
+      oldObject: old ?? null,
     },
   };
   return { uid, version, body };

@@ -10,6 +10,7 @@ import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { AdmissionPlugin, AdmissionRequest } from '../../objects/admission-plugin.ts';
+import type { Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
 import { inVersion, replaceContents } from '../matching.ts';
 import { authorizationFor, shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
@@ -26,18 +27,16 @@ const patchedObject = (current: KubeObject, patch: unknown, shown: ResourceEntry
 
 /** Applies the patch to the object; returns true if that changed anything. */
 const applyPatch = async (
-  request: AdmissionRequest,
+  { request, shown, object: current }: Subject,
   webhook: string,
   patch: unknown,
-  shown: ResourceEntry,
 ): Promise<boolean> => {
   if (!Array.isArray(patch) || patch.length === 0) return false;
   const { object, entry, subresource } = request;
-  if (object === undefined) {
+  if (object === undefined || current === undefined) {
     const why = 'attempted to modify the object, which is not supported for this operation';
     throw newInternalError(`admission webhook ${JSON.stringify(webhook)} ${why}`);
   }
-  const current = await inVersion(object, entry, shown);
   // Decode and set defaults only for the main resource and `status`. Other subresources may be another kind (Scale).
   const own = subresource === '' || subresource === 'status';
   const next = own
@@ -81,11 +80,11 @@ export const mutatingAdmissionWebhook = (
     reinvocation?.begins(pluginName, request.object);
     for (const hook of hooks) {
       const { webhook } = hook;
-      const shown = await shouldCall(webhook, request, store, authorizationFor(authorizer, request));
+      const subject = await shouldCall(webhook, request, store, authorizationFor(authorizer, request));
       const key = `${pluginName}/${hook.key}`;
-      if (shown === undefined || reinvocation?.skips(key)) continue;
-      const answer = await invokeWebhook(webhook, request, shown, services, 'admit');
-      const changed = answer !== undefined && (await applyPatch(request, webhook.name, answer.patch, shown));
+      if (subject === undefined || reinvocation?.skips(key)) continue;
+      const answer = await invokeWebhook(webhook, subject, services, 'admit');
+      const changed = answer !== undefined && (await applyPatch(subject, webhook.name, answer.patch));
       annotate(request, hook, changed, answer === undefined);
       if (changed) reinvocation?.changed(pluginName);
       if (webhook.reinvocationPolicy === 'IfNeeded') reinvocation?.mayRunAgain(pluginName, key);

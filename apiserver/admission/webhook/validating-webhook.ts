@@ -1,7 +1,7 @@
 import type { ValidatingWebhook } from '../../../api/types/admissionregistration-v1.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
-import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { AdmissionPlugin } from '../../objects/admission-plugin.ts';
+import type { Subject } from '../evaluation.ts';
 import type { HookSource } from '../manifests/with-manifests.ts';
 import { authorizationFor, shouldCall, webhooksOf, type Hook } from './webhook-hooks.ts';
 import { invokeWebhook, type WebhookServices } from './webhook-invocation.ts';
@@ -22,14 +22,14 @@ export const validatingAdmissionWebhook = (
     const hooks = await webhooksOf<ValidatingWebhook>('validatingwebhookconfigurations', store);
     if (hooks.length === 0) return;
     const authorization = authorizationFor(authorizer, request);
-    const calls: { hook: Hook<ValidatingWebhook>; shown: ResourceEntry }[] = [];
+    const calls: { hook: Hook<ValidatingWebhook>; subject: Subject }[] = [];
     for (const hook of hooks) {
-      const shown = await shouldCall(hook.webhook, request, store, authorization);
-      if (shown !== undefined) calls.push({ hook, shown });
+      const subject = await shouldCall(hook.webhook, request, store, authorization);
+      if (subject !== undefined) calls.push({ hook, subject });
     }
     const outcomes = await Promise.allSettled(
-      calls.map(async ({ hook, shown }, index) => {
-        const answer = await invokeWebhook(hook.webhook, request, shown, services, 'validating');
+      calls.map(async ({ hook, subject }, index) => {
+        const answer = await invokeWebhook(hook.webhook, subject, services, 'validating');
         if (answer === undefined) request.annotate?.(`${prefix}${index}`, hook.webhook.name);
       }),
     );

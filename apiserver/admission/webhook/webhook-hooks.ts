@@ -1,4 +1,5 @@
 import { memoizedByObject } from '../../../base/memoized.ts';
+import { messageOf } from '../../../base/message-of.ts';
 import type {
   MutatingWebhook,
   MutatingWebhookConfiguration,
@@ -6,16 +7,16 @@ import type {
   ValidatingWebhookConfiguration,
 } from '../../../api/types/admissionregistration-v1.ts';
 import { environmentOf } from '../../../api/cel/admission-environment.ts';
-import { newForbidden } from '../../../api/meta/status.ts';
+import { newForbidden, newInternalError } from '../../../api/meta/status.ts';
 import { groupResourceOf } from '../../registry/resource-names.ts';
 import type { Authorizer } from '../../authorization/authorizer.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import type { ResourceEntry } from '../../registry/resource-entry.ts';
 import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
 import { Activation, Authorization, type Subject } from '../evaluation.ts';
 import { compileConditions, conditionsHold, type CompiledConditions } from '../match-conditions.ts';
-import { inVersion, matchRules, selectorsMatch } from '../matching.ts';
+import { matchRules, selectorsMatch } from '../matching.ts';
+import { subjectOf } from '../policy/policy-subject.ts';
 
 export type Webhook = MutatingWebhook | ValidatingWebhook;
 
@@ -58,30 +59,17 @@ const conditionsOf = memoizedByObject((webhook: Webhook): CompiledConditions =>
   compileConditions(webhook.matchConditions, conditionEnvironment),
 );
 
-const conditionsMatch = async (
-  webhook: Webhook,
-  request: AdmissionRequest,
-  shown: ResourceEntry,
-  authorization: Authorization,
-): Promise<boolean> => {
+const conditionsMatch = async (webhook: Webhook, subject: Subject, authorization: Authorization): Promise<boolean> => {
   if (!webhook.matchConditions?.length) return true;
   const conditions = conditionsOf(webhook);
-  const subject: Subject = {
-    request,
-    shown,
-    object: request.object && (await inVersion(request.object, request.entry, shown)),
-    old: request.old && (await inVersion(request.old, request.entry, shown)),
-    namespace: undefined,
-    authorization,
-  };
   const match = await authorization.settle(() => conditionsHold(conditions, new Activation(subject).variable));
   if (!('error' in match)) return match.matches;
   if (webhook.failurePolicy === 'Ignore') return false;
-  throw newForbidden(groupResourceOf(request.entry), request.name, match.error);
+  throw newForbidden(groupResourceOf(subject.request.entry), subject.request.name, match.error);
 };
 
 /**
- * If the webhook matches the request, returns the resource in the API version that the webhook expects; otherwise
+ * If the webhook matches the request, returns the request in the API version that the webhook expects; otherwise
  * undefined. May throw a StatusError, for example if a match condition cannot be evaluated.
  */
 export const shouldCall = async (
@@ -89,11 +77,15 @@ export const shouldCall = async (
   request: AdmissionRequest,
   store: ObjectStore,
   authorization: Authorization,
-): Promise<ResourceEntry | undefined> => {
+): Promise<Subject | undefined> => {
   const shown = matchRules(webhook.rules ?? [], webhook.matchPolicy, request);
   if (shown === undefined) return undefined;
   if (!(await selectorsMatch(webhook, request, store))) return undefined;
-  return (await conditionsMatch(webhook, request, shown, authorization)) ? shown : undefined;
+  // A failed conversion is not a failure of this webhook, so its failurePolicy does not apply.
+  const subject = await subjectOf(request, shown, undefined, authorization).catch((error: unknown) => {
+    throw newInternalError(messageOf(error));
+  });
+  return (await conditionsMatch(webhook, subject, authorization)) ? subject : undefined;
 };
 
 export const authorizationFor = (authorizer: Authorizer, request: AdmissionRequest): Authorization =>

@@ -6,8 +6,7 @@ import type { Egress } from '../../egress/egress.ts';
 import type { WebhookClient } from '../../egress/webhook-client.ts';
 import { WebhookCallFailure } from '../../egress/webhook-failure.ts';
 import type { ObjectStore } from '../../objects/object-store.ts';
-import type { ResourceEntry } from '../../registry/resource-entry.ts';
-import type { AdmissionRequest } from '../../objects/admission-plugin.ts';
+import type { Subject } from '../evaluation.ts';
 import {
   checkResponseTypes,
   patchTypeOf,
@@ -61,19 +60,18 @@ const checkDryRun = ({ name, sideEffects }: Webhook): void => {
 
 const ask = async (
   webhook: Webhook,
-  request: AdmissionRequest,
-  shown: ResourceEntry,
+  subject: Subject,
   { store, egress, client }: WebhookServices,
   mutating: boolean,
 ): Promise<ReviewAnswer> => {
   const { name, clientConfig, timeoutSeconds = secondsDefault } = webhook;
-  if (request.dryRun) checkDryRun(webhook);
+  if (subject.request.dryRun) checkDryRun(webhook);
   const failed = (what: string, error: unknown, code: number): WebhookFailure =>
     new WebhookFailure(name, `${what}: ${messageOf(error)}`, code);
   let answer: unknown;
   let review;
   try {
-    review = await reviewOf(request, shown, webhook.admissionReviewVersions);
+    review = reviewOf(subject, webhook.admissionReviewVersions);
   } catch (error) {
     throw failed('could not create admission objects', error, 400);
   }
@@ -108,19 +106,19 @@ const ask = async (
  */
 export const invokeWebhook = async (
   webhook: Webhook,
-  request: AdmissionRequest,
-  shown: ResourceEntry,
+  subject: Subject,
   services: WebhookServices,
   type: 'admit' | 'validating',
 ): Promise<ReviewAnswer | undefined> => {
   const { metrics, clock } = services;
   const { name } = webhook;
+  const { request } = subject;
   const { operation } = request;
   const startedMs = clock.monotonicMs();
   const observe = (code: number, rejected: boolean): void =>
     metrics?.called({ name, type, operation, code, rejected }, (clock.monotonicMs() - startedMs) / 1000);
   try {
-    const answer = await ask(webhook, request, shown, services, type === 'admit');
+    const answer = await ask(webhook, subject, services, type === 'admit');
     for (const [key, value] of Object.entries(answer.auditAnnotations)) request.annotate?.(`${name}/${key}`, value);
     for (const text of answer.warnings) if (text !== '') request.warn?.(text);
     if (!answer.allowed) throw rejection(name, answer.result);
