@@ -1,5 +1,4 @@
 /** Matches requests against the rules, selectors and match policies of webhooks and admission policies. */
-import { clone } from '../../api/meta/clone.ts';
 import { apiVersionOf } from '../../api/schema/schema.ts';
 import { matcherOfSelector } from '../../api/meta/labels.ts';
 import { newNotFound } from '../../api/meta/status.ts';
@@ -129,14 +128,14 @@ export const matchResources = async (
 export const isExempt = ({ entry }: AdmissionRequest): boolean => entry.info.group === 'admissionregistration.k8s.io';
 
 /**
- * Converts to another API version via the storage version. Throws a StatusError if a conversion webhook fails.
+ * Converts an object to another API version. Throws a StatusError if a conversion webhook fails.
  */
 export const inVersion = async (object: KubeObject, from: ResourceEntry, to: ResourceEntry): Promise<KubeObject> => {
   // a Scale is the same for all versions
   if (from === to || object.apiVersion !== apiVersionOf(from.info)) return object;
-  if (from.custom !== undefined && to.custom !== undefined) {
-    const [converted] = await to.custom.codec.fromStored([clone(await from.custom.codec.toStored(object))]);
-    if (converted === undefined) throw new Error('the conversion returned no object');
+  if (to.custom !== undefined) {
+    const converted = await to.custom.codec.toVersion(object, apiVersionOf(to.info));
+    to.custom.kind.prune(converted);
     return converted;
   }
   const stored = from.conversion === undefined ? object : from.conversion.toStored(object);

@@ -141,3 +141,13 @@ for (const sort of ['validating', 'mutating'] as const) {
     t.match((await setup.tryCronTab()).json, { code: 500, message: /^Internal error occurred: conversion webhook/ });
   });
 }
+
+void t.test('a conversion for a mutating webhook adds no generation to a new object', async (t) => {
+  const setup = await start(t);
+  setup.hooks.at('/deny', () => ({ allowed: false }));
+  await install(setup, 'mutating', 'deny', { rules: [v2Rule] });
+  await until(setup.tryCronTab, ({ status }) => status === 400);
+  const object = setup.hooks.seen.find(({ path }) => path.startsWith('/deny'))?.review.request['object'] as KubeObject;
+  t.strictSame(object['spec'], { picture: 'i' });
+  t.equal(object.metadata?.generation, undefined);
+});
