@@ -147,6 +147,8 @@ export interface ScaleAccess<T> {
   selector(object: T): string;
   /** the path of the replica count, as managedFields elements; default `['f:spec', 'f:replicas']` */
   readonly replicasPath?: readonly string[];
+  /** returns the path of the replica count if the object lacks it, which only a custom object can */
+  missingPath?(object: T): string | undefined;
   /** sets the replicas in the object; by default, sets `spec.replicas` */
   setReplicas?(object: T, replicas: number): void;
 }

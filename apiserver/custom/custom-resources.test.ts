@@ -168,6 +168,25 @@ void t.test('custom resources', async (t) => {
     t.equal(strategic.status, 415, 'custom resources take no strategic merge patch');
   });
 
+  await t.test('/scale does not take a missing replica count for 0', async (t) => {
+    await post(cronTab('uncounted', { image: 'i' }));
+    const scale = `${path}/uncounted/scale`;
+    const patch = async (body: object) => (await admin.request('PATCH', scale, { body, ...merge })).json;
+    const field = 'the spec replicas field ".spec.replicas"';
+    t.hasStrict((await admin.request('GET', scale)).json, {
+      code: 500,
+      message: `Internal error occurred: ${field} does not exist`,
+    });
+    t.hasStrict(await patch({ metadata: { labels: { a: 'b' } } }), { code: 400, message: `${field} cannot be empty` });
+    t.match(
+      await patch({ spec: { replicas: 0 } }),
+      { code: 422, message: /greater than or equal to 1/ },
+      'an explicit 0 reaches the schema',
+    );
+    t.hasStrict(await patch({ spec: { replicas: 2 } }), { spec: { replicas: 2 } });
+    await admin.request('DELETE', `${path}/uncounted`);
+  });
+
   await t.test('field selectors accept only selectable fields', async (t) => {
     await post(cronTab('selected', { image: 'chosen' }));
     const found = await admin.request('GET', `${path}?fieldSelector=spec.image%3Dchosen`);

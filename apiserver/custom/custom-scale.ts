@@ -22,5 +22,7 @@ export const scaleAccessOf = (paths: CustomResourceSubresourceScale): ScaleAcces
     .replace(/^\./, '')
     .split('.')
     .map((part) => `f:${part}`),
+  missingPath: (object) =>
+    valueAtPath(object, paths.specReplicasPath) === undefined ? paths.specReplicasPath : undefined,
   setReplicas: (object, replicas) => setAtPath(object, paths.specReplicasPath, replicas),
 });

@@ -4,7 +4,7 @@ import { decodePatched } from '../../api/codec/body.ts';
 import type { ScaleAccess } from '../../api/kinds/kind.ts';
 import { invalid } from '../../api/meta/field-error.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { newInvalid } from '../../api/meta/status.ts';
+import { newBadRequest, newInvalid } from '../../api/meta/status.ts';
 import { apiVersionOf } from '../../api/schema/schema.ts';
 import type { Scale } from '../../api/types/autoscaling-v1.ts';
 import { siblingsOf } from '../registry/registry.ts';
@@ -29,8 +29,15 @@ export function scaleOf(access: ScaleAccess<KubeObject>, object: KubeObject): Ku
   };
 }
 
+/** Stands for a missing replica count, as in Kubernetes. A Scale omits 0, so absence would not tell the two apart. */
+const unsetReplicas = -(2 ** 31);
+
 function withReplicas(access: ScaleAccess<KubeObject>, object: KubeObject, scale: KubeObject): KubeObject {
   const replicas = (scale as unknown as Scale).spec?.replicas ?? 0;
+  const missing = access.missingPath?.(object);
+  if (missing !== undefined && replicas === unsetReplicas) {
+    throw newBadRequest(`the spec replicas field "${missing}" cannot be empty`);
+  }
   if (replicas < 0) {
     const error = invalid('spec.replicas', replicas, 'must be greater than or equal to 0');
     throw newInvalid(scaleKind, object.metadata?.name ?? '', [error]);
@@ -69,7 +76,8 @@ export async function changeScale(
     const { managedFields } = current.metadata ?? {};
     const live = scaleOf(access, current);
     live.metadata = { ...live.metadata, ...managed(scaleEntries(managedFields, pathOf)) };
-    const next = nextScale(live);
+    const isUnset = access.missingPath?.(current) !== undefined;
+    const next = nextScale(isUnset ? { ...live, spec: { replicas: unsetReplicas } } : live);
     checkName(write, next);
     checkVersion(entry, next.metadata, current);
     const admitted = admissionRequest(write, 'UpdateOptions', { operation: 'UPDATE', object: next, old: live });
