@@ -5,6 +5,7 @@ import { pods, resourceQuotas } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { startCluster } from '../testing/cluster.ts';
+import { secondCheckMs } from './quota-usage.ts';
 
 /** slightly longer than `secondCheckMs`, the delay after which the controller rechecks a quota that it has updated */
 const quietMs = 2500;
@@ -54,3 +55,20 @@ void t.test('a deleted pod’s quota usage is released, even if a late write cha
   patch(resourceQuotas, 'q', { status: { used: { pods: '1' } } });
   await eventually('the usage is released', () => used() === '0');
 });
+
+void t.test(
+  'a recount keeps a charge whose pod is not stored yet, and drops it if the pod never comes',
+  async (test) => {
+    const controllers = ['resourcequota-controller'];
+    const { create, store, patch } = await startCluster(test, { controllers, leaderElect: false });
+    const status = (): ResourceQuota['status'] => (store.get(resourceQuotas, 'default', 'q') as ResourceQuota).status;
+    create(resourceQuotas, { metadata: { name: 'q' }, spec: { hard: { pods: '1' } } });
+    await eventually('the quota is counted', () => status()?.used?.['pods'] === '0');
+    const chargedMs = performance.now();
+    // the change of the spec causes a recount
+    patch(resourceQuotas, 'q', { spec: { hard: { pods: '2' } }, status: { used: { pods: '1' } } });
+    await eventually('the charge is dropped', () => status()?.used?.['pods'] === '0', 30_000);
+    test.ok(performance.now() - chargedMs >= secondCheckMs);
+    test.strictSame(status()?.hard, { pods: '2' });
+  },
+);

@@ -1,4 +1,5 @@
 import type { Quantity } from '../../../api/meta/quantity.ts';
+import { exceeding, quantityList } from '../../../api/meta/quantity-list.ts';
 import { claimChangesQuota } from '../../../api/quota/claim-evaluator.ts';
 import { evaluatorOf, specialEvaluators } from '../../../api/quota/evaluators.ts';
 import type { Evaluator } from '../../../api/quota/evaluator.ts';
@@ -27,6 +28,8 @@ export class QuotaUsage implements Source {
   readonly #counted: CountedResources;
   /** caches of the kinds whose quota usage depends on the objects' contents, not just on their number */
   readonly #listed = new Map<string, Lister<KubeObject>>();
+  /** for each version of a quota, the time from which a count may lower its usage */
+  readonly #settledMs = new WeakMap<ResourceQuota, number>();
   #enqueue: Enqueue = () => {};
 
   constructor(context: ControllerContext) {
@@ -65,13 +68,31 @@ export class QuotaUsage implements Source {
     const evaluator = evaluatorOf(group, resource);
     for (const quota of this.#quotas.list(namespace)) {
       if (!evaluator?.matching(Object.keys(quota.status?.hard ?? {})).length) continue;
+      this.#settledMs.set(quota, -Infinity);
       this.#enqueue(keyOf(quota));
       // admission's update of the quota status may reach our cache after the object's deletion, so recount later
       this.#enqueue(keyOf(quota), secondCheckMs);
     }
   }
 
+  /**
+   * Admission charges a quota before the object exists, and a count in between would erase that charge. So usage drops
+   * only if an object has freed some since the quota's last change, or if that change is `secondCheckMs` old.
+   */
   async count(quota: ResourceQuota): Promise<Map<string, Quantity>> {
+    const nowMs = this.#context.clock.monotonicMs();
+    const settledMs = this.#settledMs.get(quota) ?? nowMs + secondCheckMs;
+    this.#settledMs.set(quota, settledMs);
+    const counted = await this.#countCached(quota);
+    if (nowMs >= settledMs) return counted;
+    for (const name of exceeding(quantityList(quota.status?.used), counted)) {
+      counted.delete(name);
+      this.#enqueue(keyOf(quota), settledMs - nowMs);
+    }
+    return counted;
+  }
+
+  async #countCached(quota: ResourceQuota): Promise<Map<string, Quantity>> {
     const hard = Object.keys(quota.spec?.hard ?? {});
     const evaluators = new Map<string, Evaluator>();
     const add = (evaluator: Evaluator | undefined): void => {
