@@ -173,10 +173,7 @@ void t.test('custom resources', async (t) => {
     const scale = `${path}/uncounted/scale`;
     const patch = async (body: object) => (await admin.request('PATCH', scale, { body, ...merge })).json;
     const field = 'the spec replicas field ".spec.replicas"';
-    t.hasStrict((await admin.request('GET', scale)).json, {
-      code: 500,
-      message: `Internal error occurred: ${field} does not exist`,
-    });
+    t.equal((await admin.request('GET', scale)).status, 200);
     t.hasStrict(await patch({ metadata: { labels: { a: 'b' } } }), { code: 400, message: `${field} cannot be empty` });
     t.match(
       await patch({ spec: { replicas: 0 } }),

@@ -1,4 +1,4 @@
-import { newInternalError, newMethodNotAllowed, newPathNotFound } from '../../../api/meta/status.ts';
+import { newMethodNotAllowed, newPathNotFound } from '../../../api/meta/status.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { ResourceInfo } from '../../../api/schema/resources.ts';
 import type { ScaleAccess } from '../../../api/kinds/kind.ts';
@@ -53,12 +53,7 @@ export async function scale(request: ResourceRequest): Promise<void> {
 async function scaled(request: ResourceRequest, access: ScaleAccess<KubeObject>): Promise<KubeObject> {
   const { ctx } = request;
   const { verb } = ctx.info;
-  if (verb === 'get') {
-    const { object } = await getObject(placeOf(request));
-    const missing = access.missingPath?.(object);
-    if (missing !== undefined) throw newInternalError(`the spec replicas field "${missing}" does not exist`);
-    return scaleOf(access, object);
-  }
+  if (verb === 'get') return scaleOf(access, (await getObject(placeOf(request))).object);
   if (verb !== 'update' && verb !== 'patch') throw newMethodNotAllowed();
   const options = writeOptions(ctx, verb === 'update' ? 'UpdateOptions' : 'PatchOptions');
   return changeScale(writeOf(request, options.dryRun), access, scaleMaker(request, options));
