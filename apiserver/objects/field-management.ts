@@ -6,7 +6,7 @@ import { withoutManagedFields } from '../../api/meta/kube-object.ts';
 import type { ManagedFieldsEntry } from '../../api/types/meta-v1.ts';
 import { rfc3339 } from '../../base/clock.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { fieldScopeOf } from './field-scope.ts';
+import { fieldScopeOf, hasWebhook } from './field-scope.ts';
 import type { ObjectWrite } from './object-write.ts';
 import { withFieldScope } from './webhook-scope.ts';
 
@@ -27,10 +27,10 @@ export function manageConvertedFields(
   write: ObjectWrite,
   live: KubeObject | undefined,
   object: KubeObject,
-): Promise<void> {
+): Promise<void> | void {
   const nowMs = write.services.clock.nowMs();
   const manage = (scope?: FieldScope): void => manageFields(write, live, object, nowMs, scope);
-  return withFieldScope(write, manage).catch(() => manage());
+  return hasWebhook(write.entry) ? withFieldScope(write, manage).catch(() => manage()) : manage();
 }
 
 /** Restores the previous managedFields if admission has made them invalid. */

@@ -76,6 +76,9 @@ function resetFieldsOf(entry: ResourceEntry, subresource: string): FieldSet | un
   return paths.length === 0 ? undefined : setOf(...paths.map(toPath));
 }
 
+export const hasWebhook = ({ custom }: ResourceEntry): boolean =>
+  custom?.definition.spec.conversion?.strategy === 'Webhook';
+
 function makeScope(entry: ResourceEntry, subresource: string): FieldScope {
   const reset = resetFieldsOf(entry, subresource);
   const definition = entry.custom?.definition;
@@ -85,7 +88,7 @@ function makeScope(entry: ResourceEntry, subresource: string): FieldScope {
     kind: entry.info.kind,
     subresource,
     zero: zeroOf(entry),
-    convertsNameOnly: definition !== undefined && definition.spec.conversion?.strategy !== 'Webhook',
+    convertsNameOnly: definition !== undefined && !hasWebhook(entry),
     complete: (object) => complete(entry, object),
     versions: {
       schemaOf(apiVersion) {

@@ -6,7 +6,7 @@
 import type { FieldScope } from '../../api/apply/field-manager.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
 import type { ResourceEntry } from '../registry/resource-entry.ts';
-import { fieldScopeOf } from './field-scope.ts';
+import { fieldScopeOf, hasWebhook } from './field-scope.ts';
 import type { ObjectWrite } from './object-write.ts';
 
 class MissingConversion extends Error {
@@ -18,8 +18,6 @@ class MissingConversion extends Error {
     this.apiVersion = apiVersion;
   }
 }
-
-const hasWebhook = ({ custom }: ResourceEntry): boolean => custom?.definition.spec.conversion?.strategy === 'Webhook';
 
 /** True if a change of `live` must call the conversion webhook to update its managedFields. */
 export const needsWebhook = (entry: ResourceEntry, live: KubeObject): boolean =>
