@@ -1,5 +1,6 @@
-import { mkdirSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { makeFolderSync } from '../base/files/make-folder.ts';
 import { advanceWallClock, dayMs, sleep, systemClock } from '../base/clock.ts';
 import { ownDurationMs } from '../base/time/go-duration.ts';
 import { createLog } from '../base/log.ts';
@@ -175,7 +176,7 @@ class HostedCluster implements HostCalls {
   }
 
   async saveSnapshot(id: number, file: string): Promise<void> {
-    mkdirSync(dirname(file), { recursive: true });
+    makeFolderSync(dirname(file));
     await saveSnapshotFile(this.#contentOf(id), file);
   }
 

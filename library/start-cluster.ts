@@ -1,6 +1,7 @@
-import { closeSync, cpSync, existsSync, mkdirSync, mkdtempSync, openSync, rmSync } from 'node:fs';
+import { closeSync, cpSync, existsSync, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { makeFolderSync } from '../base/files/make-folder.ts';
 import { UserError } from '../base/user-error.ts';
 import { readableErrorText } from '../cluster/process.ts';
 import { ClusterHost } from './cluster-host.ts';
@@ -152,7 +153,7 @@ function startHost(folder: string | undefined): { dataDir: string; logDir: strin
   try {
     const dataDir = folder ?? mkdtempSync(resolve(tmpdir(), 'kuorum-'));
     const logDir = join(dataDir, 'logs');
-    mkdirSync(logDir, { recursive: true, mode: 0o700 });
+    makeFolderSync(logDir, 0o700);
     const logFile = join(logDir, 'cluster.log');
     const log = openSync(logFile, 'a', 0o600);
     const host = new ClusterHost(log, logFile);

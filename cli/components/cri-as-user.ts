@@ -1,11 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { createReadStream, existsSync, readdirSync } from 'node:fs';
-import { mkdir, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo, Server } from 'node:net';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { makeFolder } from '../../base/files/make-folder.ts';
 import { joinSockets } from '../../base/net/join-sockets.ts';
 import type { Log } from '../../base/log.ts';
 import { processStateOf } from '../../base/system/process-table.ts';
@@ -73,8 +74,8 @@ export function placesOfUser({ XDG_DATA_HOME, XDG_RUNTIME_DIR, HOME }: NodeJS.Pr
  * `--root`.
  */
 export async function runCriAsUser({ folder, endpoint }: CriPlaces, flags: readonly string[], log: Log): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  await mkdir(dirname(endpoint.slice('unix://'.length)), { recursive: true });
+  await makeFolder(folder, 0o700);
+  await makeFolder(dirname(endpoint.slice('unix://'.length)));
   const init = await namespacesIn(folder);
   const pulls = await servePulls({ runDir: folder });
   const streamingPath = socketIn(folder, 'streaming');

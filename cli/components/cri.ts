@@ -1,5 +1,5 @@
-import { mkdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { makeFolder } from '../../base/files/make-folder.ts';
 import { systemClock } from '../../base/clock.ts';
 import { ImageStore } from '../../node/images/image-store.ts';
 import { startOciRuntime } from '../../node/runtime/server.ts';
@@ -50,7 +50,7 @@ export async function runCri(values: FlagValues): Promise<void> {
     });
   });
   const start = async () => {
-    await mkdir(dirname(endpoint.slice('unix://'.length)), { recursive: true });
+    await makeFolder(dirname(endpoint.slice('unix://'.length)));
     const { pullsThrough, streaming } = outside() ?? {};
     const images = await ImageStore.open(join(folder, 'images'), { pullsThrough });
     const podCidr = values.text('pod-cidr');
