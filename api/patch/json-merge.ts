@@ -1,10 +1,14 @@
-/** JSON merge patch (RFC 7386): maps merge, null removes, everything else replaces. */
+/**
+ * JSON merge patch (RFC 7386): maps merge, null removes, everything else replaces. Unlike the RFC, Kubernetes also
+ * removes null fields from the objects in a list.
+ */
 import { isObject } from '../../base/json-object.ts';
-import { clone, setOwn } from '../meta/clone.ts';
+import { setOwn } from '../meta/clone.ts';
 
 /** Returns a new value; neither argument is changed. */
 export function applyMergePatch(target: unknown, patch: unknown): unknown {
-  if (!isObject(patch)) return clone(patch);
+  if (Array.isArray(patch)) return patch.map((item) => applyMergePatch(undefined, item));
+  if (!isObject(patch)) return patch;
   const result: Record<string, unknown> = isObject(target) ? { ...target } : {};
   for (const key of Object.keys(patch)) {
     const value = patch[key];

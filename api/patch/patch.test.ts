@@ -83,6 +83,12 @@ void t.test('a strategic merge patch merges lists by key and applies its directi
   t.end();
 });
 
+void t.test('a merge patch drops null fields inside lists, and keeps null items, as in Kubernetes', (t) => {
+  const patch = { list: [{ limits: { cpu: null }, name: 'a' }, null, [{ gone: null }]] };
+  t.strictSame(applyMergePatch({ list: [1] }, patch), { list: [{ limits: {}, name: 'a' }, null, [{}]] });
+  t.end();
+});
+
 void t.test('merge patches follow RFC 7386', (t) => {
   // the RFC's appendix A
   const cases: [target: unknown, patch: unknown, result: unknown][] = [
