@@ -73,6 +73,8 @@ void t.test('evaluate returns the same results as cel-go', async (t) => {
     ['"tacocat".charAt(3) + "a,b".split(",")[1] + "Ab".lowerAscii()', 'obab'],
     ['"hello".replace("l", "L", 1).substring(1, 4)', 'eLl'],
     ['"abc 123 def".findAll("[a-z]+")', ['abc', 'def']],
+    ['"a1b22".findAll("[0-9]*")', ['', '1', '22']],
+    ['[bool("T"), bool("F")]', [true, false]],
     ['[3, 1, 2].isSorted() || [3, 1, 2].sum() != 6 || [3, 1, 2].max() != 3', false],
     ['sets.contains([1, 2], [1])', true],
     ['quantity("1Gi").isGreaterThan(quantity("1G")) && isQuantity("1.5m")', true],

@@ -35,6 +35,11 @@ export const findAllPattern = (pattern: string, text: string, limit: number): st
   const matcher = compilePattern(pattern).matcher(text);
   const found: string[] = [];
   const bound = limit < 0 ? Number.POSITIVE_INFINITY : limit;
-  for (let count = 0; count < bound && matcher.find(); count++) found.push(matcher.group() ?? '');
+  let lastEnd = -1;
+  while (found.length < bound && matcher.find()) {
+    // Go skips an empty match directly after another match
+    if (matcher.end() !== lastEnd) found.push(matcher.group() ?? '');
+    lastEnd = matcher.end();
+  }
   return found;
 };

@@ -2,7 +2,7 @@
  * The subset of kubectl's JSONPath that printer columns need:
  *
  *     .spec.replicas   .spec['a.b']   .metadata.labels.app\.kubernetes\.io/name   .items[0]   .items[-1]   .items[*].name
- *     .items[0:2]   .status.conditions[?(@.type=="Ready")].status
+ *     .items[0:2]   .items[0,2]   .status.conditions[?(@.type=="Ready")].status
  */
 import { isObject } from '../../base/json-object.ts';
 import { largeIntegerOf } from '../meta/large-integer.ts';
@@ -12,6 +12,7 @@ type Step =
   | { readonly index: number }
   | { readonly from: number | undefined; readonly to: number | undefined }
   | { readonly every: true }
+  | { readonly union: readonly Step[] }
   | { readonly recursive: true }
   | { readonly filter: Filter };
 
@@ -25,11 +26,17 @@ export type JsonPath = readonly Step[];
 
 const filterPattern = /^@((?:[^\s!<>=']|'[^']*')*)\s*(?:(==|!=|<=|>=|<|>)\s*(?:"([^"]*)"|'([^']*)'|(.+)))?$/s;
 
+const unescaped = (name: string): string => name.replaceAll(/\\(.)/g, '$1');
+
 function parseBracket(text: string): Step | undefined {
-  const quoted = /^'(.*)'$/.exec(text) ?? /^"(.*)"$/.exec(text);
-  if (quoted !== null) return { field: quoted[1] as string };
+  const quoted = /^'([^']*)'$/.exec(text) ?? /^"([^"]*)"$/.exec(text);
+  if (quoted !== null) return { field: unescaped(quoted[1] as string) };
   if (text === '*') return { every: true };
-  if (/^-?\d+$/.test(text)) return { index: Number(text) };
+  if (/^(-?\d+)?$/.test(text)) return { index: Number(text) };
+  if (text.includes(',') && !text.startsWith('?')) {
+    const union = text.split(',').map((part) => parseBracket(part.trim()));
+    return union.every((step) => step !== undefined) ? { union } : undefined;
+  }
   const slice = /^(-?\d+)?:(-?\d+)?$/.exec(text);
   if (slice !== null) {
     const bound = (part: string | undefined): number | undefined => (part === undefined ? undefined : Number(part));
@@ -77,7 +84,7 @@ export function parseJsonPath(text: string): JsonPath | undefined {
     } else if (text[at] === '.') {
       const name = /^\.((?:\\.|[^.[\]\\])*)/.exec(text.slice(at)) as RegExpExecArray;
       at += name[0].length;
-      const field = (name[1] as string).replaceAll(/\\(.)/g, '$1');
+      const field = unescaped(name[1] as string);
       if (field === '*') steps.push({ every: true });
       else if (field !== '') steps.push({ field });
     } else if (text[at] === '[') {
@@ -104,6 +111,7 @@ const childrenOf = (value: unknown): unknown[] =>
 function follow(value: unknown, step: Step): unknown[] {
   if ('field' in step) return isObject(value) && Object.hasOwn(value, step.field) ? [value[step.field]] : [];
   if ('every' in step) return childrenOf(value);
+  if ('union' in step) return step.union.flatMap((each) => follow(value, each));
   if ('recursive' in step) return [value, ...childrenOf(value).flatMap((child) => follow(child, step))];
   if (!Array.isArray(value)) return [];
   if ('index' in step) {

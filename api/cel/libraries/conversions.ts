@@ -70,8 +70,8 @@ const stringToDouble = (text: string): number => {
 };
 
 const stringToBool = (text: string): boolean => {
-  if (['1', 't', 'true', 'TRUE', 'True'].includes(text)) return true;
-  if (['0', 'f', 'false', 'FALSE', 'False'].includes(text)) return false;
+  if (['1', 't', 'T', 'true', 'TRUE', 'True'].includes(text)) return true;
+  if (['0', 'f', 'F', 'false', 'FALSE', 'False'].includes(text)) return false;
   throw conversionError('string', 'bool');
 };
 
