@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { Clock } from '../base/clock.ts';
 import { systemClock } from '../base/clock.ts';
-import { exactJson } from '../api/meta/large-integer.ts';
+import { goJson } from '../api/meta/go-text.ts';
 import { omitsManagedFields } from '../api/meta/own-query.ts';
 import type { Status } from '../api/types/meta-v1.ts';
 import { messageOf } from './api-errors.ts';
@@ -52,7 +52,7 @@ function clientOf(transport: Transport, scope: AbortSignal | undefined, close: (
     resource: <T extends KubeObject>(ref: ResourceRef<T> | ResourceRef, options: ResourceOptions = {}) =>
       new RestResource<T>(transport, ref, options, scope, seenMax),
     async request<R>(method: string, path: string, body?: unknown, signal?: AbortSignal, accept?: string): Promise<R> {
-      const text = body === undefined ? undefined : exactJson(body);
+      const text = body === undefined ? undefined : goJson(body);
       return (await transport.request({
         method,
         path,
@@ -139,7 +139,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
       path: `${this.#path(namespace, name, subresource)}${type === 'apply' ? applyQuery : ''}`,
       accept: this.#accept.object,
       contentType: patchContentTypes[type],
-      body: exactJson(body),
+      body: goJson(body),
       signals: [this.#scope],
       seenMax: this.#seenMax(),
     })) as T;
@@ -179,7 +179,7 @@ class RestResource<T extends KubeObject> implements ResourceClient<T> {
   }
 
   #send(method: string, path: string, body: unknown): Promise<unknown> {
-    const text = body === undefined ? undefined : exactJson(body);
+    const text = body === undefined ? undefined : goJson(body);
     return this.#transport.request({ method, path, body: text, signals: [this.#scope], seenMax: this.#seenMax() });
   }
 

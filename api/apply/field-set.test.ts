@@ -17,6 +17,7 @@ const texts = (set: object): string[] => [...pathsOf(set as never)].map(pathText
 
 void t.test('path elements are normalized, printed and ordered as in Kubernetes', (t) => {
   t.equal(keyElement([['name', 'a<b']]), 'k:{"name":"a\\u003cb"}', 'HTML is escaped as Go escapes it');
+  t.equal(keyElement([['name', '\bC:\\bin']]), String.raw`k:{"name":"\u0008C:\\bin"}`);
   t.equal(valueElement('\b'), 'v:"\\u0008"');
   t.equal(canonicalElement('k:{ "b": 1, "a": "x" }'), 'k:{"a":"x","b":1}', 'keys are sorted, spaces dropped');
   t.equal(canonicalElement('x:whatever'), undefined, 'elements with an unknown prefix are skipped');

@@ -20,11 +20,19 @@ const knownNamesMax = 16_384;
 
 export const fieldElement = memoized(knownNamesMax, (name: string): PathElement => `f:${name}`);
 
-export const valueElement = (value: unknown): PathElement => `v:${goJson(value)}`;
+const longEscapes: Readonly<Record<string, string>> = { '\\b': '\\u0008', '\\f': '\\u000c' };
+
+/** Kubernetes writes path elements with a JSON library that has no short escapes for backspace and form feed. */
+function elementJson(value: unknown): string {
+  const json = goJson(value);
+  return json.includes('\\') ? json.replaceAll(/\\./g, (escape) => longEscapes[escape] ?? escape) : json;
+}
+
+export const valueElement = (value: unknown): PathElement => `v:${elementJson(value)}`;
 
 /** `pairs` must be sorted by name. */
 export const keyElement = (pairs: readonly (readonly [name: string, value: unknown])[]): PathElement =>
-  `k:{${pairs.map(([name, value]) => `${goJson(name)}:${goJson(value)}`).join(',')}}`;
+  `k:{${pairs.map(([name, value]) => `${elementJson(name)}:${elementJson(value)}`).join(',')}}`;
 
 /** The string is not a valid path element. */
 export class PathElementError extends Error {

@@ -3,7 +3,7 @@
  * structs always written, even if zero; repeated numbers unpacked; maps sorted by key.
  */
 import protobuf from 'protobufjs/minimal.js';
-import { exactJson } from '../meta/large-integer.ts';
+import { goJson } from '../meta/go-text.ts';
 import type { Writer } from 'protobufjs';
 import { base64ToBytes } from '../meta/base64.ts';
 import { parseMicroTime, parseTime } from '../meta/time.ts';
@@ -125,7 +125,7 @@ function writeMessage(writer: Writer, node: MessageNode, value: unknown): void {
       return;
     case 'fieldsV1':
     case 'rawExtension':
-      if (value !== undefined && value !== null) tag(writer, 1, delimited).bytes(text.encode(exactJson(value)));
+      if (value !== undefined && value !== null) tag(writer, 1, delimited).bytes(text.encode(goJson(value)));
       return;
     default:
       if (node.go !== emptyMessage) throw new Error(`a ${node.go} has no protobuf form`);

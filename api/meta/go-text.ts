@@ -30,15 +30,17 @@ export function goQuote(text: string): string {
 
 /** matches strings that need no escaping, which are the most common */
 const isPlain = /^[ !#-%'-;=?-[\]-\u007f]*$/;
-const escapeOrUnlike = /[<>&\u2028\u2029]|\\./g;
-const codes: Readonly<Record<string, number>> = { '\\b': 8, '\\f': 12 };
+const escapedInHtml = /[<>&\u2028\u2029]/g;
 
-/** JSON in Go's format, which also escapes `<`, `>`, `&` and line separators. */
-export function goJson(value: unknown): string {
+/**
+ * JSON as Go's encoding/json writes it, which also escapes `<`, `>`, `&` and line separators. Go clients get embedded
+ * objects as raw bytes, and compare them with their own encoding.
+ */
+export function goJson(value: unknown, indent?: number): string {
   if (typeof value === 'string' && isPlain.test(value)) return `"${value}"`;
   if (Number.isSafeInteger(value)) return String(value);
-  return exactJson(value).replaceAll(escapeOrUnlike, (found) => {
-    const code = found.length === 1 ? found.charCodeAt(0) : codes[found];
-    return code === undefined ? found : `\\u${code.toString(16).padStart(4, '0')}`;
-  });
+  return exactJson(value, indent).replaceAll(
+    escapedInHtml,
+    (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  );
 }

@@ -23,7 +23,7 @@ void t.test('built-in kinds round a large integer to a number within int64; embe
   t.end();
 });
 
-void t.test('goJson escapes like Go, and does not mistake a backslash followed by b for a backspace', (t) => {
-  t.equal(goJson(['<\b', 'C:\\bin']), String.raw`["\u003c\u0008","C:\\bin"]`);
+void t.test("goJson escapes like Go's encoding/json", (t) => {
+  t.equal(goJson(['<\b', 'C:\\bin']), String.raw`["\u003c\b","C:\\bin"]`);
   t.end();
 });

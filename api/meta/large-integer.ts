@@ -4,7 +4,7 @@
  * JSON.stringify cannot write a bigint, so in memory such a value is a string with a mark: `"\udc009007199254740993"`.
  * The mark is half a surrogate pair, which no valid Unicode string contains. Copies, patches and comparisons need no
  * special handling. Type checks must call `largeIntegerOf`, and JSON that leaves the server must be written by
- * `exactJson`.
+ * `exactJson` or `goJson`.
  */
 
 const mark = '\udc00';

@@ -1,5 +1,6 @@
 import { readAtMost } from '../../base/http/read-at-most.ts';
-import { exactJson, withMarkedIntegers } from '../../api/meta/large-integer.ts';
+import { goJson } from '../../api/meta/go-text.ts';
+import { withMarkedIntegers } from '../../api/meta/large-integer.ts';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
 import { isIP } from 'node:net';
@@ -105,7 +106,7 @@ export class WebhookClient {
 
   /** Returns the JSON of the response. */
   async ask(target: WebhookTarget, body: unknown, timeoutMs: number): Promise<unknown> {
-    const text = await this.send(target, exactJson(body), timeoutMs);
+    const text = await this.send(target, goJson(body), timeoutMs);
     try {
       return JSON.parse(withMarkedIntegers(text)) as unknown;
     } catch {

@@ -1,5 +1,5 @@
 import { writeYaml } from '../../api/codec/yaml.ts';
-import { exactJson } from '../../api/meta/large-integer.ts';
+import { goJson } from '../../api/meta/go-text.ts';
 import { encodeObject } from '../../api/codec/protobuf.ts';
 import { parseGroupVersion } from '../../api/schema/schema.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
@@ -10,7 +10,7 @@ const yamlCharactersMax = 512 * 1024;
 
 /** Writes YAML. Objects that are too long or too deep for the writer become JSON, which is valid YAML. */
 function yamlOf(object: KubeObject): string {
-  const json = exactJson(object);
+  const json = goJson(object);
   if (json.length > yamlCharactersMax) return `${json}\n`;
   try {
     return writeYaml(object);
@@ -27,5 +27,5 @@ export function encodeAny(object: KubeObject, form: Form): string | Uint8Array {
     return encodeObject(object, gvk);
   }
   if (form.mediaType === 'application/yaml') return yamlOf(object);
-  return form.pretty ? `${exactJson(object, 2)}\n` : `${exactJson(object)}\n`;
+  return form.pretty ? `${goJson(object, 2)}\n` : `${goJson(object)}\n`;
 }

@@ -1,6 +1,6 @@
 import { memoized } from '../../base/memoized.ts';
 import type { KubeObject } from '../../api/meta/kube-object.ts';
-import { exactJson } from '../../api/meta/large-integer.ts';
+import { goJson } from '../../api/meta/go-text.ts';
 import { markedJsonBytes, withMark } from './write-mark.ts';
 
 /** A stored object, ready to be sent as JSON. */
@@ -41,14 +41,14 @@ const typeOfStart = memoized(startsMax, (start: string): StoredJson['type'] | un
 export function encodeForStore({ kind, apiVersion, metadata, ...others }: KubeObject): Uint8Array {
   const { resourceVersion: _, managedFields, name, ...more } = metadata ?? {};
   const ordered = metadata && { managedFields, name, ...more };
-  return withMark(exactJson({ kind, apiVersion, metadata: ordered, ...others }));
+  return withMark(goJson({ kind, apiVersion, metadata: ordered, ...others }));
 }
 
 /** Returns an object's JSON without kind and apiVersion, with the fields in the same order as in the store. */
 export function bareJsonOf(object: KubeObject): string {
   const { kind: _, apiVersion: __, metadata, ...others } = object;
   const { resourceVersion, managedFields, name, ...more } = metadata ?? {};
-  return exactJson({ metadata: metadata && { resourceVersion, managedFields, name, ...more }, ...others });
+  return goJson({ metadata: metadata && { resourceVersion, managedFields, name, ...more }, ...others });
 }
 
 /** Removes managedFields, which make up 40 % of a pod's JSON. */

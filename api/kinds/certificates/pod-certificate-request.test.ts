@@ -55,7 +55,7 @@ void t.test('a certificate is issued only once, and must match the key and the t
       status: { conditions: [condition], certificateChain, ...times, ...changes },
     });
   };
-  const refused = async (why: string, answer: ReturnType<typeof issue>) => t.match((await answer).text, why);
+  const refused = async (why: string, answer: ReturnType<typeof issue>) => t.match((await answer).json.message, why);
   await refused('was not issued to the requested public key', issue(await newKeys()));
   await refused('status.notAfter: Required value', issue(keys, { notAfter: undefined }));
   await refused('must be set to the NotAfter time encoded', issue(keys, { notAfter: text(later(3)) }));

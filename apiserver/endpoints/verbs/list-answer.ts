@@ -2,7 +2,7 @@
  * Encodes lists in time slices, so that the server answers other requests during the seconds that a long list takes.
  */
 import { encodeListItem, encodeMessage, envelopeOf, protobufMediaType } from '../../../api/codec/protobuf.ts';
-import { exactJson } from '../../../api/meta/large-integer.ts';
+import { goJson } from '../../../api/meta/go-text.ts';
 import { apiVersionOf, parseGroupVersion } from '../../../api/schema/schema.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
 import type { Printer } from '../../printers/printer.ts';
@@ -134,7 +134,7 @@ export async function sendList(
     }
     const rowOf = (item: CachedObject): string => {
       const { rows } = tableOf(ctx, printer, entry, [objectOf(item)], { ...options, noHeaders: true });
-      return exactJson((rows as unknown[])[0]);
+      return goJson((rows as unknown[])[0]);
     };
     sendJson(ctx, tableOf(ctx, printer, entry, [], options), await all(jsonParts(result.items, rowOf)));
     return;

@@ -1,5 +1,5 @@
 import { encodeWatchEvent, frame, watchEventOf } from '../../../api/codec/protobuf.ts';
-import { exactJson } from '../../../api/meta/large-integer.ts';
+import { goJson } from '../../../api/meta/go-text.ts';
 import { apiVersionOf } from '../../../api/schema/schema.ts';
 import type { Status } from '../../../api/types/meta-v1.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
@@ -50,7 +50,7 @@ export class WatchFrames {
 
   event(type: EventType, stored: CachedObject): Uint8Array | Promise<Uint8Array> {
     const shown = inRequestedVersion(this.#entry, stored);
-    if (this.#form.as === 'table') return jsonFrame(type, exactJson(this.#table(shown.object)));
+    if (this.#form.as === 'table') return jsonFrame(type, goJson(this.#table(shown.object)));
     const form = `${this.#form.mediaType} ${this.#form.as} ${this.#form.slim} ${type}`;
     if (this.isProtobuf && this.#form.as === 'object' && stored.storedBytes >= largeBytes) {
       return shown.encoded(form, () => this.#encodeElsewhere(type, shown));
@@ -67,7 +67,7 @@ export class WatchFrames {
     const isPartial = this.#form.as === 'partial';
     if (!isPartial && !this.isProtobuf) return jsonFrame(type, (this.#form.slim ? shown.slim : shown).json);
     const object = isPartial ? partialOf(shown.object) : shown.object;
-    if (!this.isProtobuf) return jsonFrame(type, exactJson(object));
+    if (!this.isProtobuf) return jsonFrame(type, goJson(object));
     return frame(encodeWatchEvent(type, object, isPartial ? partialKind : gvkOf(this.#entry)));
   }
 
