@@ -17,17 +17,16 @@ void t.test('an embedded object that Go encoded comes back with the same bytes i
     const data = `{"z${text()}":["${text()}",1.5,9007199254740993],"a":{"b":"${text()}"}}`;
     const body = `{"metadata":{"name":"${name}"},"revision":1,"data":${data}}`;
     const path = `${revisions}/${name}`;
-    const ask = (...request) => server.admin.request(...request);
     const patch = { body: { revision: 2 }, contentType: 'application/merge-patch+json' };
     const answers = {
-      'dry run': await ask('POST', `${revisions}?dryRun=All`, { body }),
-      create: await ask('POST', revisions, { body }),
-      patch: await ask('PATCH', path, patch),
-      get: await ask('GET', path),
-      list: await ask('GET', revisions),
-      protobuf: await ask('GET', path, { headers: { accept: 'application/vnd.kubernetes.protobuf' } }),
+      'dry run': await server.admin.request('POST', `${revisions}?dryRun=All`, { body }),
+      create: await server.admin.request('POST', revisions, { body }),
+      patch: await server.admin.request('PATCH', path, patch),
+      get: await server.admin.request('GET', path),
+      list: await server.admin.request('GET', revisions),
+      protobuf: await server.admin.request('GET', path, { headers: { accept: 'application/vnd.kubernetes.protobuf' } }),
     };
-    const changed = Object.keys(answers).filter((form) => !answers[form].text.includes(data));
+    const changed = Object.entries(answers).filter(([, answer]) => !answer.text.includes(data));
     t.strictSame(changed, [], data);
   }
 });
