@@ -38,6 +38,8 @@ export interface KindRules<T> {
   readonly ignoresPropagation?: boolean;
   /** clients get this warning if their DELETE orphans the dependents because of `orphansByDefault` */
   readonly deleteWarning?: string;
+  /** returns the reason why clients may not delete the object with this name, if there is one */
+  readonly whyUndeletable?: (name: string) => string | undefined;
   /** clients get this warning with every request */
   readonly deprecation?: string;
   /** the store deletes an object this long after it was written */

@@ -57,6 +57,8 @@ export const priorityClass = kind<PriorityClass>({
   validate: validatePriorityClass,
   validateUpdate: validatePriorityClassUpdate,
   defaults: priorityClassDefaults,
+  whyUndeletable: (name) =>
+    Object.hasOwn(systemClasses, name) ? 'this is a system priority class and cannot be deleted' : undefined,
   columns: {
     cells: (object, nowMs) => [
       nameOf(object),

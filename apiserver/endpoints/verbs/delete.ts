@@ -1,6 +1,6 @@
 import { decodeBody } from '../../../api/codec/body.ts';
 import type { KubeObject } from '../../../api/meta/kube-object.ts';
-import { newConflict, newNotFound, successStatus } from '../../../api/meta/status.ts';
+import { newConflict, newForbidden, newNotFound, successStatus } from '../../../api/meta/status.ts';
 import type { DeleteOptions } from '../../../api/types/meta-v1.ts';
 import { deleteObject } from '../../objects/delete-object.ts';
 import { keyOfPlace } from '../../objects/get-object.ts';
@@ -51,6 +51,8 @@ export async function remove(request: ResourceRequest): Promise<void> {
   const { ctx, entry, services } = request;
   const form = negotiateOrThrow(ctx, entry);
   const options = deleteOptionsOf(ctx);
+  const why = entry.whyUndeletable?.(ctx.info.name);
+  if (why !== undefined) throw newForbidden(groupResourceOf(entry), ctx.info.name, why);
   if (
     entry.deleteWarning !== undefined &&
     options.propagationPolicy === undefined &&

@@ -155,6 +155,7 @@ const otherCases = [
   priorities.put('priority changes', 'priority', { description: 'x' }),
   priorities.table('priority as a table', 'priority'),
   priorities.table('system priority as a table', 'system-node-critical'),
+  priorities.delete('system priority is deleted', 'system-node-critical'),
   runtimes.create('runtime', { handler: 'runc' }),
   runtimes.create('runtime with all', {
     handler: 'h',
