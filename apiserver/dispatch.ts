@@ -123,8 +123,10 @@ async function answerResource(options: DispatchOptions, ctx: RequestContext): Pr
   const entry = await findEntry(catalog, group, version, resource);
   if (entry === undefined) return answerUnstored(options, ctx);
   const { namespaced } = entry.info;
-  for (const warning of entry.custom?.warnings ?? []) ctx.reply.warn(warning);
-  if (entry.deprecation !== undefined) ctx.reply.warn(entry.deprecation);
+  if (entry.deprecation !== undefined) {
+    ctx.reply.warn(entry.deprecation);
+    ctx.audit?.annotate('k8s.io/deprecated', 'true');
+  }
   // `/api/v1/namespaces/x/nodes` is not a valid path; neither is `/api/v1/pods/x`.
   if (!namespaced && namespace !== '' && !isNamespaceItself(ctx.info)) return false;
   if (namespaced && namespace === '' && verb !== 'list' && verb !== 'watch') {

@@ -95,7 +95,7 @@ void t.test('the API server records requests in the audit log', async (t) => {
   const sink = new MemorySink();
   const rules = [
     { level: 'RequestResponse', resources: [{ group: '', resources: ['configmaps'] }] },
-    { level: 'Metadata', resources: [{ group: '', resources: ['secrets', 'pods'] }] },
+    { level: 'Metadata', resources: [{ group: '', resources: ['secrets', 'pods', 'endpoints'] }] },
     { level: 'Metadata', nonResourceURLs: ['/apis'] },
   ];
   const server = await startTestServer({ audit: { policy: readAuditPolicy(policyOf(rules)), sink } });
@@ -141,6 +141,11 @@ void t.test('the API server records requests in the audit log', async (t) => {
     const [, complete] = take();
     t.hasStrict(complete, { responseObject: { data: { x: 'y' } } });
     t.strictSame(complete?.['sourceIPs'], ['192.0.2.7', '127.0.0.1']);
+  });
+
+  await t.test('a request for a deprecated resource is marked', async (t) => {
+    await admin.request('GET', '/api/v1/endpoints');
+    t.hasStrict(take().at(-1), { annotations: { 'k8s.io/deprecated': 'true' } });
   });
 
   await t.test('a patch adds nothing to objectRef', async (t) => {

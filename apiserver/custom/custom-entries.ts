@@ -88,16 +88,15 @@ const resourceColumn = (column: CustomResourceColumnDefinition): ResourceColumn 
 const columnsOf = (version: CustomResourceDefinitionVersion): readonly CustomResourceColumnDefinition[] =>
   version.additionalPrinterColumns?.length ? version.additionalPrinterColumns : [ageColumn];
 
-function warningsOf({ spec }: CustomResourceDefinition, version: CustomResourceDefinitionVersion): string[] {
-  if (!version.deprecated) return [];
-  if (version.deprecationWarning !== undefined) return [version.deprecationWarning];
+function deprecationOf({ spec }: CustomResourceDefinition, version: CustomResourceDefinitionVersion): string {
+  if (version.deprecationWarning !== undefined) return version.deprecationWarning;
   const { group, names, versions } = spec;
   const [best] = versions
     .filter(({ served, deprecated, name }) => served && !deprecated && compareVersions(name, version.name) < 0)
     .map(({ name }) => name)
     .sort(compareVersions);
   const text = `${group}/${version.name} ${names.kind} is deprecated`;
-  return [best === undefined ? text : `${text}; use ${group}/${best} ${names.kind}`];
+  return best === undefined ? text : `${text}; use ${group}/${best} ${names.kind}`;
 }
 
 const identityOf = ({ metadata, spec, status }: CustomResourceDefinition): string =>
@@ -200,6 +199,7 @@ function entryOf(
     unconditionalUpdate: false,
     createOnUpdate: false,
     returnsDeleted: false,
+    ...(version.deprecated && { deprecation: deprecationOf(definition, version) }),
     warnings: (object, old) => finalizerWarnings(object.metadata, old?.metadata),
     prepareForCreate(object) {
       if (subresources?.status !== undefined) delete object['status'];
@@ -219,7 +219,6 @@ function entryOf(
       listKind: names.listKind ?? `${names.kind}List`,
       isStorage: version.storage,
       codec,
-      warnings: warningsOf(definition, version),
       definition,
       isTerminating: definition.metadata?.deletionTimestamp !== undefined || isTrue(definition, 'Terminating'),
       identity,

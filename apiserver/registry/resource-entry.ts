@@ -17,8 +17,6 @@ interface CustomResource {
     /** returns a copy of the object in any API version of the resource, without pruning it */
     toVersion(object: KubeObject, apiVersion: string): Promise<KubeObject>;
   };
-  /** the warnings that clients get with every request for this version */
-  readonly warnings: readonly string[];
   /** true while the definition is being deleted; new objects are refused during that time */
   readonly isTerminating: boolean;
   readonly definition: CustomResourceDefinition;

@@ -201,7 +201,7 @@ const authentication: readonly TableFlag[] = [
     'issuer of new service account tokens; repeat the flag to accept tokens of other issuers, too',
     'https://kubernetes.default.svc.cluster.local',
   ),
-  file('service-account-jwks-uri', "URL of the issuer's public keys (default this server)"),
+  file('service-account-jwks-uri', "URL of the issuer's public keys (default ISSUER/openid/v1/jwks)"),
   time('service-account-max-token-expiration', '0s', 'maximum lifetime of service account tokens; 0 means no limit'),
   toggle(
     'service-account-extend-token-expiration',
