@@ -12,7 +12,7 @@ void t.test('planRetention removes old logs, and the oldest beyond the size limi
   const half = keptBytesMax / 2;
   t.strictSame(planRetention([kept('new', 1, half), kept('old', keptMs, 1), kept('fits', 2, half)], nowMs), ['old']);
   t.strictSame(planRetention([kept('c', 3, 1), kept('a', 1, half), kept('b', 2, half)], nowMs), ['c']);
-  t.strictSame(planRetention([kept('huge', 1, keptBytesMax + 1)], nowMs), ['huge']);
+  t.strictSame(planRetention([kept('huge', 1, keptBytesMax + 1), kept('older', 2, 1)], nowMs), ['huge']);
   t.end();
 });
 
