@@ -100,6 +100,9 @@ void t.test('load reads archives of docker save and podman save, with shared lay
   );
   t.equal(loaded[0]?.layers[0], loaded[2]?.layers[0]);
   t.strictSame(await store.resolve(digestOf(nameless.config)), loaded[2]);
+  await writeFile(join(root, 'again.tar'), dockerArchive([{ image: second, tags: ['other:1'] }]));
+  const [again] = await store.load(join(root, 'again.tar'));
+  t.strictSame(again?.names, ['docker.io/library/other:1'], 'a load reports only the names in its archive');
 });
 
 void t.test('load chooses this machine’s image from an index, even if the archive lacks the others', async (t) => {

@@ -167,7 +167,8 @@ export class ImageStore {
       const loaded: StoredImage[] = [];
       for (const content of contents) {
         const names = [...new Set([...content.names, ...more])];
-        loaded.push(await this.#add({ ...content, names }, { isLoaded: true }));
+        const image = await this.#add({ ...content, names }, { isLoaded: true });
+        loaded.push({ ...image, names: image.names.filter((each) => names.includes(each)) });
       }
       return loaded;
     } catch (error) {
