@@ -181,8 +181,8 @@ function memoryCause(
 }
 
 const isProbeKill = ({ reason, message }: EventNote): boolean => reason === 'Killing' && message.includes(' failed');
-/** the exit codes of a program that obeys SIGTERM, or that ignores it and gets SIGKILL */
-const stopCodes = [0, 137, 143];
+/** the exit codes after SIGTERM or SIGKILL. A Go program that is process 1 and has no handler exits with 2 */
+const stopCodes = [0, 2, 137, 143];
 
 /**
  * True if events show that the kubelet ended the container's last run for no fault of its own: the pod was edited, or

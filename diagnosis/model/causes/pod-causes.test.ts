@@ -320,7 +320,7 @@ void t.test('a container that was stopped with its node does not count as crashi
   };
   const newSandbox = event('SandboxChanged', 'Pod sandbox changed, it will be killed and re-created.'); // 30 s ago
   t.notMatch(await problemsAfter(137, 40, newSandbox), /keeps crashing/);
-  for (const exitCode of [0, 137, 143]) {
+  for (const exitCode of [0, 2, 137, 143]) {
     t.notMatch(await problemsAfter(exitCode, 97, newSandbox), /crashing|exits right/, 'after a run of 3 s');
     t.match(await problemsAfter(exitCode, 97), /crashing|exits right/, 'after a run of 3 s in the same sandbox');
   }
