@@ -31,6 +31,10 @@ interface Progress {
   isNewLine: boolean;
 }
 
+/** Kubernetes prints timestamps with a fixed width, whatever the runtime wrote. */
+const withNineDigits = (time: string): string =>
+  time.replace(/(?<=T\d\d:\d\d:\d\d)(?:\.(\d+))?/, (_, digits: string = '') => `.${digits.padEnd(9, '0')}`);
+
 /** Formats lines for the client until the request's byte or line limit is reached. */
 function* shown(lines: readonly Buffer[], options: LogOptions, left: Progress): Generator<Buffer> {
   for (const raw of lines) {
@@ -42,7 +46,9 @@ function* shown(lines: readonly Buffer[], options: LogOptions, left: Progress): 
     left.isNewLine = line.text.at(-1) === newline;
     if (options.sinceMs !== undefined && line.atMs < options.sinceMs) continue;
     const text =
-      options.timestamps && beginsLine ? Buffer.concat([Buffer.from(`${line.time} `), line.text]) : line.text;
+      options.timestamps && beginsLine
+        ? Buffer.concat([Buffer.from(`${withNineDigits(line.time)} `), line.text])
+        : line.text;
     const cut = text.length > left.bytes ? text.subarray(0, left.bytes) : text;
     left.bytes -= cut.length;
     yield cut;
