@@ -313,7 +313,8 @@ class NodeKubelet implements Kubelet {
       pods: () => this.#podList(),
       podNamed: (namespace, name) => {
         const found = this.#pods.lister.get(name, namespace);
-        return found && isMirror(found) ? this.#services.staticPods.named(namespace, name) : found;
+        const pod = found && isMirror(found) ? this.#services.staticPods.named(namespace, name) : found;
+        return pod && this.#workers.withLatestStatus(pod);
       },
       apiPods: this.#pods.lister,
       node: () => this.#agent.node,

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { allContainers } from '../../../api/pods/containers.ts';
-import type { Pod, ResourceRequirements } from '../../../api/types/core-v1.ts';
+import type { Pod, PodStatus, ResourceRequirements } from '../../../api/types/core-v1.ts';
 import type { BackoffEntry } from './restart-backoff.ts';
 
 /**
@@ -47,6 +47,8 @@ export interface PodRecord {
   readonly uid: string;
   /** the latest version from the API server; undefined for a pod that only the runtime knows */
   pod: Pod | undefined;
+  /** the latest computed status, which the API server may not have yet */
+  status?: PodStatus;
   /** the uid of the API object that receives the status: the pod itself or a static pod's mirror; '' if none */
   reportedAs: string;
   /** true if the API server no longer has the pod */

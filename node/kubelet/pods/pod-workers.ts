@@ -104,6 +104,11 @@ export class PodWorkers {
     return this.#records.get(uid)?.volumes ?? new Map();
   }
 
+  /** Returns the pod with its latest status. A client may see that status before the kubelet's own watch does. */
+  withLatestStatus(pod: Pod): Pod {
+    return { ...pod, status: this.#records.get(pod.metadata?.uid ?? '')?.status ?? pod.status };
+  }
+
   /** Sets the current version of a pod, from the API server or a file. */
   set(pod: Pod, reportedAs = pod.metadata?.uid ?? ''): void {
     const record = this.#record(pod.metadata?.uid ?? '');
@@ -189,6 +194,7 @@ export class PodWorkers {
     const isEnding =
       pod.metadata?.deletionTimestamp !== undefined || record.failure !== undefined || isFinal(pod.status);
     const status = podStatus(await this.#statusInput(record, pod, observed, isEnding));
+    record.status = status;
     // Keep managing containers even if the status cannot be reported. The error is thrown at the end, so that the queue
     // retries this sync.
     const unreported = await this.#report(record, pod, status).then(
