@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { Node } from '../../../api/types/core-v1.ts';
-import { nodes, pods } from '../../../client/resources.ts';
+import { sleep } from '../../../base/clock.ts';
+import { events, nodes, pods } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startControllerManager } from '../controller-manager.ts';
 import { log, startCluster } from '../testing/cluster.ts';
@@ -44,4 +45,21 @@ void t.test('a node without heartbeats gets all its taints in one update, and it
     return list(pods).length === 0;
   });
   test.strictSame([...seen], ['', 'NoSchedule,NoExecute']);
+});
+
+void t.test('pods stay ready while their node reports Ready=False, until it stops reporting', async (test) => {
+  const controllers = ['node-lifecycle-controller'];
+  const { store, create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
+  const ready = (status: string) => ({ conditions: [{ type: 'Ready', status }] });
+  const isTainted = (): boolean => (store.get(nodes, '', 'n1') as Node).spec?.taints?.length === 2;
+  const podReady = () => list(pods)[0]?.status?.conditions?.[0]?.status;
+  for (const name of ['n1', 'n2']) create(nodes, { metadata: { name }, status: ready('True') });
+  create(pods, { metadata: { name: 'a' }, spec: { nodeName: 'n1' }, status: ready('True') });
+  await eventually('the nodes are registered', () => list(events).length === 2);
+  patch(nodes, 'n1', { status: ready('False') });
+  await eventually('the node is tainted', isTainted);
+  await sleep(200);
+  test.equal(podReady(), 'True');
+  patch(nodes, 'n1', { status: ready('Unknown') });
+  await eventually('the pod is unready', () => podReady() === 'False');
 });

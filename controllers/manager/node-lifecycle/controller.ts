@@ -16,7 +16,7 @@ import { unreadyPodsController } from './unready-pods.ts';
 import { planEvictions } from './zones.ts';
 import type { ZoneBudget } from './zones.ts';
 
-/** Sets the conditions of nodes without heartbeats to Unknown, taints unhealthy nodes, and marks their pods unready. */
+/** Marks nodes without heartbeats as Unknown and their pods as unready, and taints unhealthy nodes. */
 export function nodeLifecycleController(context: ControllerContext): Controller {
   const monitor = new NodeMonitor(context);
   const marks = reconciler(context, {
