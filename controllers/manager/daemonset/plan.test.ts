@@ -81,6 +81,8 @@ void t.test('planDaemons creates and deletes pods so that each selected node has
     ['OnDelete replaces no pods', view('ao bo co', three, { updateStrategy: { type: 'OnDelete' } }), ''],
     ['surge: the new pod is created first', view('ao bo co', three, surge), '+a'],
     ['surge: waits until the new pod is ready', view('ao ax bo co', three, surge), ''],
+    ['surge: an unready old pod stays until the new one exists', view('aox b c', three, surge), '+a'],
+    ['surge: an unready old pod does not wait for the new one', view('aox ax b c', three, surge), '-aox'],
     ['surge: a tainted node loses its old pod', view('ao b c', [taintedA, node('b'), node('c')], surge), '-ao'],
     [
       'surge: a tainted node keeps its old pod while other pods are unready',

@@ -72,7 +72,7 @@ function limitsOf({ set }: DaemonView, desired: number): { maxSurge: number; max
   return { maxSurge: surge, maxUnavailable: surge === 0 ? Math.max(1, unavailable) : unavailable };
 }
 
-/** Plans one pod per node. An update with `maxSurge` keeps the old pod until the new one is available. */
+/** Plans one pod per node. An update with `maxSurge` keeps a ready old pod until the new one is available. */
 export function planDaemons(view: DaemonView): DaemonPlan {
   if (view.set.metadata?.deletionTimestamp) return { create: [], delete: [] };
   const perNode = podsByNode(view);
@@ -134,7 +134,9 @@ function planSurge(view: DaemonView, perNode: readonly Place[], maxSurge: number
   );
   const down = outdated.filter(({ old }) => !isUp(old[0]));
   const available = outdated.filter(({ old }) => isUp(old[0])).slice(0, Math.max(0, maxSurge - surging.length));
-  const replaced = perNode.filter(({ current }) => current.some(isUp)).flatMap(({ old }) => old);
+  const replaced = perNode
+    .filter(({ current }) => current.length > 0)
+    .flatMap(({ old, current }) => (current.some(isUp) ? old : old.filter((pod) => !isPodReady(pod))));
   const misscheduled = perNode
     .filter(({ mayRun, current }) => !mayRun && !current.some(isUp))
     .flatMap(({ old }) => old);

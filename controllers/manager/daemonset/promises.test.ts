@@ -65,6 +65,10 @@ class Simulation {
     const isSentAway = (pod: Pod): boolean =>
       this.#nodes.some((node) => node.metadata?.name === nodeOf(pod) && !suits(node).mayStay);
     const sentAway = new Set(plan.delete.filter((pod) => serves(pod) && isSentAway(pod)).map(nodeOf)).size;
+    const kept = this.#pods.filter((pod) => isPodActive(pod) && !plan.delete.includes(pod));
+    const updated = new Set(kept.filter((pod) => this.#isNew(pod)).map(nodeOf));
+    const useless = kept.find((pod) => !this.#isNew(pod) && !isPodReady(pod) && updated.has(nodeOf(pod)));
+    if (useless) return `the unready ${useless.metadata?.name} stays beside its replacement`;
     if (plan.delete.length > 0) this.#delete(plan.delete);
     else plan.create.forEach((node) => this.#create(node));
     const after = this.#count();
@@ -79,6 +83,10 @@ class Simulation {
 
   get #hash(): string {
     return `v${this.#version}`;
+  }
+
+  #isNew(pod: Pod): boolean {
+    return pod.metadata?.labels?.['controller-revision-hash'] === this.#hash;
   }
 
   #delete(pods: readonly Pod[]): void {
@@ -125,8 +133,7 @@ class Simulation {
   /** True if every node that should have a pod has one, and all pods are ready and up to date. */
   get isRolledOut(): boolean {
     const { desired, served } = this.#count();
-    const isNew = (pod: Pod): boolean => pod.metadata?.labels?.['controller-revision-hash'] === this.#hash;
-    return served === desired && this.#pods.every((pod) => serves(pod) && isNew(pod));
+    return served === desired && this.#pods.every((pod) => serves(pod) && this.#isNew(pod));
   }
 }
 
