@@ -67,3 +67,9 @@ void t.test('pods of a deleted Job lose their finalizer', async (test) => {
   await eventually('the finalizers are removed', () => tracked() === 0);
   test.equal(list(pods).length, 2);
 });
+
+void t.test('a Job with activeDeadlineSeconds: 0 fails without creating a pod', async (test) => {
+  const { server, condition } = await start(test, { activeDeadlineSeconds: 0 });
+  await eventually('failed', () => condition('Failed')?.reason === 'DeadlineExceeded');
+  test.notOk(server.requests.some((line) => line.startsWith('POST') && line.includes('/pods')));
+});

@@ -81,8 +81,10 @@ function restartsExceed(job: Job, pods: readonly Pod[], backoffLimit: number): b
 /** The ms until activeDeadlineSeconds have passed; undefined without a deadline. */
 export function untilDeadlineMs(job: Job, nowMs: number, correct = asStored): number | undefined {
   const { activeDeadlineSeconds } = job.spec ?? {};
+  if (activeDeadlineSeconds === undefined || isSuspended(job)) return undefined;
   const startMs = Date.parse(job.status?.startTime ?? '');
-  if (activeDeadlineSeconds === undefined || Number.isNaN(startMs) || isSuspended(job)) return undefined;
+  // a Job without `startTime` starts in this sync
+  if (Number.isNaN(startMs)) return activeDeadlineSeconds * 1000;
   return correct(job.metadata?.uid ?? '', startMs) + activeDeadlineSeconds * 1000 - nowMs;
 }
 
