@@ -15,6 +15,8 @@ import { templateHash } from './deployment/template-hash.ts';
  * pod, it holds the revision's whole name.
  */
 export const revisionLabel = 'controller-revision-hash';
+/** Kubernetes puts the hash of a StatefulSet's revision in this label, so we set both. */
+const statefulSetHashLabel = 'controller.kubernetes.io/hash';
 const nameMax = 223;
 
 /** The fields of StatefulSets and DaemonSets that `RevisionHistory` reads. */
@@ -133,7 +135,8 @@ export class RevisionHistory<O extends RevisionedOwner> {
     const template = owner.spec?.template ?? {};
     const hash = templateHash(template, collisionCount);
     const name = revisionName(owner, hash);
-    const labels = { ...template.metadata?.labels, [revisionLabel]: hash };
+    const labels: Record<string, string> = { ...template.metadata?.labels, [revisionLabel]: hash };
+    if (this.#ref.kind === 'StatefulSet') labels[statefulSetHashLabel] = hash;
     const metadata = { name, namespace, labels, annotations, ownerReferences: [controllerRef(this.#ref, owner)] };
     try {
       return { revision: await this.#client.create({ metadata, data, revision: number }), collisionCount };

@@ -27,6 +27,9 @@ void t.test('a StatefulSet starts, updates, rolls back to its earlier revision, 
   const names = (): (string | undefined)[] => list(pods).map(({ metadata }) => metadata?.name);
   await eventually('the first rollout is done', rolledOut('web:1'));
   test.strictSame(names(), ['web-0', 'web-1']);
+  const { name = '', labels } = list(controllerRevisions)[0]?.metadata ?? {};
+  const hash = name.slice('web-'.length);
+  test.strictSame(labels, { app: 'web', 'controller-revision-hash': hash, 'controller.kubernetes.io/hash': hash });
   const claims = (): string[] =>
     list(persistentVolumeClaims).map(
       ({ metadata }) => `${metadata?.name ?? ''} of ${metadata?.ownerReferences?.[0]?.name ?? 'nobody'}`,
