@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { ControllerRevision, StatefulSet } from '../../../api/types/apps-v1.ts';
+import { sleep } from '../../../base/clock.ts';
 import { controllerRevisions, events, persistentVolumeClaims, pods, statefulSets } from '../../../client/resources.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
@@ -87,4 +88,24 @@ void t.test('an event names the terminating claim that a new pod waits for', asy
   const failure = () => list(events).find(({ reason }) => reason === 'FailedCreate');
   await eventually('the event is there', () => failure() !== undefined);
   test.equal(failure()?.message, 'Create Pod web-0 in StatefulSet web failed error: pvc data-web-0 is being deleted');
+});
+
+void t.test('an event reports that a new retention policy was applied to a pod’s claims', async (test) => {
+  const controllers = ['statefulset-controller'];
+  const { create, patch, list } = await startCluster(test, { controllers, leaderElect: false });
+  const spec = {
+    replicas: 1,
+    selector: { matchLabels: { app: 'web' } },
+    template: template('web:1'),
+    volumeClaimTemplates: [{ metadata: { name: 'data' } }],
+    persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' },
+  };
+  create(statefulSets, { metadata: { name: 'web' }, spec });
+  const update = () => list(events).find(({ reason }) => reason === 'SuccessfulUpdate');
+  await eventually('the claim has an owner', () => !!list(persistentVolumeClaims)[0]?.metadata?.ownerReferences);
+  await sleep(200);
+  test.equal(update(), undefined);
+  patch(statefulSets, 'web', { spec: { persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain' } } });
+  await eventually('the event is there', () => update() !== undefined);
+  test.equal(update()?.message, 'Update Pod web-0 in StatefulSet web successful');
 });

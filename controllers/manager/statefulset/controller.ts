@@ -154,19 +154,22 @@ class Members {
   async #keepMember(set: StatefulSet, pod: Pod): Promise<void> {
     const ordinal = ordinalOf(set, pod) ?? 0;
     const { name = '', namespace, uid, deletionTimestamp } = pod.metadata ?? {};
-    if (deletionTimestamp === undefined && isWanted(set, ordinal)) {
-      const labels = identityLabelsToRestore(pod, ordinal);
-      if (labels !== undefined) {
-        await this.#podClient.patch(name, 'merge', { metadata: { uid, labels } }, namespace);
-        const message = `Update Pod ${name} in StatefulSet ${nameOf(set)} successful`;
-        this.#recorder.event(statefulSets, set, 'Normal', 'SuccessfulUpdate', message);
-      }
-      if (pod.status?.phase === 'Pending') await this.#makeClaims(set, ordinal, name);
+    const isStaying = deletionTimestamp === undefined && isWanted(set, ordinal);
+    const labels = isStaying ? identityLabelsToRestore(pod, ordinal) : undefined;
+    if (labels) await this.#podClient.patch(name, 'merge', { metadata: { uid, labels } }, namespace);
+    if (isStaying && pod.status?.phase === 'Pending') await this.#makeClaims(set, ordinal, name);
+    const hasNewOwners = await this.#keepClaimOwners(set, pod, ordinal);
+    // the first owners of a new pod's claims are part of its creation, not an update
+    const isNewSpec = set.status?.observedGeneration !== set.metadata?.generation;
+    if (labels || (isStaying && hasNewOwners && isNewSpec)) {
+      const message = `Update Pod ${name} in StatefulSet ${nameOf(set)} successful`;
+      this.#recorder.event(statefulSets, set, 'Normal', 'SuccessfulUpdate', message);
     }
-    await this.#keepClaimOwners(set, pod, ordinal);
   }
 
-  async #keepClaimOwners(set: StatefulSet, pod: Pod, ordinal: number): Promise<void> {
+  /** Applies the retention policy to the pod's claims. Returns true if that changed the owners of a claim. */
+  async #keepClaimOwners(set: StatefulSet, pod: Pod, ordinal: number): Promise<boolean> {
+    let isChanged = false;
     const deletes = Object.values(set.spec?.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete');
     for (const { metadata: { name = '', namespace } = {} } of memberClaims(set, ordinal)) {
       // if the cache lacks the claim, ask the server, because no sync runs when a new claim reaches the cache
@@ -180,7 +183,9 @@ class Members {
       }
       const owners = claimOwners(set, pod, !isWanted(set, ordinal), claim);
       if (owners) await patchOwners(this.#claimClient, claim, owners);
+      isChanged ||= owners !== undefined;
     }
+    return isChanged;
   }
 
   async #writeStatus(set: StatefulSet, status: StatefulSetStatus): Promise<void> {
