@@ -15,11 +15,18 @@ import { FakeStatus } from '../../../client/testing/fake-api-server.ts';
 import { eventually } from '../../../testing/eventually.ts';
 import { startCluster } from '../testing/cluster.ts';
 
+const managed = 'volumes.kubernetes.io/controller-managed-attach-detach';
+const managedNode = (name: string, status: Node['status'] = {}): Node => ({
+  metadata: { name, annotations: { [managed]: 'true' } },
+  status,
+});
+
 void t.test('volumes are attached to their pods’ nodes, unless the driver needs no attachment', async (t) => {
   const { store, create, client } = await startCluster(t, {
     controllers: ['persistentvolume-attach-detach-controller'],
     leaderElect: false,
   });
+  create(nodes, managedNode('n1'));
   create(csiDrivers, { metadata: { name: 'disks' }, spec: {} });
   create(csiDrivers, { metadata: { name: 'folders' }, spec: { attachRequired: false } });
   for (const driver of ['disks', 'folders']) {
@@ -42,7 +49,7 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
   await client.resource(pods).delete('p', 'default', { gracePeriodSeconds: 0 });
   await eventually('it is detached', () => attachments().length === 0);
 
-  create(nodes, { metadata: { name: 'n2' }, status: { volumesInUse: ['kubernetes.io/csi/disks^v'] } });
+  create(nodes, managedNode('n2', { volumesInUse: ['kubernetes.io/csi/disks^v'] }));
   for (const nodeName of ['n1', 'n2']) {
     create(pods, { metadata: { name: nodeName }, spec: { volumes, nodeName }, status: { phase: 'Succeeded' } });
   }
@@ -61,7 +68,8 @@ async function withMountedVolume(t: Test, clock = systemClock, accessModes = ['R
   const cluster = await startCluster(t, { controllers, leaderElect: false, clock });
   const { store, create } = cluster;
   const status = { volumesInUse: ['kubernetes.io/csi/disks^v'], conditions: [{ type: 'Ready', status: 'True' }] };
-  create(nodes, { metadata: { name: 'n1' }, status });
+  create(nodes, managedNode('n1', status));
+  for (const name of ['n2', 'n3']) create(nodes, managedNode(name));
   create(persistentVolumeClaims, { metadata: { name: 'c' }, spec: { volumeName: 'pv' } });
   create(persistentVolumes, {
     metadata: { name: 'pv' },
@@ -128,4 +136,16 @@ void t.test('a ReadWriteOnce volume is attached to one node at a time', async (t
   await eventually('the volume moves', () => nodeNames().includes('n2'));
   await sleep(200);
   t.strictSame(nodeNames(), ['n2']);
+});
+
+void t.test('a node without the annotation gets no attachment, but keeps one that is in use', async (t) => {
+  const { create, patch, runOn, attachments } = await withMountedVolume(t);
+  const nodeNames = () => new Set(attachments().map(({ spec }) => spec.nodeName));
+  patch(nodes, 'n1', { metadata: { annotations: { [managed]: null } }, status: { volumesInUse: [] } });
+  create(nodes, { metadata: { name: 'other' } });
+  ['other', 'unknown', 'n2'].forEach(runOn);
+  await eventually('the managed node has its attachment', () => nodeNames().has('n2'));
+  t.strictSame(nodeNames(), new Set(['n1', 'n2']));
+  patch(nodes, 'other', managedNode('other'));
+  await eventually('the annotation takes effect', () => nodeNames().has('other'));
 });

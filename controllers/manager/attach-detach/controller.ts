@@ -69,6 +69,10 @@ const unmountMsMax = 6 * 60_000;
 const isOutOfService = ({ spec }: Node): boolean =>
   (spec?.taints ?? []).some(({ key }) => key === 'node.kubernetes.io/out-of-service');
 
+/** True if the node's kubelet leaves attaching to this controller. */
+const isManaged = (node: Node | undefined): boolean =>
+  node?.metadata?.annotations?.['volumes.kubernetes.io/controller-managed-attach-detach'] !== undefined;
+
 /** False while we wait for the unmount. A force-deleted pod's volume stays mounted, and detaching can lose writes. */
 function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): boolean {
   if (!node?.status?.volumesInUse?.includes(uniqueName)) return true;
@@ -105,6 +109,7 @@ const nodeState = (node: Node): unknown => [
   node.status?.volumesAttached,
   isReady(node),
   isOutOfService(node),
+  isManaged(node),
 ];
 
 const everything = 'all';
@@ -170,7 +175,10 @@ export function attachDetachController(context: ControllerContext): Controller {
       for (const node of hosts.list())
         await reportAttached(client, node, (attached.get(keyOf(node)) ?? []).map(uniqueNameOf)).catch(note);
       for (const each of due) await ifFound(resource.delete(keyOf(each))).catch(note);
-      const missing = [...wanted.values()].filter((each) => !attachments.get(keyOf(each)));
+      // An unmanaged node gets no new attachments, but keeps those that its pods use.
+      const missing = [...wanted.values()].filter(
+        (each) => !attachments.get(keyOf(each)) && isManaged(hosts.get(each.spec.nodeName)),
+      );
       // list from the API server, because the cache may lack an attachment that the last reconcile created
       const existing = missing.length > 0 ? (await resource.list()).items : [];
       for (const each of attachable(missing, existing, volumeNamed)) await resource.create(each).catch(note);
