@@ -48,18 +48,6 @@ void t.test('volumes are attached to their pods’ nodes, unless the driver need
   t.equal(attachments().length, 1);
   await client.resource(pods).delete('p', 'default', { gracePeriodSeconds: 0 });
   await eventually('it is detached', () => attachments().length === 0);
-
-  create(nodes, managedNode('n2', { volumesInUse: ['kubernetes.io/csi/disks^v'] }));
-  for (const nodeName of ['n1', 'n2']) {
-    create(pods, { metadata: { name: nodeName }, spec: { volumes, nodeName }, status: { phase: 'Succeeded' } });
-  }
-  await eventually('a finished pod’s volume is attached while it is still mounted', () => attachments().length > 0);
-  t.strictSame(
-    attachments().map(({ spec }) => spec.nodeName),
-    ['n2'],
-  );
-  await client.resource(nodes).patch('n2', 'merge', { status: { volumesInUse: [] } }, '', 'status');
-  await eventually('the volume is detached once it is unmounted', () => attachments().length === 0);
 });
 
 /** Starts a cluster with a ready node n1, which has mounted the volume of a pod that is also named n1. */
@@ -113,6 +101,24 @@ for (const [until, change] of Object.entries({
       patch(nodes, 'n1', change);
       return attachments().length === 0;
     });
+  });
+}
+
+for (const [state, change] of Object.entries({
+  finished: { status: { phase: 'Failed' } },
+  'deleted and idle': {
+    metadata: { finalizers: ['example.com/x'] },
+    status: { containerStatuses: [{ name: 'c', state: { waiting: {} } }] },
+  },
+})) {
+  void t.test(`a pod that is ${state} does not hold its volume on a node that is out of service`, async (t) => {
+    const { store, patch, attachments } = await withMountedVolume(t);
+    patch(pods, 'n1', change);
+    if ('metadata' in change) store.delete(pods, 'default', 'n1', undefined);
+    await sleep(200);
+    t.equal(attachments().length, 1, 'the volume is still mounted');
+    patch(nodes, 'n1', { spec: { taints: [{ key: 'node.kubernetes.io/out-of-service' }] } });
+    await eventually('the volume is detached', () => attachments().length === 0);
   });
 }
 

@@ -33,7 +33,6 @@ export interface AttachmentInput {
   readonly claimNamed: (namespace: string, name: string) => PersistentVolumeClaim | undefined;
   readonly volumeNamed: (name: string) => PersistentVolume | undefined;
   readonly driverNamed: (name: string) => CSIDriver | undefined;
-  readonly volumesInUseOn: (nodeName: string) => readonly string[];
 }
 
 const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeName: string): VolumeAttachment => ({
@@ -41,21 +40,25 @@ const attachmentFor = (source: CSIPersistentVolumeSource, volume: string, nodeNa
   spec: { attacher: source.driver, nodeName, source: { persistentVolumeName: volume } },
 });
 
-/**
- * The wanted attachments by name: one per volume and node, if a pod on that node uses the volume. A finished pod that
- * still exists keeps an attachment only while the node's `volumesInUse` lists the volume.
- */
+/** True if the pod will run no container again. A pod that is deleted before it starts may never finish. */
+function isDone(pod: Pod): boolean {
+  const { initContainerStatuses = [], containerStatuses = [], ephemeralContainerStatuses = [] } = pod.status ?? {};
+  const isIdle = [...initContainerStatuses, ...containerStatuses, ...ephemeralContainerStatuses].every(
+    ({ state }) => state?.waiting ?? state?.terminated,
+  );
+  return isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && isIdle);
+}
+
+/** The wanted attachments by name: one per volume and node, if a pod on that node needs the volume. */
 function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment> {
   const wanted = new Map<string, VolumeAttachment>();
   for (const pod of input.pods) {
     const nodeName = pod.spec?.nodeName;
-    if (!nodeName) continue;
+    if (!nodeName || isDone(pod)) continue;
     for (const name of claimNamesOf(pod)) {
       const volumeName = input.claimNamed(pod.metadata?.namespace ?? '', name)?.spec?.volumeName ?? '';
       const csi = input.volumeNamed(volumeName)?.spec?.csi;
       if (!csi || input.driverNamed(csi.driver)?.spec.attachRequired === false) continue;
-      const uniqueName = uniqueVolumeName(csi.driver, csi.volumeHandle);
-      if (isPodFinished(pod) && !input.volumesInUseOn(nodeName).includes(uniqueName)) continue;
       const attachment = attachmentFor(csi, volumeName, nodeName);
       wanted.set(attachment.metadata?.name ?? '', attachment);
     }
@@ -134,7 +137,7 @@ export function attachDetachController(context: ControllerContext): Controller {
     name: 'attachdetach',
     watches: [
       watch(pods, {
-        when: changed((pod) => [pod.spec?.nodeName, isPodFinished(pod)]),
+        when: changed((pod) => [pod.spec?.nodeName, isDone(pod)]),
         wakes: (pod) => (claimNamesOf(pod).length > 0 ? everything : undefined),
       }),
       watch(persistentVolumeClaims, { on: ['updated'], when: changed(({ spec }) => spec?.volumeName), wakes }),
@@ -149,7 +152,6 @@ export function attachDetachController(context: ControllerContext): Controller {
         claimNamed: (namespace, name) => claims.get(name, namespace),
         volumeNamed,
         driverNamed: (name) => drivers.get(name),
-        volumesInUseOn: (name) => hosts.get(name)?.status?.volumesInUse ?? [],
       });
       const nowMs = elapsedMs(clock);
       // attachments whose names do not start with `csi-` belong to other programs
