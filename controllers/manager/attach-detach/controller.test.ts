@@ -5,6 +5,7 @@ import type { VolumeAttachment } from '../../../api/types/storage-v1.ts';
 import { sleep, systemClock } from '../../../base/clock.ts';
 import {
   csiDrivers,
+  events,
   nodes,
   persistentVolumeClaims,
   persistentVolumes,
@@ -154,4 +155,27 @@ void t.test('a node without the annotation gets no attachment, but keeps one tha
   t.strictSame(nodeNames(), new Set(['n1', 'n2']));
   patch(nodes, 'other', managedNode('other'));
   await eventually('the annotation takes effect', () => nodeNames().has('other'));
+});
+
+void t.test('events tell a pod once why its volume is not attached, and when it is', async (t) => {
+  const { list, patch, runOn, attachments } = await withMountedVolume(t, systemClock, ['ReadWriteOnce']);
+  const eventsOf = (pod: string): string[] =>
+    list(events)
+      .filter(({ involvedObject }) => involvedObject.name === pod)
+      .map(({ reason, count, message }) => `${count} ${reason} ${message}`);
+  const report = (status: object) => patch(volumeAttachments, attachments()[0]?.metadata?.name ?? '', { status });
+  runOn('n2');
+  await eventually('the second pod waits', () => eventsOf('n2').length === 1);
+  report({ attached: false, attachError: { message: 'no such disk' } });
+  await eventually('the error is reported', () => eventsOf('n1').length === 1);
+  report({ attached: true, attachError: null });
+  await eventually('the success is reported', () => eventsOf('n1').length === 2);
+  patch(pods, 'n1', { status: { phase: 'Succeeded' } });
+  await eventually('the second pod waits for the unmount', () => eventsOf('n2').length === 2);
+  t.strictSame(eventsOf('n1').sort(), [
+    '1 FailedAttachVolume Cannot attach volume "pv" to node n1: no such disk',
+    '1 SuccessfulAttachVolume Attached volume "pv" to node n1',
+  ]);
+  const waits = '1 FailedAttachVolume Cannot attach volume "pv" to node n2: it must first be detached from node n1';
+  t.strictSame(eventsOf('n2').sort(), [waits, `${waits}, where it is used by n1`]);
 });

@@ -27,6 +27,8 @@ import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
 import { isPodFinished } from '../pod-state.ts';
 import { changed, watch } from '../watch.ts';
+import { attachEvents, volumeOf } from './attach-events.ts';
+import type { WantedAttachment } from './attach-events.ts';
 
 export interface AttachmentInput {
   readonly pods: readonly Pod[];
@@ -50,17 +52,19 @@ function isDone(pod: Pod): boolean {
 }
 
 /** The wanted attachments by name: one per volume and node, if a pod on that node needs the volume. */
-function wantedAttachments(input: AttachmentInput): Map<string, VolumeAttachment> {
-  const wanted = new Map<string, VolumeAttachment>();
+function wantedAttachments(input: AttachmentInput): Map<string, WantedAttachment> {
+  const wanted = new Map<string, WantedAttachment>();
   for (const pod of input.pods) {
     const nodeName = pod.spec?.nodeName;
     if (!nodeName || isDone(pod)) continue;
-    for (const name of claimNamesOf(pod)) {
+    for (const name of new Set(claimNamesOf(pod))) {
       const volumeName = input.claimNamed(pod.metadata?.namespace ?? '', name)?.spec?.volumeName ?? '';
       const csi = input.volumeNamed(volumeName)?.spec?.csi;
       if (!csi || input.driverNamed(csi.driver)?.spec.attachRequired === false) continue;
       const attachment = attachmentFor(csi, volumeName, nodeName);
-      wanted.set(attachment.metadata?.name ?? '', attachment);
+      const users = wanted.get(keyOf(attachment))?.users ?? [];
+      users.push(pod);
+      wanted.set(keyOf(attachment), { ...attachment, users });
     }
   }
   return wanted;
@@ -82,20 +86,21 @@ function mayDetach(node: Node | undefined, uniqueName: string, leftMs: number): 
   return isOutOfService(node) || (leftMs <= 0 && !isReady(node));
 }
 
-const volumeOf = ({ spec }: VolumeAttachment): string => spec.source.persistentVolumeName ?? '';
-
-/** Returns the missing attachments that may be created now. A ReadWriteOnce volume may have only one attachment. */
-function attachable(
+/** A ReadWriteOnce volume may have only one attachment. Returns it by the name of each missing one that must wait. */
+function holdersOf(
   missing: readonly VolumeAttachment[],
   existing: readonly VolumeAttachment[],
   volumeNamed: AttachmentInput['volumeNamed'],
-): VolumeAttachment[] {
-  const taken = new Set(existing.map(volumeOf));
-  return [...grouped(missing, volumeOf)].flatMap(([name, all]) => {
-    const isExclusive = volumeNamed(name)?.spec?.accessModes?.every((mode) => mode.startsWith('ReadWriteOnce'));
-    if (!isExclusive) return all;
-    return taken.has(name) ? [] : all.slice(0, 1);
-  });
+): Map<string, VolumeAttachment> {
+  const byVolume = grouped([...existing, ...missing], volumeOf);
+  const holders = new Map<string, VolumeAttachment>();
+  for (const each of missing) {
+    const modes = volumeNamed(volumeOf(each))?.spec?.accessModes;
+    const holder = byVolume.get(volumeOf(each))?.[0] ?? each;
+    if (modes?.every((mode) => mode.startsWith('ReadWriteOnce')) && keyOf(holder) !== keyOf(each))
+      holders.set(keyOf(each), holder);
+  }
+  return holders;
 }
 
 /** Updates the node's `volumesAttached`. Kubernetes' kubelet mounts a volume only after it is listed there. */
@@ -132,6 +137,7 @@ export function attachDetachController(context: ControllerContext): Controller {
     const csi = volumeNamed(volumeOf(attachment))?.spec?.csi;
     return csi ? uniqueVolumeName(csi.driver, csi.volumeHandle) : '';
   };
+  const recordEvents = attachEvents(context.recorder('attachdetach-controller'));
   let deadlinesMs = new Map<string, number>();
   const controller = keyReconciler(context, {
     name: 'attachdetach',
@@ -183,7 +189,10 @@ export function attachDetachController(context: ControllerContext): Controller {
       );
       // list from the API server, because the cache may lack an attachment that the last reconcile created
       const existing = missing.length > 0 ? (await resource.list()).items : [];
-      for (const each of attachable(missing, existing, volumeNamed)) await resource.create(each).catch(note);
+      const holders = holdersOf(missing, existing, volumeNamed);
+      recordEvents({ wanted, holders, attachmentNamed: (name) => attachments.get(name) });
+      for (const { metadata, spec } of missing.filter((each) => !holders.has(keyOf(each))))
+        await resource.create({ metadata, spec }).catch(note);
       if (errors.length > 0) throw errors[0];
     },
   });
