@@ -123,6 +123,23 @@ for (const [state, change] of Object.entries({
   });
 }
 
+void t.test('a volume that a deleted node had mounted stays attached for six minutes', async (t) => {
+  let skippedMs = 0;
+  const clock = { ...systemClock, advancedMs: () => skippedMs };
+  const { store, client, patch, attachments } = await withMountedVolume(t, clock);
+  patch(volumeAttachments, attachments()[0]?.metadata?.name ?? '', { status: { attached: true } });
+  await eventually('it is listed', () => (store.get(nodes, '', 'n1') as Node).status?.volumesAttached !== undefined);
+  store.delete(nodes, '', 'n1', undefined);
+  await client.resource(pods).delete('n1', 'default', { gracePeriodSeconds: 0 });
+  await sleep(200);
+  t.equal(attachments().length, 1);
+  await eventually('the volume is detached', () => {
+    skippedMs += 360_000;
+    patch(nodes, 'n2', { status: { volumesInUse: [`other-${skippedMs}`] } });
+    return attachments().length === 0;
+  });
+});
+
 void t.test('an attachment that cannot be deleted does not block others', async (t) => {
   const { server, create, runOn, attachments } = await withMountedVolume(t);
   server.intercept = (_, path) => (path.endsWith('/csi-old') ? new FakeStatus(403, 'Forbidden', 'denied') : undefined);

@@ -21,7 +21,7 @@ import {
   volumeAttachments,
 } from '../../../client/resources.ts';
 import { keyOf } from '../../../client/types.ts';
-import type { KubeClient } from '../../../client/types.ts';
+import type { KubeClient, Lister } from '../../../client/types.ts';
 import { attachmentName, uniqueVolumeName } from '../../../client/volume-attachment.ts';
 import type { Controller, ControllerContext } from '../controller-context.ts';
 import { keyReconciler } from '../key-reconciler.ts';
@@ -112,6 +112,17 @@ async function reportAttached(client: KubeClient, node: Node, uniqueNames: reado
   await ifFound(client.resource(nodes).patch(keyOf(node), 'merge', { status }, '', 'status'));
 }
 
+/** Returns the attachments' nodes by name. A deleted node may still run, so its last reported mounts count. */
+function nodesOf(
+  attachments: readonly VolumeAttachment[],
+  hosts: Lister<Node>,
+  before: ReadonlyMap<string, Node>,
+): Map<string, Node> {
+  const nodeNamed = (name: string): Node =>
+    hosts.get(name) ?? { status: { volumesInUse: before.get(name)?.status?.volumesInUse } };
+  return new Map(attachments.map(({ spec }) => [spec.nodeName, nodeNamed(spec.nodeName)]));
+}
+
 const nodeState = (node: Node): unknown => [
   node.status?.volumesInUse,
   node.status?.volumesAttached,
@@ -121,6 +132,18 @@ const nodeState = (node: Node): unknown => [
 ];
 
 const everything = 'all';
+const wakes = (): string => everything;
+const watches = [
+  watch(pods, {
+    when: changed((pod) => [pod.spec?.nodeName, isDone(pod)]),
+    wakes: (pod) => (claimNamesOf(pod).length > 0 ? everything : undefined),
+  }),
+  watch(persistentVolumeClaims, { on: ['updated'], when: changed(({ spec }) => spec?.volumeName), wakes }),
+  watch(persistentVolumes, { on: ['added'], when: ({ spec }) => spec?.csi !== undefined, wakes }),
+  watch(nodes, { when: changed(nodeState), wakes }),
+  watch(csiDrivers, { wakes }),
+  watch(volumeAttachments, { wakes }),
+];
 
 /** Asks the attachers of CSI drivers to attach the volumes of pods to their nodes, and to detach them. */
 export function attachDetachController(context: ControllerContext): Controller {
@@ -131,27 +154,17 @@ export function attachDetachController(context: ControllerContext): Controller {
   const drivers = informers.informer(csiDrivers).lister;
   const hosts = informers.informer(nodes).lister;
   const attachments = informers.informer(volumeAttachments).lister;
-  const wakes = (): string => everything;
   const volumeNamed = (name: string): PersistentVolume | undefined => volumes.get(name);
   const uniqueNameOf = (attachment: VolumeAttachment): string => {
     const csi = volumeNamed(volumeOf(attachment))?.spec?.csi;
     return csi ? uniqueVolumeName(csi.driver, csi.volumeHandle) : '';
   };
   const recordEvents = attachEvents(context.recorder('attachdetach-controller'));
+  let knownNodes = new Map<string, Node>();
   let deadlinesMs = new Map<string, number>();
   const controller = keyReconciler(context, {
     name: 'attachdetach',
-    watches: [
-      watch(pods, {
-        when: changed((pod) => [pod.spec?.nodeName, isDone(pod)]),
-        wakes: (pod) => (claimNamesOf(pod).length > 0 ? everything : undefined),
-      }),
-      watch(persistentVolumeClaims, { on: ['updated'], when: changed(({ spec }) => spec?.volumeName), wakes }),
-      watch(persistentVolumes, { on: ['added'], when: ({ spec }) => spec?.csi !== undefined, wakes }),
-      watch(nodes, { when: changed(nodeState), wakes }),
-      watch(csiDrivers, { wakes }),
-      watch(volumeAttachments, { wakes }),
-    ],
+    watches,
     async reconcile() {
       const wanted = wantedAttachments({
         pods: running.list(),
@@ -164,12 +177,13 @@ export function attachDetachController(context: ControllerContext): Controller {
       const ours = attachments
         .list()
         .filter((each) => keyOf(each).startsWith('csi-') && !each.metadata?.deletionTimestamp);
+      knownNodes = nodesOf(ours, hosts, knownNodes);
       const unwanted = ours.filter((each) => !wanted.has(keyOf(each)));
       deadlinesMs = new Map(unwanted.map(keyOf).map((name) => [name, deadlinesMs.get(name) ?? nowMs + unmountMsMax]));
       const due = new Set<VolumeAttachment>();
       for (const each of unwanted) {
         const leftMs = (deadlinesMs.get(keyOf(each)) ?? 0) - nowMs;
-        if (mayDetach(hosts.get(each.spec.nodeName), uniqueNameOf(each), leftMs)) due.add(each);
+        if (mayDetach(knownNodes.get(each.spec.nodeName), uniqueNameOf(each), leftMs)) due.add(each);
         else if (leftMs > 0) controller.enqueue(everything, leftMs);
       }
       const attached = grouped(
