@@ -27,16 +27,6 @@ function required(text: string | undefined, path: string, why = ''): string {
   return text;
 }
 
-function expressionAt(text: string, variable: string, path: string): CelExpression {
-  try {
-    return new CelExpression(text, variable);
-  } catch (error) {
-    throw new Error(`${path}: Invalid value: ${JSON.stringify(text)}: ${error instanceof Error ? error.message : ''}`, {
-      cause: error,
-    });
-  }
-}
-
 /** Reads a mapping, which is either a claim or an expression. */
 function mappingOf(value: Mappings['username'], path: string, isPrefixed: boolean): Mapping | undefined {
   const { claim, expression, prefix } = value ?? {};
@@ -44,7 +34,7 @@ function mappingOf(value: Mappings['username'], path: string, isPrefixed: boolea
   if (expression) {
     if (prefix !== undefined)
       throw new Error(`${path}.prefix: Invalid value: "${prefix}": prefix can't be set when expression is set`);
-    return { expression: expressionAt(expression, 'claims', `${path}.expression`) };
+    return { expression: new CelExpression(expression, 'claims', 'any', `${path}.expression`) };
   }
   if (!claim) return undefined;
   if (isPrefixed && prefix === undefined) {
@@ -72,7 +62,7 @@ function rulesOf(rules: Rules, path: string, variable: 'claims' | 'user'): Valid
   return rules.flatMap(({ expression, message = '' }, i) => {
     if (variable === 'claims' && !expression) return [];
     const at = `${path}[${i}].expression`;
-    return [{ expression: expressionAt(required(expression, at), variable, at), message }];
+    return [{ expression: new CelExpression(required(expression, at), variable, 'bool', at), message }];
   });
 }
 
@@ -108,7 +98,7 @@ function extraOf(extra: Mappings['extra'], path: string): JwtSettings['extra'] {
       throw bad('k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use');
     }
     const at = `${path}[${i}].valueExpression`;
-    return { key: name, expression: expressionAt(required(valueExpression, at), 'claims', at) };
+    return { key: name, expression: new CelExpression(required(valueExpression, at), 'claims', 'any', at) };
   });
 }
 

@@ -2,16 +2,36 @@ import { compile, evaluate, refusalText, type Program } from '../../api/cel/cel.
 import { fromJson, toJson } from '../../api/cel/json-values.ts';
 import { kubernetesEnvironment } from '../../api/cel/kubernetes-environment.ts';
 import { dynType } from '../../api/cel/types.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
+import { typedEnvironment, type Variable } from './cel-variables.ts';
 
-/** A CEL expression with one variable. The constructor throws if the expression does not compile. */
+/** The type error of `request['user']` and `'user' in request`. Both work, because variables are maps at run time. */
+const objectAsMap = /overload for '(_\[\??_\]|@in)' applied to '\((string, )?(optional_type\()?kubernetes\./;
+
+/** Compiles an expression. Throws if it reads a field that its variable lacks, or mixes up types. */
+function programOf(expression: string, variable: Variable, result: 'bool' | 'any'): Program {
+  const program = compile(expression, kubernetesEnvironment.withVariables({ [variable]: dynType }));
+  if ('error' in program) throw new Error(refusalText(program));
+  const typed = variable === 'claims' ? program : compile(expression, typedEnvironment(variable));
+  if ('error' in typed && typed.error.match(/^ERROR: .*/gm)?.every((line) => objectAsMap.test(line)) !== true) {
+    throw new Error(refusalText(typed));
+  }
+  const { type } = 'error' in typed ? program : typed;
+  if (result === 'bool' && type.kind !== 'bool' && type.kind !== 'dyn') {
+    throw new Error(`the result must be a bool, not ${type.toString()}`);
+  }
+  return program;
+}
+
+/** A CEL expression with one variable. */
 export class CelExpression {
   readonly #program: Program;
-  readonly #variable: string;
+  readonly #variable: Variable;
 
-  constructor(expression: string, variable: string) {
-    const compiled = compile(expression, kubernetesEnvironment.withVariables({ [variable]: dynType }));
-    if ('error' in compiled) throw new Error(refusalText(compiled));
-    this.#program = compiled;
+  /** Throws if the expression is invalid. The error names `path`, the expression's field in its file. */
+  constructor(expression: string, variable: Variable, result: 'bool' | 'any', path: string) {
+    const prefix = `${path}: Invalid value: ${JSON.stringify(expression)}`;
+    this.#program = withErrorPrefix(prefix, () => programOf(expression, variable, result));
     this.#variable = variable;
   }
 
@@ -31,8 +51,8 @@ export class CelExpression {
 export class CelConditions {
   readonly #expressions: readonly CelExpression[];
 
-  constructor(expressions: readonly string[], variable: string) {
-    this.#expressions = expressions.map((text) => new CelExpression(text, variable));
+  constructor(expressions: readonly CelExpression[]) {
+    this.#expressions = expressions;
   }
 
   /** Evaluates all conditions. Returns 'no' if one is false, even if others throw. */

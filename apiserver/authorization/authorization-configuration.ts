@@ -4,7 +4,7 @@ import { decodeShape, type Decoded } from '../../base/json-shape.ts';
 import { goDurationMs } from '../../base/time/go-duration.ts';
 import type { WebhookTarget } from '../egress/webhook-client.ts';
 import { authorizationModes, type AuthorizationMode, type AuthorizerSetting } from './authorizers.ts';
-import { CelConditions } from '../authentication/cel-conditions.ts';
+import { CelConditions, CelExpression } from '../authentication/cel-conditions.ts';
 import type { AuthorizationWebhookSettings } from './webhook-authorizer.ts';
 
 const versions = ['v1', 'v1beta1', 'v1alpha1'].map((version) => `apiserver.config.k8s.io/${version}`);
@@ -31,14 +31,9 @@ function oneOf<T extends string>(value: string | undefined, choices: readonly T[
 function conditionsOf(conditions: readonly { expression?: string }[], path: string): CelConditions | undefined {
   const expressions = conditions.map(({ expression: text }, i) => {
     if (!text) throw new Error(`${path}[${i}].expression: Required value`);
-    return text;
+    return new CelExpression(text, 'request', 'bool', `${path}[${i}].expression`);
   });
-  if (expressions.length === 0) return undefined;
-  try {
-    return new CelConditions(expressions, 'request');
-  } catch (error) {
-    throw new Error(`${path}: Invalid value: ${error instanceof Error ? error.message : ''}`, { cause: error });
-  }
+  return expressions.length === 0 ? undefined : new CelConditions(expressions);
 }
 
 function webhookOf(

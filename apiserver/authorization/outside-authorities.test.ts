@@ -479,7 +479,7 @@ void t.test('WebhookAuthorizer asks the webhook, and follows its failure policy'
   const picky = authorizerOf(configuration(conditions("request.resourceAttributes.namespace == 'kube-system'")));
   t.equal((await picky.authorize(jane, pods)).denied, undefined);
   t.equal(outside.asked.length, 0, 'the webhook is called only if the conditions hold');
-  const broken = authorizerOf(configuration({ ...conditions('request.nope.x == 1'), failurePolicy: 'Deny' }));
+  const broken = authorizerOf(configuration({ ...conditions('request.extra.nope[0] == "x"'), failurePolicy: 'Deny' }));
   t.equal((await broken.authorize(jane, pods)).denied, true, 'an error in a condition triggers failurePolicy');
 
   const onEmpty = conditions(

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import t from 'tap';
 import { readPolicyFile } from '../../apiserver/audit-files.ts';
 import { silentLog, type Log } from '../../base/log.ts';
+import { seededRandom } from '../../base/random.ts';
 import { wrongTypeFaults } from '../../testing/wrong-types.ts';
 import { readApiserverFlags } from './read-flags.ts';
 import { serverSettings } from './server-settings.ts';
@@ -160,5 +161,50 @@ void t.test('an unknown field causes only a warning', (t) => {
   const logged: unknown[] = [];
   load(flag, { ...validFiles[flag], rulez: [] }, { ...silentLog, warn: (fields: unknown) => void logged.push(fields) });
   t.strictSame(logged, [{ flag, field: 'rulez' }]);
+  t.end();
+});
+
+const withJwt = (fields: object): object => ({ ...validFiles['authentication-config'], jwt: [{ ...jwt, ...fields }] });
+
+const loadExpression = {
+  claims: (expression: string) => load('authentication-config', withJwt({ claimValidationRules: [{ expression }] })),
+  user: (expression: string) => load('authentication-config', withJwt({ userValidationRules: [{ expression }] })),
+  request: (expression: string) =>
+    load('authorization-config', {
+      ...head('AuthorizationConfiguration'),
+      authorizers: [{ type: 'Webhook', name: 'w', webhook: { ...webhook, matchConditions: [{ expression }] } }],
+    }),
+};
+
+void t.test('a misspelled field in an expression is refused with its file, its place and its name', (t) => {
+  const random = seededRandom(1);
+  const cases = [
+    ['user', 'user.username != user.uid && size(user.groups) > size(user.extra)'],
+    ['request', 'request.user != request.uid && size(request.groups) > size(request.extra)'],
+    ['request', 'has(request.nonResourceAttributes) && request.nonResourceAttributes.path == ""'],
+    ['request', 'request.resourceAttributes.namespace == request.resourceAttributes.subresource'],
+    ['request', 'request.?resourceAttributes.?fieldSelector.?rawSelector == optional.of("")'],
+    ['request', 'request.resourceAttributes.labelSelector.requirements.all(r, r.key in r.values)'],
+    ['request', '"uid" in request && request["user"] == request.uid'],
+  ] as const;
+  for (const [variable, text] of cases) {
+    loadExpression[variable](text);
+    for (const { 0: field, index } of text.matchAll(/(?<=\.\??)\w+\b(?!\()/g)) {
+      const at = index + random.below(field.length);
+      const misspelled = `${text.slice(0, at)}X${text.slice(at + 1)}`;
+      const typo = misspelled.slice(index, index + field.length);
+      const message = new RegExp(`^--\\S+ ${folder}.*\\[0\\]\\.expression: [^]*undefined field '${typo}'`);
+      t.throws(() => loadExpression[variable](misspelled), { message }, misspelled);
+    }
+  }
+  t.end();
+});
+
+void t.test('a condition is refused only if it cannot be true', (t) => {
+  t.throws(() => loadExpression.claims('"x"'), /claimValidationRules\[0\]\.expression: .* must be a bool, not string/);
+  t.throws(() => loadExpression.user('user.username'), /must be a bool, not string/);
+  t.throws(() => loadExpression.request('request.groups == "dev"'), /no matching overload/);
+  t.doesNotThrow(() => loadExpression.claims('claims.email_verified'));
+  t.doesNotThrow(() => loadExpression.request('request.resourceAttributes["verb"] == "get"'));
   t.end();
 });
