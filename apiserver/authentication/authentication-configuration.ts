@@ -3,7 +3,9 @@
  * requests.
  */
 import { authenticationShape } from '../../api/meta/configuration-shapes.ts';
+import { checkCertificates } from '../../base/crypto/check-certificates.ts';
 import { decodeShape, type Decoded } from '../../base/json-shape.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import type { AnonymousSettings } from './anonymous.ts';
 import { CelExpression } from './cel-conditions.ts';
 import type { JwtSettings, Mapping, ValidationRule } from './jwt-authenticator.ts';
@@ -125,7 +127,9 @@ function jwtOf(jwt: Jwt, path: string, taken: Set<string>): JwtSettings {
   return {
     issuer: own,
     ...(discoveryURL && { discoveryUrl: issuerUrl(discoveryURL, `${path}.issuer.discoveryURL`, new Set([own])) }),
-    ...(certificateAuthority && { ca: certificateAuthority }),
+    ...(certificateAuthority && {
+      ca: withErrorPrefix(`${path}.issuer.certificateAuthority`, () => checkCertificates(certificateAuthority)),
+    }),
     ...destinationOf(egressSelectorType, `${path}.issuer.egressSelectorType`),
     audiences,
     algorithms: signingAlgorithms,

@@ -10,7 +10,7 @@ import type { ApiServerOptions } from '../../apiserver/server.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
-import { readPem } from '../flags/read-pem.ts';
+import { readPem, readPemOf } from '../flags/read-pem.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
 import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
@@ -58,7 +58,9 @@ function oidcFrom(values: FlagValues): JwtSettings[] {
   return [
     {
       issuer,
-      ...(ca !== undefined && { ca: readPem('oidc-ca-file', ca) }),
+      // an empty file stands for the public CAs
+      ...(ca !== undefined &&
+        readPem('oidc-ca-file', ca) !== '' && { ca: readPemOf('certificate', 'oidc-ca-file', ca) }),
       audiences: [clientId],
       algorithms,
       username: { claim, prefix: usernamePrefix(values, issuer, claim) },
@@ -71,7 +73,7 @@ function oidcFrom(values: FlagValues): JwtSettings[] {
 function requestHeaderFrom(values: FlagValues): ApiServerOptions['requestHeader'] {
   const path = values.optional('requestheader-client-ca-file');
   if (path === undefined) return undefined;
-  const clientCa = readPem('requestheader-client-ca-file', path);
+  const clientCa = readPemOf('certificate', 'requestheader-client-ca-file', path);
   const allowedNames = values.list('requestheader-allowed-names');
   const own = values.optional('client-ca-file');
   if (own !== undefined && allowedNames.length === 0 && readPem('client-ca-file', own).trim() === clientCa.trim()) {

@@ -5,6 +5,7 @@ import t from 'tap';
 import { readPolicyFile } from '../../apiserver/audit-files.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
+import { TestCa } from '../../testing/certificates.ts';
 import { wrongTypeFaults } from '../../testing/wrong-types.ts';
 import { readApiserverFlags } from './read-flags.ts';
 import { serverSettings } from './server-settings.ts';
@@ -14,14 +15,17 @@ t.teardown(() => rmSync(folder, { recursive: true, force: true }));
 
 function fileWith(name: string, document: unknown): string {
   const path = join(folder, name);
-  writeFileSync(path, JSON.stringify(document));
+  writeFileSync(path, typeof document === 'string' ? document : JSON.stringify(document));
   return path;
 }
+
+const settingsOf = (flags: readonly string[], log?: Log): ReturnType<typeof serverSettings> =>
+  serverSettings(readApiserverFlags(['--etcd-servers=http://127.0.0.1:2379', ...flags]), log);
 
 function load(flag: string, document: unknown, log: Log = silentLog): void {
   const path = fileWith(flag, document);
   if (flag === 'audit-policy-file') readPolicyFile(`--${flag}`, path, log);
-  else serverSettings(readApiserverFlags(['--etcd-servers=http://127.0.0.1:2379', `--${flag}=${path}`]), log);
+  else settingsOf([`--${flag}=${path}`], log);
 }
 
 const head = (kind: string, apiVersion = 'apiserver.config.k8s.io/v1'): object => ({ apiVersion, kind });
@@ -207,4 +211,42 @@ void t.test('a condition is refused only if it cannot be true', (t) => {
   t.doesNotThrow(() => loadExpression.claims('claims.email_verified'));
   t.doesNotThrow(() => loadExpression.request('request.resourceAttributes["verb"] == "get"'));
   t.end();
+});
+
+void t.test('a file that lacks the expected certificate or key is refused with its flag', async (t) => {
+  const ca = await TestCa.make('CN=ca');
+  const pair = await ca.issue('CN=a');
+  const cert = fileWith('a.crt', pair.cert);
+  const key = fileWith('a.key', pair.key);
+  const valid = {
+    'client-ca-file': fileWith('both.pem', `${pair.key}\n${ca.cert}`),
+    'requestheader-client-ca-file': cert,
+    'oidc-ca-file': cert,
+    'etcd-cafile': cert,
+    'etcd-certfile': cert,
+    'etcd-keyfile': key,
+    'kubelet-certificate-authority': cert,
+    'kubelet-client-certificate': cert,
+    'kubelet-client-key': key,
+    'proxy-client-cert-file': cert,
+    'proxy-client-key-file': key,
+    'service-account-signing-key-file': key,
+    'service-account-key-file': cert,
+  };
+  const start = (changed: object): unknown =>
+    settingsOf([
+      '--oidc-issuer-url=https://127.0.0.1:1',
+      '--oidc-client-id=a',
+      ...Object.entries({ ...valid, ...changed }).map(([flag, path]) => `--${flag}=${path}`),
+    ]);
+  start({ 'oidc-ca-file': fileWith('empty', '') });
+  const cut = fileWith('cut.crt', pair.cert.slice(0, 200));
+  for (const flag of Object.keys(valid)) t.throws(() => start({ [flag]: cut }), new RegExp(`^--${flag} .*cut.crt: a `));
+  t.throws(() => start({ 'client-ca-file': key }), /a certificate in PEM format is expected/);
+  t.throws(() => start({ 'proxy-client-cert-file': fileWith('ca.crt', ca.cert) }), /key does not match/);
+  const issuer = { ...jwt.issuer, certificateAuthority: cert };
+  t.throws(() => load('authentication-config', withJwt({ issuer })), /issuer\.certificateAuthority: a certificate/);
+  const clusters = [{ name: 'c', cluster: { server: 'https://127.0.0.1:1', 'certificate-authority': key } }];
+  const flag = 'authentication-token-webhook-config-file';
+  t.throws(() => load(flag, { ...kubeconfig, clusters }), /certificate-authority: a certificate/);
 });

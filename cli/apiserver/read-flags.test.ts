@@ -1,3 +1,4 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -151,7 +152,8 @@ void t.test('settings follow the flags', (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kuorum-flags-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const key = join(folder, 'key.pem');
-  writeFileSync(key, 'PEM');
+  const pem = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey.export({ type: 'spki', format: 'pem' });
+  writeFileSync(key, pem);
   const settings = serverSettings(
     readApiserverFlags([
       store,
@@ -166,7 +168,7 @@ void t.test('settings follow the flags', (t) => {
     ]),
   );
   t.hasStrict(settings, {
-    serviceAccounts: { verifyKeys: ['PEM'], maxSeconds: 7200, extends: true, lookup: true },
+    serviceAccounts: { verifyKeys: [pem], maxSeconds: 7200, extends: true, lookup: true },
 
     anonymous: { enabled: true },
     audiences: ['a', 'b'],

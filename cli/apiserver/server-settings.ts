@@ -4,8 +4,10 @@ import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { readRuntimeConfig } from '../../apiserver/registry/runtime-config.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
+import { checkPair } from '../../wire/grpc/tls-files.ts';
 import type { FlagValues } from '../flags/flags.ts';
-import { readPem } from '../flags/read-pem.ts';
+import { readPem, readPemOf, type PemContent } from '../flags/read-pem.ts';
 import { authenticationFrom } from './authentication-settings.ts';
 import { authorizationFrom } from './authorization-settings.ts';
 import { admissionFrom } from './admission-settings.ts';
@@ -18,13 +20,25 @@ import type { ApiserverSettings } from './read-flags.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-const optionalPem = (values: FlagValues, flag: string): string | undefined => {
+const optionalPem = (values: FlagValues, flag: string, content: PemContent = 'certificate'): string | undefined => {
   const path = values.optional(flag);
-  return path === undefined ? undefined : readPem(flag, path);
+  return path === undefined ? undefined : readPemOf(content, flag, path);
 };
 
+function optionalPair(values: FlagValues, certFlag: string, keyFlag: string): ApiServerOptions['proxyClient'] {
+  const cert = optionalPem(values, certFlag);
+  const key = optionalPem(values, keyFlag, 'private key');
+  if (cert === undefined && key === undefined) return undefined;
+  const flags = `--${certFlag} and --${keyFlag}`;
+  if (cert === undefined || key === undefined) throw new UserError(`${flags} must be set together`);
+  withErrorPrefix(flags, () => checkPair(cert, key));
+  return { cert, key };
+}
+
 function etcdTlsFrom(values: FlagValues): ApiServerOptions['etcdTls'] {
-  const [ca, cert, key] = ['etcd-cafile', 'etcd-certfile', 'etcd-keyfile'].map((flag) => optionalPem(values, flag));
+  const ca = optionalPem(values, 'etcd-cafile');
+  const cert = optionalPem(values, 'etcd-certfile');
+  const key = optionalPem(values, 'etcd-keyfile', 'private key');
   if (ca === undefined && values.list('etcd-servers').some((url) => url.startsWith('https:'))) {
     throw new UserError('https:// in --etcd-servers needs --etcd-cafile');
   }
@@ -50,8 +64,10 @@ const hourMs = 3_600_000;
 const longestMs = 2 ** 32 * 1000;
 
 function serviceAccountsFrom(values: FlagValues): ApiServerOptions['serviceAccounts'] {
-  const signingKey = optionalPem(values, 'service-account-signing-key-file');
-  const verifyKeys = values.list('service-account-key-file').map((path) => readPem('service-account-key-file', path));
+  const signingKey = optionalPem(values, 'service-account-signing-key-file', 'private key');
+  const verifyKeys = values
+    .list('service-account-key-file')
+    .map((path) => readPemOf('public key', 'service-account-key-file', path));
   const maxMs = values.number('service-account-max-token-expiration');
   const jwksUri = values.optional('service-account-jwks-uri');
   const issuers = values.list('service-account-issuer');
@@ -88,14 +104,6 @@ function portsFrom(text: string): ApiServerOptions['serviceNodePorts'] {
   return { first, last };
 }
 
-function proxyClientFrom(values: FlagValues): ApiServerOptions['proxyClient'] {
-  const cert = optionalPem(values, 'proxy-client-cert-file');
-  const key = optionalPem(values, 'proxy-client-key-file');
-  if (cert !== undefined && key !== undefined) return { cert, key };
-  if (cert === undefined && key === undefined) return undefined;
-  throw new UserError('--proxy-client-cert-file and --proxy-client-key-file must be set together');
-}
-
 function directivesFrom(directives: readonly string[]): string | undefined {
   const isKnown = (each: string): boolean => /^(max-age=\d+|includeSubDomains|preload)$/.test(each);
   if (!directives.every(isKnown)) {
@@ -107,13 +115,8 @@ function directivesFrom(directives: readonly string[]): string | undefined {
 }
 
 function kubeletClientFrom(values: FlagValues): ApiServerOptions['kubeletClient'] {
-  const [cert, key] = ['kubelet-client-certificate', 'kubelet-client-key'].map((flag) => optionalPem(values, flag));
-  if ((cert === undefined) !== (key === undefined)) {
-    throw new UserError('--kubelet-client-certificate and --kubelet-client-key must be set together');
-  }
   return {
-    cert,
-    key,
+    ...optionalPair(values, 'kubelet-client-certificate', 'kubelet-client-key'),
     ca: optionalPem(values, 'kubelet-certificate-authority'),
     preferredAddressTypes: values.list('kubelet-preferred-address-types'),
     port: values.number('kubelet-port'),
@@ -177,7 +180,7 @@ export function serverSettings(
     admission: admissionFrom(values, log),
     audit: auditFrom(values, egress, log),
     egress,
-    proxyClient: proxyClientFrom(values),
+    proxyClient: optionalPair(values, 'proxy-client-cert-file', 'proxy-client-key-file'),
     externalHostname: values.optional('external-hostname'),
     strictTransportSecurity: directivesFrom(values.list('strict-transport-security-directives')),
     kubeletClient: kubeletClientFrom(values),

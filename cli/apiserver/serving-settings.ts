@@ -6,7 +6,7 @@ import type { NamedCertificate, Renewed, ServingTls } from '../../apiserver/tran
 import { checkPair } from '../../wire/grpc/tls-files.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
-import { readPem } from '../flags/read-pem.ts';
+import { readPem, readPemOf } from '../flags/read-pem.ts';
 import { ciphersOf } from '../etcd/cipher-suites.ts';
 import { selfSigned } from '../etcd/self-signed.ts';
 
@@ -95,9 +95,9 @@ export async function servingTlsFrom(values: FlagValues): Promise<ServingTls> {
     return {
       ...readPair('tls-cert-file', paths),
       sni: readSni(sni),
-      ...(clientCa !== undefined && { clientCa: readPem('client-ca-file', clientCa) }),
+      ...(clientCa !== undefined && { clientCa: readPemOf('certificate', 'client-ca-file', clientCa) }),
       ...(requestHeaderCa !== undefined && {
-        requestHeaderCa: readPem('requestheader-client-ca-file', requestHeaderCa),
+        requestHeaderCa: readPemOf('certificate', 'requestheader-client-ca-file', requestHeaderCa),
       }),
     };
   };

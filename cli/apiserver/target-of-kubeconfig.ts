@@ -1,6 +1,8 @@
 import { requestUrl } from '../../apiserver/egress/request-path.ts';
 import type { WebhookTarget } from '../../apiserver/egress/webhook-client.ts';
 import { systemClock } from '../../base/clock.ts';
+import { checkCertificates } from '../../base/crypto/check-certificates.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { identityHeaders } from '../../client/identity-headers.ts';
 import { loadKubeconfig } from '../../client/kubeconfig.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
@@ -12,6 +14,7 @@ export function targetOfKubeconfig(flag: string, path: string): WebhookTarget {
     const { servers, ca, cert, key, tlsServerName, insecureSkipTlsVerify, proxyUrl } = config;
     if (proxyUrl !== undefined)
       throw new Error(`${path}: proxy-url is not supported for a server that Kuorum itself calls`);
+    if (ca && !insecureSkipTlsVerify) withErrorPrefix(`${path}: certificate-authority`, () => checkCertificates(ca));
     return {
       url: requestUrl(servers[0] ?? ''),
       identity: identityHeaders(config, systemClock),

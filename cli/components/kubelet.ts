@@ -11,7 +11,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { kubeletClient, servingCertificate } from './kubelet-identity.ts';
 import { kubeletSettings } from './kubelet-settings.ts';
-import { readPem } from '../flags/read-pem.ts';
+import { readPem, readPemOf } from '../flags/read-pem.ts';
 import { componentLog } from '../log-format.ts';
 import { exitOnUncaughtError, runUntilSignal } from '../../cluster/process.ts';
 import type { Part } from '../../cluster/process.ts';
@@ -70,7 +70,7 @@ async function serverFrom(
     address,
     port,
     ...pair,
-    ...(clientCa !== '' && { clientCa: readPem('client-ca-file', clientCa) }),
+    ...(clientCa !== '' && { clientCa: readPemOf('certificate', 'client-ca-file', clientCa) }),
   };
   if (!serverTLSBootstrap || cert !== '') return { server, parts: [] };
   const issued = await servingCertificate(values, nodeName, client, pair, log);
