@@ -88,10 +88,10 @@ export function readAuthorizationConfiguration(
     if (name === '') throw new Error(`${path}.name: Required value`);
     if (names.has(name)) throw new Error(`${path}.name: Duplicate value: "${name}"`);
     names.add(name);
-    if (type === 'Webhook') return { webhook: webhookOf(name, webhook, `${path}.webhook`, targetIn) };
+    if (type === 'Webhook') return { type, name, webhook: webhookOf(name, webhook, `${path}.webhook`, targetIn) };
     if (!isMode(type)) throw new Error(`${path}.type: Unsupported value: "${type}"`);
     if (types.has(type)) throw new Error(`${path}.type: Duplicate value: "${type}"`);
     types.add(type);
-    return type;
+    return { type, name };
   });
 }

@@ -214,7 +214,7 @@ void t.test('stored roles and bindings determine access', async (t) => {
       user('joe'),
       can('get', 'pods', inDefault),
       false,
-      'RBAC: clusterrole.rbac.authorization.k8s.io "nope" not found',
+      'rbac: RBAC: clusterrole.rbac.authorization.k8s.io "nope" not found',
     ],
   ];
   for (const [name, who, what, allowed, reason] of stored) {

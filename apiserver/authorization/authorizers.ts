@@ -13,10 +13,15 @@ import { WebhookAuthorizer, type AuthorizationWebhookSettings } from './webhook-
 export const authorizationModes = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const;
 export type AuthorizationMode = (typeof authorizationModes)[number];
 
-export type AuthorizerSetting = AuthorizationMode | { readonly webhook: AuthorizationWebhookSettings };
+export type AuthorizerSetting =
+  | { readonly type: AuthorizationMode; readonly name: string }
+  | { readonly type: 'Webhook'; readonly name: string; readonly webhook: AuthorizationWebhookSettings };
+
+/** Returns the authorizer that `--authorization-mode` creates for a mode. */
+export const settingOfMode = (type: AuthorizationMode): AuthorizerSetting => ({ type, name: type.toLowerCase() });
 
 /** We default to the modes that most clusters use. kube-apiserver defaults to the insecure AlwaysAllow. */
-export const authorizersDefault: readonly AuthorizerSetting[] = ['Node', 'RBAC'];
+export const authorizersDefault: readonly AuthorizerSetting[] = [settingOfMode('Node'), settingOfMode('RBAC')];
 
 const alwaysAllow: Authorizer = { authorize: (): Decision => ({ allowed: true, reason: '' }) };
 /** Despite its name, it gives no opinion, so a later authorizer in the list can still allow the request. */
@@ -51,16 +56,19 @@ export class ConfiguredAuthorizer implements Authorizer {
       this.close();
       this.#settings = settings;
       this.#authorizers = settings.map((setting) => this.#authorizerOf(setting));
-      this.#union = new UnionAuthorizer(this.#authorizers);
+      this.#union = new UnionAuthorizer(
+        this.#authorizers,
+        settings.map(({ name }) => name),
+      );
     }
     return this.#union;
   }
 
   #authorizerOf(setting: AuthorizerSetting): Authorizer {
     const { rbac, nodePaths, nowMs, egress, log } = this.#options;
-    if (typeof setting === 'object') return new WebhookAuthorizer(setting.webhook, nowMs, egress, log);
-    if (setting === 'Node') return nodeAuthorizer(nodePaths);
-    return { RBAC: rbac, AlwaysAllow: alwaysAllow, AlwaysDeny: alwaysDeny }[setting];
+    if (setting.type === 'Webhook') return new WebhookAuthorizer(setting.webhook, nowMs, egress, log);
+    if (setting.type === 'Node') return nodeAuthorizer(nodePaths);
+    return { RBAC: rbac, AlwaysAllow: alwaysAllow, AlwaysDeny: alwaysDeny }[setting.type];
   }
 
   authorize(user: User, info: RequestInfo): Promise<Decision> {

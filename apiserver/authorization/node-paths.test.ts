@@ -25,7 +25,7 @@ void t.test('a kubelet can read a pod’s Secret only while the pod is bound to 
   t.equal(
     refused.json['message'],
     'secrets "s" is forbidden: User "system:node:n2" cannot get resource "secrets" in API group "" in the namespace ' +
-      `"default": no relationship found between node 'n2' and this object`,
+      `"default": node: no relationship found between node 'n2' and this object`,
   );
   t.equal((await kubelet.request('GET', '/api/v1/pods?fieldSelector=spec.nodeName%3Dn1')).status, 200);
   t.equal((await kubelet.request('GET', '/api/v1/pods?fieldSelector=spec.nodeName%3Dn2')).status, 403);

@@ -31,8 +31,11 @@ export const healthAuthorizer: Authorizer = {
  */
 export class UnionAuthorizer implements Authorizer {
   readonly #authorizers: readonly Authorizer[];
+  readonly #names: readonly string[] | undefined;
 
-  constructor(authorizers: readonly Authorizer[]) {
+  /** With `names`, each reason in that list begins with the name of its authorizer. */
+  constructor(authorizers: readonly Authorizer[], names?: readonly string[]) {
+    this.#names = names;
     this.#authorizers = authorizers;
   }
 
@@ -42,7 +45,10 @@ export class UnionAuthorizer implements Authorizer {
     for (const authorizer of this.#authorizers) {
       const decision = await authorizer.authorize(user, info);
       if (decision.allowed || decision.denied === true) return decision;
-      if (decision.reason !== '') reasons.push(decision.reason);
+      if (decision.reason !== '') {
+        const name = this.#names?.[this.#authorizers.indexOf(authorizer)];
+        reasons.push(name === undefined ? decision.reason : `${name}: ${decision.reason}`);
+      }
       error ??= decision.error;
     }
     const reason = reasons.join('\n');

@@ -3,6 +3,7 @@ import { authorizationShape } from '../../api/meta/configuration-shapes.ts';
 import { readAuthorizationConfiguration } from '../../apiserver/authorization/authorization-configuration.ts';
 import {
   authorizationModes,
+  settingOfMode,
   type AuthorizationMode,
   type AuthorizerSetting,
 } from '../../apiserver/authorization/authorizers.ts';
@@ -28,6 +29,8 @@ function webhookFrom(values: FlagValues): AuthorizerSetting {
   const path = values.optional(webhookFlag);
   if (path === undefined) throw new UserError("authorization-mode Webhook's authorization config file not passed");
   return {
+    type: 'Webhook',
+    name: 'default',
     webhook: {
       name: 'default',
       target: targetOfKubeconfig(webhookFlag, path),
@@ -54,7 +57,7 @@ function modesFrom(values: FlagValues): AuthorizerSetting[] {
     if (mode === 'ABAC') throw new UserError('--authorization-mode=ABAC is not supported by Kuorum: use RBAC');
     if (mode === 'Webhook') return webhookFrom(values);
     if (!isKnown(mode)) throw new UserError(`authorization-mode "${mode}" is not a valid mode`);
-    return mode;
+    return settingOfMode(mode);
   });
 }
 

@@ -84,7 +84,7 @@ void t.test('authorization flags may list the default modes Node and RBAC again,
     const options = { flags: { 'kube-apiserver': given } };
     t.strictSame(await checkClusterFlags(layout, options), []);
     const authorizers = readClusterFlags(layout, options, silentLog).apiServer?.authorizers?.();
-    t.equal(authorizers?.map(String).join(' '), expected);
+    t.equal(authorizers?.map(({ type }) => type).join(' '), expected);
   }
 });
 
