@@ -1,8 +1,10 @@
+import { isDeepStrictEqual } from 'node:util';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { authenticationShape } from '../../api/meta/configuration-shapes.ts';
 import {
   readAuthenticationConfiguration,
   signingAlgorithms,
+  type AuthenticationSettings,
 } from '../../apiserver/authentication/authentication-configuration.ts';
 import type { Egress } from '../../apiserver/egress/egress.ts';
 import type { JwtSettings } from '../../apiserver/authentication/jwt-authenticator.ts';
@@ -102,6 +104,10 @@ function tokenWebhookFrom(values: FlagValues): ApiServerOptions['tokenWebhook'] 
   };
 }
 
+function checkChange(changed: AuthenticationSettings, initial: AuthenticationSettings): void {
+  if (!isDeepStrictEqual(changed.anonymous, initial.anonymous)) throw new Error('anonymous: a change needs a restart');
+}
+
 function issuersFrom(
   values: FlagValues,
   given: ReadonlySet<string>,
@@ -115,7 +121,7 @@ function issuersFrom(
     const jwt = oidcFrom(values);
     return { anonymous, ...(jwt.length > 0 && { jwt: () => jwt }) };
   }
-  const read = (text: string): ReturnType<typeof readAuthenticationConfiguration> => {
+  const read = (text: string): AuthenticationSettings => {
     const document = readYamlFile(text);
     const settings = readAuthenticationConfiguration(document);
     warnOfUnknownFields(flag, document, authenticationShape, log);
@@ -125,7 +131,7 @@ function issuersFrom(
     }
     return settings;
   };
-  const file = new ReloadedFile({ flag, path, parse: read, log });
+  const file = new ReloadedFile({ flag, path, parse: read, checkChange, log });
   if ([...given].some((name) => name.startsWith('oidc-'))) {
     throw new UserError('authentication-config file and oidc-* flags are mutually exclusive');
   }

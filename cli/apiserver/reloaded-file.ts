@@ -11,6 +11,8 @@ export interface ReloadedFileOptions<T> {
   readonly flag: string;
   readonly path: string;
   readonly parse: (text: string) => T;
+  /** throws if `changed` differs from the content at startup in a way that needs a restart */
+  readonly checkChange?: (changed: T, initial: T) => void;
   /** reads the file; the default removes a byte order mark and converts line endings to LF */
   readonly read?: (path: string) => string;
   readonly log: Log;
@@ -30,6 +32,7 @@ export class ReloadedFile<T> {
   readonly #options: ReloadedFileOptions<T>;
   readonly #cancel: () => void;
   readonly #read: (path: string) => string;
+  readonly #initial: T;
   #text: string;
   #value: T;
   /** the changed content that `admit` has not accepted yet, with the message of its last rejection */
@@ -46,6 +49,7 @@ export class ReloadedFile<T> {
     } catch (error) {
       throw new UserError(`--${flag} ${path}: ${messageOf(error)}`);
     }
+    this.#initial = this.#value;
     this.#cancel = reloads ? inBackground(periodMs, () => this.look()) : () => {};
   }
 
@@ -58,13 +62,15 @@ export class ReloadedFile<T> {
   }
 
   look(): void {
-    const { flag, path, parse, log } = this.#options;
+    const { flag, path, parse, checkChange, log } = this.#options;
     try {
       const text = this.#read(path);
       if (text !== this.#text) {
         this.#text = text;
         this.#waiting = undefined;
-        this.#waiting = { text, value: parse(text) };
+        const value = parse(text);
+        checkChange?.(value, this.#initial);
+        this.#waiting = { text, value };
       }
       void this.#applyWaiting();
     } catch (error) {
