@@ -61,6 +61,12 @@ function modesFrom(values: FlagValues): AuthorizerSetting[] {
   });
 }
 
+/** A file that is cut off between two authorizers is still valid, but would lock out the users of RBAC. */
+function checkChange(changed: readonly AuthorizerSetting[], initial: readonly AuthorizerSetting[]): void {
+  const lost = initial.find(({ type }) => type !== 'Webhook' && !changed.some((each) => each.type === type));
+  if (lost !== undefined) throw new Error(`authorizers: removing the type ${lost.type} needs a restart`);
+}
+
 export function authorizationFrom(
   values: FlagValues,
   given: ReadonlySet<string>,
@@ -84,6 +90,6 @@ export function authorizationFrom(
     warnOfUnknownFields(flag, document, authorizationShape, log);
     return authorizers;
   };
-  const file = new ReloadedFile({ flag, path, parse: read, log });
+  const file = new ReloadedFile<readonly AuthorizerSetting[]>({ flag, path, parse: read, checkChange, log });
   return { authorizers: () => file.value };
 }

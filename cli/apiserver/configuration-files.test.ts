@@ -2,10 +2,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t from 'tap';
+import { stringify } from 'yaml';
 import { readPolicyFile } from '../../apiserver/audit-files.ts';
 import { silentLog, type Log } from '../../base/log.ts';
 import { seededRandom } from '../../base/random.ts';
 import { TestCa } from '../../testing/certificates.ts';
+import { eventually } from '../../testing/eventually.ts';
 import { wrongTypeFaults } from '../../testing/wrong-types.ts';
 import { readApiserverFlags } from './read-flags.ts';
 import { serverSettings } from './server-settings.ts';
@@ -249,4 +251,46 @@ void t.test('a file that lacks the expected certificate or key is refused with i
   const clusters = [{ name: 'c', cluster: { server: 'https://127.0.0.1:1', 'certificate-authority': key } }];
   const flag = 'authentication-token-webhook-config-file';
   t.throws(() => load(flag, { ...kubeconfig, clusters }), /certificate-authority: a certificate/);
+});
+
+void t.test('a reload of a file that is cut off or misspelled changes nothing, and the log says why', async (t) => {
+  const random = seededRandom(1);
+  const conditional = { ...webhook, matchConditions: [{ expression: 'request.user == "a"' }] };
+  const files = {
+    'authentication-config': withJwt({ userValidationRules: [{ expression: 'user.uid == "a"' }] }),
+    'authorization-config': {
+      ...head('AuthorizationConfiguration'),
+      authorizers: [
+        { name: 'node', type: 'Node' },
+        { name: 'w', type: 'Webhook', webhook: conditional },
+        { name: 'rbac', type: 'RBAC' },
+      ],
+    },
+  };
+  /** Starts with the text `before` and writes `after`. Returns the log's lines, and whether the settings changed. */
+  const reload = async (flag: string, name: string, before: string, after: string): Promise<unknown[]> => {
+    const levels: string[] = [];
+    const log = { ...silentLog, info: () => void levels.push('info'), error: () => void levels.push('error') };
+    const settings = settingsOf([`--${flag}=${fileWith(name, before)}`], log);
+    const current = flag === 'authentication-config' ? settings.jwt : settings.authorizers;
+    const initial = current?.();
+    fileWith(name, after);
+    await eventually(`the poll of ${name}`, () => levels.length > 0);
+    return [...levels, current?.() === initial ? 'kept' : 'changed'];
+  };
+  const checks = Object.entries(files).flatMap(([flag, document]) => {
+    const text = stringify(document);
+    const cuts = Array.from(text.trimEnd().matchAll(/\n/g), ({ index }) => index);
+    cuts.push(...Array.from({ length: 20 }, () => random.below(text.length - 1)));
+    const wrong = [...cuts.map((end) => text.slice(0, end)), text.replace(/\.(uid|user) ==/, '.name ==')];
+    return [
+      ...wrong.map(async (after, i) =>
+        t.strictSame(await reload(flag, `${flag}-${i}`, text, after), ['error', 'kept']),
+      ),
+      reload(flag, `${flag}-valid`, text, text.replace('== "a"', '== "b"')).then((outcome) =>
+        t.strictSame(outcome, ['info', 'changed'], 'a valid change takes effect'),
+      ),
+    ];
+  });
+  await Promise.all(checks);
 });
