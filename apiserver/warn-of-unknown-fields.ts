@@ -11,3 +11,11 @@ export function warnOfUnknownFields(flag: string, document: unknown, shape: Shap
     log.warn({ flag, field }, 'ignoring an unknown field in the configuration file');
   }
 }
+
+/** Reports a valid-looking field that has no effect. Kubernetes refuses most of them; earlier releases accepted them. */
+export type WarnOfField = (field: string, why: string) => void;
+
+export const fieldWarner =
+  (flag: string, log: Log): WarnOfField =>
+  (field, why) =>
+    log.warn({ flag, field }, `a field of the configuration file has no effect: ${why}`);

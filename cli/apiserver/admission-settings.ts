@@ -20,7 +20,7 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { readPem } from '../flags/read-pem.ts';
-import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
+import { fieldWarner, warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const fileFlag = 'admission-control-config-file';
 
@@ -81,9 +81,14 @@ function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podS
   warnOfUnknownFields(fileFlag, document, admissionShape, log);
   let podSecurity: AdmissionOptions['podSecurity'];
   const manifests: { [plugin in ManifestPlugin]?: () => AdmissionManifests } = {};
-  for (const { name, path: own, configuration } of plugins) {
+  const warn = fieldWarner(fileFlag, log);
+  for (const [i, { name, path: own, configuration }] of plugins.entries()) {
     if (name !== 'PodSecurity' && !isManifestPlugin(name)) {
       throw new UserError(`--${fileFlag}: Kuorum does not support configuring the plugin ${String(name)}`);
+    }
+    if (plugins.findIndex((each) => each.name === name) < i) {
+      warn(`plugins[${i}]`, `only the first entry for ${name} applies`);
+      continue;
     }
     const given = own ? parsed(resolve(dirname(path), own)) : configuration;
     if (name !== 'PodSecurity') {

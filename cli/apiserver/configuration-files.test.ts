@@ -294,3 +294,25 @@ void t.test('a reload of a file that is cut off or misspelled changes nothing, a
   });
   await Promise.all(checks);
 });
+
+/** Returns the fields that the warnings about a file name. */
+function warnedFields(flag: string, document: unknown, ...flags: string[]): unknown[] {
+  const fields: unknown[] = [];
+  const log = { ...silentLog, warn: ({ field }: { field?: string }) => void fields.push(field) };
+  void settingsOf([`--${flag}=${fileWith(flag, document)}`, ...flags], log).audit?.sink.close();
+  return fields;
+}
+
+const admissionWith = (...configurations: object[]): object => ({
+  ...head('AdmissionConfiguration'),
+  plugins: configurations.map((fields) => ({ name: 'PodSecurity', configuration: { ...podSecurity, ...fields } })),
+});
+
+void t.test('the first entry of an admission plugin applies, and a second one causes a warning', (t) => {
+  const flag = 'admission-control-config-file';
+  const document = admissionWith({}, { exemptions: { usernames: ['second'] } });
+  t.strictSame(warnedFields(flag, document), ['plugins[1]']);
+  const { admission } = settingsOf([`--${flag}=${fileWith(flag, document)}`]);
+  t.strictSame(admission?.podSecurity?.exemptions, podSecurity.exemptions);
+  t.end();
+});
