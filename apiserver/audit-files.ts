@@ -2,21 +2,36 @@
 import { readFileSync } from 'node:fs';
 import { readYamlFile } from '../api/codec/yaml.ts';
 import { auditPolicyShape } from '../api/meta/configuration-shapes.ts';
+import { isDns1123Subdomain } from '../api/meta/names.ts';
+import { decodeShape } from '../base/json-shape.ts';
 import type { Log } from '../base/log.ts';
 import { yamlText } from '../base/text/yaml-text.ts';
 import { messageOf, UserError } from '../base/user-error.ts';
-import { warnOfUnknownFields } from './warn-of-unknown-fields.ts';
+import { fieldWarner, warnOfUnknownFields, type WarnOfField } from './warn-of-unknown-fields.ts';
 import { readAuditPolicy } from './audit/audit-policy.ts';
 import type { AuditSink } from './audit/audit-record.ts';
 import { BatchingSink, type BatchSettings } from './audit/batching-sink.ts';
 import type { FileSink } from './audit/file-sink.ts';
+
+/** A group such as `apps/v1` matches no request. */
+function warnOfInvalidGroups(document: unknown, warn: WarnOfField): void {
+  const { rules = [] } = decodeShape(document, auditPolicyShape);
+  for (const [i, { resources = [] }] of rules.entries()) {
+    for (const [j, { group }] of resources.entries()) {
+      if (!group || group === '*' || isDns1123Subdomain(group).length === 0) continue;
+      warn(`rules[${i}].resources[${j}].group`, `"${group}" is not the name of an API group`);
+    }
+  }
+}
 
 /** Reads an audit policy. `setting` is the flag or configuration key that named the file; error messages quote it. */
 export function readPolicyFile(setting: string, path: string, log: Log): ReturnType<typeof readAuditPolicy> {
   try {
     const document = readYamlFile(yamlText(readFileSync(path)));
     const policy = readAuditPolicy(document);
-    warnOfUnknownFields(setting.replace(/^--/, ''), document, auditPolicyShape, log);
+    const flag = setting.replace(/^--/, '');
+    warnOfUnknownFields(flag, document, auditPolicyShape, log);
+    warnOfInvalidGroups(document, fieldWarner(flag, log));
     return policy;
   } catch (error) {
     throw new UserError(`${setting} ${path}: ${messageOf(error)}`);

@@ -12,7 +12,7 @@ export function warnOfUnknownFields(flag: string, document: unknown, shape: Shap
   }
 }
 
-/** Reports a valid-looking field that has no effect. Kubernetes refuses most of them; earlier releases accepted them. */
+/** Reports a field that has no effect. Kubernetes refuses most of them; earlier releases accepted them. */
 export type WarnOfField = (field: string, why: string) => void;
 
 export const fieldWarner =

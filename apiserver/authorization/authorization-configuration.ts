@@ -74,6 +74,7 @@ const isMode = (type: string): type is AuthorizationMode => authorizationModes.s
 export function readAuthorizationConfiguration(
   document: unknown,
   targetIn: (kubeconfig: string) => WebhookTarget,
+  warn?: (field: string, why: string) => void,
 ): AuthorizerSetting[] {
   const { apiVersion = '', kind = '', authorizers: all = [] } = decodeShape(document, authorizationShape);
   if (kind !== 'AuthorizationConfiguration' || !versions.includes(apiVersion)) {
@@ -82,16 +83,17 @@ export function readAuthorizationConfiguration(
   if (all.length === 0) throw new Error('authorizers: Required value: at least one authorization mode must be defined');
   const names = new Set<string>();
   const types = new Set<string>();
-  return all.map(({ type = '', name = '', webhook = {} }, i) => {
+  return all.map(({ type = '', name = '', webhook }, i) => {
     const path = `authorizers[${i}]`;
     if (type === '') throw new Error(`${path}.type: Required value`);
     if (name === '') throw new Error(`${path}.name: Required value`);
     if (names.has(name)) throw new Error(`${path}.name: Duplicate value: "${name}"`);
     names.add(name);
-    if (type === 'Webhook') return { type, name, webhook: webhookOf(name, webhook, `${path}.webhook`, targetIn) };
+    if (type === 'Webhook') return { type, name, webhook: webhookOf(name, webhook ?? {}, `${path}.webhook`, targetIn) };
     if (!isMode(type)) throw new Error(`${path}.type: Unsupported value: "${type}"`);
     if (types.has(type)) throw new Error(`${path}.type: Duplicate value: "${type}"`);
     types.add(type);
+    if (webhook !== undefined) warn?.(`${path}.webhook`, `the type is ${type}, not Webhook`);
     return { type, name };
   });
 }

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { readYamlFile } from '../../api/codec/yaml.ts';
 import { admissionShape, manifestsShape, unknownFields } from '../../api/meta/configuration-shapes.ts';
+import { isDns1123Subdomain } from '../../api/meta/names.ts';
 import { decodeShape } from '../../base/json-shape.ts';
 import {
   manifestPlugins,
@@ -72,7 +73,11 @@ function manifestsFrom(plugin: ManifestPlugin, given: unknown, log: Log): (() =>
 }
 
 /** Reads an AdmissionConfiguration: the PodSecurity settings, and the folders with policy and webhook manifests. */
-function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podSecurity' | 'manifests'> {
+function configurationFrom(
+  path: string,
+  enabled: readonly string[],
+  log: Log,
+): Pick<AdmissionOptions, 'podSecurity' | 'manifests'> {
   const document = parsed(path);
   const { kind, plugins = [] } = withErrorPrefix(`--${fileFlag}: ${path}`, () => decodeShape(document, admissionShape));
   if (kind !== 'AdmissionConfiguration') {
@@ -90,13 +95,22 @@ function configurationFrom(path: string, log: Log): Pick<AdmissionOptions, 'podS
       warn(`plugins[${i}]`, `only the first entry for ${name} applies`);
       continue;
     }
+    if (!enabled.includes(name)) warn(`plugins[${i}]`, `the plugin ${name} is disabled`);
     const given = own ? parsed(resolve(dirname(path), own)) : configuration;
     if (name !== 'PodSecurity') {
       const found = manifestsFrom(name, given, log);
       if (found !== undefined) manifests[name] = found;
       continue;
     }
-    podSecurity = withErrorPrefix(`--${fileFlag}`, () => readPodSecurityConfiguration(given));
+    podSecurity = withErrorPrefix(`--${fileFlag}: ${path}`, () => readPodSecurityConfiguration(given));
+    for (const list of ['namespaces', 'runtimeClasses'] as const) {
+      for (const each of podSecurity.exemptions[list].filter((each) => isDns1123Subdomain(each).length > 0)) {
+        warn(
+          `plugins[${i}].configuration.exemptions.${list}`,
+          `"${each}" is not a valid name, and patterns are not supported`,
+        );
+      }
+    }
   }
   return { manifests, ...(podSecurity && { podSecurity }) };
 }
@@ -119,13 +133,14 @@ function choiceFrom(values: FlagValues): Required<PluginChoice> {
 /** Reads the admission settings. Throws a UserError that names the flag. */
 export function admissionFrom(values: FlagValues, log: Log): ApiServerOptions['admission'] {
   const choice = choiceFrom(values);
+  let enabled: readonly string[];
   try {
-    chosenPlugins(choice);
+    enabled = chosenPlugins(choice).map(({ name }) => name);
   } catch (error) {
     throw new UserError(messageOf(error));
   }
   const path = values.optional(fileFlag);
-  const configuration = path === undefined ? {} : configurationFrom(path, log);
+  const configuration = path === undefined ? {} : configurationFrom(path, enabled, log);
   const tolerationSeconds = {
     notReady: values.number('default-not-ready-toleration-seconds'),
     unreachable: values.number('default-unreachable-toleration-seconds'),

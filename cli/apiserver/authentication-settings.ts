@@ -104,6 +104,14 @@ function tokenWebhookFrom(values: FlagValues): ApiServerOptions['tokenWebhook'] 
   };
 }
 
+/** Kubernetes refuses such an issuer. Earlier releases accepted it, and it works for tokens that it signs itself. */
+function warnOfOwnIssuer(jwt: readonly JwtSettings[], values: FlagValues, flag: string, log: Log): void {
+  for (const { issuer } of jwt.filter((each) => values.list('service-account-issuer').includes(each.issuer))) {
+    const text = 'this issuer is also a --service-account-issuer, so it may accept revoked service account tokens';
+    log.warn({ flag, issuer }, text);
+  }
+}
+
 function checkChange(changed: AuthenticationSettings, initial: AuthenticationSettings): void {
   if (!isDeepStrictEqual(changed.anonymous, initial.anonymous)) throw new Error('anonymous: a change needs a restart');
 }
@@ -119,12 +127,14 @@ function issuersFrom(
   const anonymous = given.has('anonymous-auth') ? { enabled: values.boolean('anonymous-auth') } : undefined;
   if (path === undefined) {
     const jwt = oidcFrom(values);
+    warnOfOwnIssuer(jwt, values, 'oidc-issuer-url', log);
     return { anonymous, ...(jwt.length > 0 && { jwt: () => jwt }) };
   }
   const read = (text: string): AuthenticationSettings => {
     const document = readYamlFile(text);
     const settings = readAuthenticationConfiguration(document);
     warnOfUnknownFields(flag, document, authenticationShape, log);
+    warnOfOwnIssuer(settings.jwt, values, flag, log);
     for (const { destination } of settings.jwt) {
       if (destination === undefined || egress.knows(destination)) continue;
       throw new Error(`oidc: egress lookup for "${destination}" is not configured`);

@@ -13,7 +13,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
 import { ReloadedFile } from './reloaded-file.ts';
 import { targetOfKubeconfig } from './target-of-kubeconfig.ts';
-import { warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
+import { fieldWarner, warnOfUnknownFields } from '../../apiserver/warn-of-unknown-fields.ts';
 
 const webhookFlag = 'authorization-webhook-config-file';
 const webhookTimeoutMs = 30_000;
@@ -86,7 +86,7 @@ export function authorizationFrom(
   const targetIn = (kubeconfig: string): ReturnType<typeof targetOfKubeconfig> => targetOfKubeconfig(flag, kubeconfig);
   const read = (text: string): AuthorizerSetting[] => {
     const document = readYamlFile(text);
-    const authorizers = readAuthorizationConfiguration(document, targetIn);
+    const authorizers = readAuthorizationConfiguration(document, targetIn, fieldWarner(flag, log));
     warnOfUnknownFields(flag, document, authorizationShape, log);
     return authorizers;
   };

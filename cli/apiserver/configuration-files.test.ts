@@ -316,3 +316,25 @@ void t.test('the first entry of an admission plugin applies, and a second one ca
   t.strictSame(admission?.podSecurity?.exemptions, podSecurity.exemptions);
   t.end();
 });
+
+void t.test('a field that has no effect causes a warning that names it', (t) => {
+  for (const [flag, valid] of Object.entries(validFiles)) t.strictSame(warnedFields(flag, valid), [], flag);
+  const admission = 'admission-control-config-file';
+  const exemptions = { namespaces: ['kube-*', 'a', 'a'], usernames: ['*'] };
+  t.strictSame(warnedFields(admission, admissionWith({ exemptions })), [
+    'plugins[0].configuration.exemptions.namespaces',
+  ]);
+  t.strictSame(warnedFields(admission, admissionWith({}), '--disable-admission-plugins=PodSecurity'), ['plugins[0]']);
+  const authorization = {
+    ...head('AuthorizationConfiguration'),
+    authorizers: [{ type: 'RBAC', name: 'RBAC', webhook }],
+  };
+  t.strictSame(warnedFields('authorization-config', authorization), ['authorizers[0].webhook']);
+  const rules = [{ level: 'None', resources: [{ group: '*' }, { group: 'apps/v1' }] }];
+  const policy = { ...validFiles['audit-policy-file'], rules };
+  t.strictSame(warnedFields('audit-policy-file', policy, `--audit-log-path=${folder}/log`), [
+    'rules[0].resources[1].group',
+  ]);
+  t.equal(warnedFields('authentication-config', withJwt({}), `--service-account-issuer=${jwt.issuer.url}`).length, 1);
+  t.end();
+});

@@ -259,3 +259,13 @@ void t.test('a misspelled key in a configuration file causes an error, or a warn
   const text = JSON.stringify(files['authentication-config']).replace('requiredValue', 'value');
   t.strictSame(await warnedFields('authentication-config', text), ['jwt[0].claimValidationRules[0].value']);
 });
+
+void t.test('a flag that needs another flag causes a warning without it', (t) => {
+  const warned = (...flags: string[]): object[] =>
+    readApiserverFlags([store, ...flags]).notices.map(({ fields }) => fields);
+  for (const flag of ['--oidc-groups-claim', '--audit-policy-file', '--encryption-provider-config-automatic-reload']) {
+    t.strictSame(warned(`${flag}=true`), [{ flags: [flag] }]);
+  }
+  t.strictSame(warned('--oidc-groups-claim=g', '--oidc-issuer-url=https://a', '--audit-log-path='), []);
+  t.end();
+});

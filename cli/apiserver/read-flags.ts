@@ -99,6 +99,27 @@ function requireAll(given: ReadonlySet<string>): void {
   for (const { name } of lacking) throw new UserError(`required flag --${name} is not set`);
 }
 
+/** Flags that take effect only together with another flag: a pattern for their names, and the flags that they need. */
+const dependencies: readonly (readonly [dependents: RegExp, ...oneOf: string[]])[] = [
+  [/^oidc-/, 'oidc-issuer-url'],
+  [/^requestheader-/, 'requestheader-client-ca-file'],
+  [/^authentication-token-webhook-/, 'authentication-token-webhook-config-file'],
+  [/^authorization-webhook-/, 'authorization-webhook-config-file'],
+  [/^encryption-provider-config-/, 'encryption-provider-config'],
+  [/^audit-policy-file$/, 'audit-log-path', 'audit-webhook-config-file'],
+  [/^audit-log-/, 'audit-log-path'],
+  [/^audit-webhook-/, 'audit-webhook-config-file'],
+];
+
+function dependencyNotices(line: readonly GivenFlag[]): Notice[] {
+  const set = new Set(line.filter(({ text }) => text !== '' && text !== 'false').map(({ name }) => name));
+  return dependencies.flatMap(([dependents, ...oneOf]) => {
+    const flags = [...set].filter((name) => dependents.test(name)).map((name) => `--${name}`);
+    if (flags.length === 0 || oneOf.some((name) => set.has(name))) return [];
+    return [{ level: 'warn', fields: { flags }, text: `these flags have no effect without --${oneOf.join(' or --')}` }];
+  });
+}
+
 /** Reads the command line of `kuorum apiserver`. Throws a UserError that names the invalid flag. */
 export function readApiserverFlags(args: readonly string[]): ApiserverSettings {
   const notices: Notice[] = [];
@@ -108,6 +129,6 @@ export function readApiserverFlags(args: readonly string[]): ApiserverSettings {
   if (asked('version')) return { ...resolveFlags([], []), notices, asks: 'version' };
   const resolved = resolveFlags(line, notices);
   requireAll(resolved.given);
-  notices.push(...readFeatureGates(resolved.values.list('feature-gates')).notices);
+  notices.push(...dependencyNotices(line), ...readFeatureGates(resolved.values.list('feature-gates')).notices);
   return { ...resolved, notices, asks: 'run' };
 }
