@@ -93,3 +93,15 @@ void t.test('the user is warned if a configuration file overrides --scheduler-na
   const notes = await checkClusterFlags(layout, { flags: { 'kube-scheduler': { 'scheduler-name': 'mine' } } });
   t.match(notes.join(), /scheduler-name has no effect/);
 });
+
+void t.test('the check of an existing cluster’s flags reads their files, and reports warnings', async (t) => {
+  const head = 'apiVersion: apiserver.config.k8s.io/v1\nkind: AuthorizationConfiguration\n';
+  const dataDir = t.testdir({ 'a.yaml': `${head}authorizers: [{ type: RBAC, name: rbac, webhook: {} }]\n` });
+  const layout = layoutOf({ ...parseClusterConfig('replicas: 1', 'test'), dataDir });
+  await ensurePki(layout, false);
+  const check = (flag: string): Promise<string[]> =>
+    checkClusterFlags(layout, { flags: { 'kube-apiserver': { [flag]: join(dataDir, 'a.yaml') } } });
+  t.match(await check('authorization-config'), [/has no effect.*authorizers\[0\]\.webhook$/]);
+  await t.rejects(check('service-account-key-file'), /a public key in PEM format is expected/);
+  await t.rejects(check('kubelet-certificate-authority'), /a certificate in PEM format is expected/);
+});

@@ -1,4 +1,5 @@
 import { Command, CommanderError } from 'commander';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
@@ -12,6 +13,7 @@ import { readApiserverFlags } from '../apiserver/read-flags.ts';
 import type { ApiserverSettings } from '../apiserver/read-flags.ts';
 import { serverSettings } from '../apiserver/server-settings.ts';
 import { controllerManagerFlags, schedulerFlags } from './component-flags.ts';
+import type { Notice } from '../flags/foreign-flag.ts';
 import { addFlags } from '../flags/flags.ts';
 import type { Flag, FlagValues } from '../flags/flags.ts';
 
@@ -119,6 +121,9 @@ function valuesOf(component: keyof typeof settable, known: readonly Flag[], flag
   return read();
 }
 
+const noteOf = ({ fields, text }: Omit<Notice, 'level'>): string =>
+  [`flags.kube-apiserver: ${text}`, Object.values(fields).flat().join(', ')].filter(Boolean).join(': ');
+
 /**
  * Throws for unknown flags and controllers, but does not open the API server's files.
  * Returns a message for each flag that has no effect.
@@ -130,9 +135,7 @@ export async function checkFlagNames(layout: Layout, options: ComponentOptions):
     const { chosenControllers } = await import('../../controllers/manager/controller-names.ts');
     chosenControllers(loops.controllers, controllerNames);
   }
-  const notes = apiserverFlagsOf(layout, options).notices.map(
-    ({ fields, text }) => `flags.kube-apiserver: ${text}: ${Object.values(fields).flat().join(', ')}`,
-  );
+  const notes = apiserverFlagsOf(layout, options).notices.map(noteOf);
   if (loops?.schedulerName && (loops.schedulerFile || layout.config.schedulerConfig))
     notes.push('flags.kube-scheduler: scheduler-name has no effect with a configuration file; set it in a profile');
   for (const component of ['kube-controller-manager', 'kube-scheduler'] as const) {
@@ -150,9 +153,11 @@ export async function checkClusterFlags(layout: Layout, options: ComponentOption
   const notes = await checkFlagNames(layout, options);
   const flags = options.flags?.['kube-apiserver'] ?? {};
   const own = argsOf({ 'etcd-servers': 'http://127.0.0.1:2379', 'authorization-mode': ownAuthorizers(flags) });
-  // skip token and kubelet flags: they depend on the cluster's own flags, whose files may not exist yet
-  const userArgs = argsOf(flags).filter((arg) => !/^--(service-account|kubelet)-/.test(arg));
-  serverSettings(readApiserverFlags([...own, ...userArgs]));
+  // a new cluster's own keys do not exist yet, and half of the kubelet client's pair may be the cluster's
+  const skipped = existsSync(layout.pkiDir) ? /^--kubelet-client-/ : /^--(service-account|kubelet)-/;
+  const userArgs = argsOf(flags).filter((arg) => !skipped.test(arg));
+  const log: Log = { ...silentLog, warn: (fields, text) => void notes.push(noteOf({ fields, text })) };
+  serverSettings(readApiserverFlags([...own, ...userArgs]), log);
   return notes;
 }
 
