@@ -1,3 +1,4 @@
+import { dirname } from 'node:path';
 import { inBatches, readPolicyFile } from '../../apiserver/audit-files.ts';
 import { eventHead, type AuditSink } from '../../apiserver/audit/audit-record.ts';
 import { BatchingSink, type BatchSettings } from '../../apiserver/audit/batching-sink.ts';
@@ -6,6 +7,7 @@ import { allOf, TruncatingSink } from '../../apiserver/audit/truncating-sink.ts'
 import type { Egress } from '../../apiserver/egress/egress.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { WebhookClient } from '../../apiserver/egress/webhook-client.ts';
+import { makeFolderSync } from '../../base/files/make-folder.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError, messageOf } from '../../base/user-error.ts';
 import type { FlagValues } from '../flags/flags.ts';
@@ -46,6 +48,7 @@ function truncating(values: FlagValues, prefix: string, sink: AuditSink): AuditS
 function fileSink(values: FlagValues, path: string, log: Log): AuditSink {
   let file: FileSink;
   try {
+    makeFolderSync(dirname(path), 0o700);
     file = new FileSink({
       path,
       bytesMax: (values.number('audit-log-maxsize') || fileMegabytesDefault) * megabyte,

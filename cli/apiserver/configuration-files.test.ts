@@ -332,7 +332,7 @@ void t.test('a field that has no effect causes a warning that names it', (t) => 
   t.strictSame(warnedFields('authorization-config', authorization), ['authorizers[0].webhook']);
   const rules = [{ level: 'None', resources: [{ group: '*' }, { group: 'apps/v1' }] }];
   const policy = { ...validFiles['audit-policy-file'], rules };
-  t.strictSame(warnedFields('audit-policy-file', policy, `--audit-log-path=${folder}/log`), [
+  t.strictSame(warnedFields('audit-policy-file', policy, `--audit-log-path=${folder}/new/folder/log`), [
     'rules[0].resources[1].group',
   ]);
   t.equal(warnedFields('authentication-config', withJwt({}), `--service-account-issuer=${jwt.issuer.url}`).length, 1);
