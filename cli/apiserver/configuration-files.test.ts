@@ -338,3 +338,9 @@ void t.test('a field that has no effect causes a warning that names it', (t) => 
   t.equal(warnedFields('authentication-config', withJwt({}), `--service-account-issuer=${jwt.issuer.url}`).length, 1);
   t.end();
 });
+
+void t.test('an encryption file may have the older kind EncryptionConfig', (t) => {
+  const flag = 'encryption-provider-config';
+  t.strictSame(warnedFields(flag, { ...validFiles[flag], ...head('EncryptionConfig', 'v1') }), []);
+  t.end();
+});

@@ -159,13 +159,16 @@ export const transformerFor = (
 ): ValueTransformer | undefined =>
   transformers.get(keyOf(resource)) ?? transformers.get(`*.${resource.group}`) ?? transformers.get('*.*');
 
+/** The second is the older name, with the same fields. */
+const knownKinds = ['apiserver.config.k8s.io/v1 EncryptionConfiguration', 'v1 EncryptionConfig'];
+
 /**
  * Returns the transformers of a parsed configuration. If it is invalid, throws an Error with the field path and the
  * reason, but never with secrets.
  */
 export function readEncryptionConfiguration(document: unknown): Transformers {
   const { apiVersion = '', kind = '', resources: rules = [] } = decodeShape(document, encryptionShape);
-  if (kind !== 'EncryptionConfiguration' || apiVersion !== 'apiserver.config.k8s.io/v1') {
+  if (!knownKinds.includes(`${apiVersion} ${kind}`)) {
     throw new Error(
       `no kind "${kind}" is registered for version "${apiVersion}": apiserver.config.k8s.io/v1, EncryptionConfiguration is expected`,
     );
