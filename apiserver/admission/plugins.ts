@@ -129,6 +129,14 @@ export const pluginEntries: readonly PluginEntry[] = [
   off('AlwaysDeny', () => alwaysDeny),
 ];
 
+/** Plugins of Kubernetes that we lack. Users may disable them, but not enable them. */
+const missingPlugins = [
+  'EventRateLimit',
+  'ImagePolicyWebhook',
+  'NodeDeclaredFeatureValidator',
+  'PodTolerationRestriction',
+];
+
 export interface PluginChoice {
   readonly enable?: readonly string[];
   readonly disable?: readonly string[];
@@ -139,7 +147,7 @@ export function chosenPlugins({ enable = [], disable = [] }: PluginChoice = {}):
   const known = new Set(pluginEntries.map(({ name }) => name));
   for (const [flag, names] of [
     ['enable-admission-plugins', enable],
-    ['disable-admission-plugins', disable],
+    ['disable-admission-plugins', disable.filter((name) => !missingPlugins.includes(name))],
   ] as const) {
     const unknown = names.find((name) => !known.has(name));
     if (unknown !== undefined) throw new Error(`${flag} plugin "${unknown}" is unknown`);

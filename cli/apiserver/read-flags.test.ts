@@ -46,6 +46,8 @@ void t.test('flags select and configure admission plugins', (t) => {
   t.match(admissionOf('--default-not-ready-toleration-seconds=7', '--default-unreachable-toleration-seconds', '8'), {
     tolerationSeconds: { notReady: 7, unreachable: 8 },
   });
+  t.ok(admissionOf('--disable-admission-plugins=EventRateLimit'), 'a plugin that we lack may be disabled');
+  t.throws(() => admissionOf('--enable-admission-plugins=EventRateLimit'), /is unknown/);
   const alone = chosenPlugins(admissionOf('--admission-control=MutatingAdmissionWebhook,AlwaysAdmit'));
   t.strictSame(alone.map(({ name }) => name).sort(), ['AlwaysAdmit', 'MutatingAdmissionWebhook']);
   t.end();
