@@ -137,7 +137,7 @@ export function parseKubeconfig(text: string, path: string, contextName?: string
 }
 
 /**
- * Returns a context's connection settings. Refuses exec, auth-provider and password unless `allowsPrograms`.
+ * Returns a context's connection settings. Refuses exec and auth-provider unless `allowsPrograms`.
  */
 export function connectionOf(
   config: Kubeconfig,
@@ -155,8 +155,8 @@ export function connectionOf(
   const user = config.users?.find((u) => u.name === context.user)?.user ?? {};
   const { exec, username, password, 'auth-provider': provider } = user;
   const failUser = (what: string): never => fail(`user "${context.user ?? ''}": ${what}`);
-  if (!allowsPrograms && (exec || provider || username))
-    failUser('this command cannot log in by exec, auth-provider or password; use a client certificate or a token');
+  if (!allowsPrograms && (exec || provider))
+    failUser('this command cannot log in by exec or auth-provider; use a client certificate or a token');
   if (exec && provider) failUser('exec and auth-provider are mutually exclusive');
   const pem = (data: string | undefined, file: string | undefined): string | undefined => {
     if (data !== undefined && data !== '') return Buffer.from(data, 'base64').toString('utf8');
