@@ -9,9 +9,11 @@ export const authenticatedGroup = 'system:authenticated';
 export const unauthenticatedGroup = 'system:unauthenticated';
 export const anonymousUser: User = { name: 'system:anonymous', groups: [unauthenticatedGroup] };
 
-/** Adds the group of all authenticated users, unless the user is marked as unauthenticated. */
+/** Adds the group of all authenticated users, unless the user is anonymous or marked as unauthenticated. */
 export const authenticated = (user: User): User =>
-  user.groups.includes(authenticatedGroup) || user.groups.includes(unauthenticatedGroup)
+  user.name === anonymousUser.name ||
+  user.groups.includes(authenticatedGroup) ||
+  user.groups.includes(unauthenticatedGroup)
     ? user
     : { ...user, groups: [...user.groups, authenticatedGroup] };
 

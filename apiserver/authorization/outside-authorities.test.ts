@@ -10,6 +10,7 @@ import { Egress } from '../egress/egress.ts';
 import { fakeContext, FakeStore, requestInfo } from '../testing/fake-context.ts';
 import { TestCa } from '../../testing/certificates.ts';
 import { readAuthenticationConfiguration } from '../authentication/authentication-configuration.ts';
+import { authenticated } from '../authentication/authentication-stage.ts';
 import { readAuthorizationConfiguration } from './authorization-configuration.ts';
 import { authorizationStage } from './authorization-stage.ts';
 import { ConfiguredAuthorizer, type AuthorizerSetting } from './authorizers.ts';
@@ -531,4 +532,10 @@ void t.test('a webhook call is retried only after a temporary failure', async (t
   asked = 0;
   await t.rejects(withBackoff(ask, 1));
   t.equal(asked, 1, 'a refused connection is not retried');
+});
+
+void t.test('a token of system:anonymous does not get the group system:authenticated', (t) => {
+  t.strictSame(authenticated({ name: 'system:anonymous', groups: [] }).groups, []);
+  t.strictSame(authenticated({ name: 'jane', groups: [] }).groups, ['system:authenticated']);
+  t.end();
 });
