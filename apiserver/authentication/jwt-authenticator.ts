@@ -104,13 +104,17 @@ export class JwtAuthenticator implements TokenAuthenticator {
     const { claim, prefix = '', expression } = this.#settings.groups ?? {};
     if (expression !== undefined) return listOf(expression.valueFor(claims), 'groups').filter((group) => group !== '');
     if (claim === undefined || !Object.hasOwn(claims, claim)) return [];
-    return listOf(claims[claim], `claim "${claim}"`).map((group) => `${prefix}${group}`);
+    const value = claims[claim];
+    // Go decodes null as an empty string
+    const groups = Array.isArray(value) ? value.map((group: unknown) => group ?? '') : value;
+    return listOf(groups, `claim "${claim}"`).map((group) => `${prefix}${group}`);
   }
 
   #uidOf(claims: JWTPayload): string {
     const { claim, expression } = this.#settings.uid ?? {};
     if (claim === undefined && expression === undefined) return '';
     const value = expression === undefined ? claims[claim ?? ''] : expression.valueFor(claims);
+    if (value === null && expression === undefined) return '';
     if (typeof value !== 'string') throw new Error('oidc: the uid must be a string');
     return value;
   }

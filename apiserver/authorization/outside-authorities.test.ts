@@ -113,6 +113,16 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     t.equal(await issuers.authenticateToken(await token({ iss: 'https://elsewhere' })), undefined, 'another issuer');
   });
 
+  await t.test('null counts as an empty string in the claims for the uid and the groups', async (t) => {
+    const mappings = {
+      username: { claim: 'sub', prefix: '' },
+      groups: { claim: 'g', prefix: 'g:' },
+      uid: { claim: 'u' },
+    };
+    const user = await issuersWith({}, mappings).authenticateToken(await token({ g: ['a', null], u: null }));
+    t.strictSame(user, { name: 'jane', groups: ['g:a', 'g:'] });
+  });
+
   await t.test('invalid tokens are refused', async (t) => {
     const issuers = issuersWith({ claimValidationRules: [{ claim: 'hd', requiredValue: 'example.com' }] });
     const good = { hd: 'example.com' };
