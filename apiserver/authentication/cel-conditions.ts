@@ -2,6 +2,7 @@ import { compile, evaluate, refusalText, type Program } from '../../api/cel/cel.
 import { fromJson, toJson } from '../../api/cel/json-values.ts';
 import { kubernetesEnvironment } from '../../api/cel/kubernetes-environment.ts';
 import { dynType } from '../../api/cel/types.ts';
+import { ArrayList, EntryMap, type CelValue } from '../../api/cel/values.ts';
 import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { typedEnvironment, type Variable } from './cel-variables.ts';
 
@@ -23,6 +24,14 @@ function programOf(expression: string, variable: Variable, result: 'bool' | 'any
   return program;
 }
 
+/** Like `fromJson`, but every number becomes a double. */
+function withDoubles(json: unknown): CelValue {
+  if (typeof json === 'number') return json;
+  if (typeof json !== 'object' || json === null) return fromJson(json);
+  if (Array.isArray(json)) return new ArrayList(json.map(withDoubles));
+  return EntryMap.of(Object.entries(json).map(([key, value]) => [key, withDoubles(value)]));
+}
+
 /** A CEL expression with one variable. */
 export class CelExpression {
   readonly #program: Program;
@@ -41,7 +50,10 @@ export class CelExpression {
 
   /** Returns the value as JSON. Throws if the evaluation fails. */
   valueFor(json: unknown): unknown {
-    const outcome = evaluate(this.#program, { [this.#variable]: fromJson(json) });
+    let outcome = evaluate(this.#program, { [this.#variable]: fromJson(json) });
+    // numbers in claims are doubles in Kubernetes, but earlier releases made whole ones ints, so both must work
+    if ('error' in outcome && this.#variable === 'claims')
+      outcome = evaluate(this.#program, { claims: withDoubles(json) });
     if ('error' in outcome) throw outcome.error;
     return toJson(outcome.value);
   }

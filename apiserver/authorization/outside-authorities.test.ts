@@ -123,6 +123,14 @@ void t.test('tokens of an OpenID issuer', async (t) => {
     t.strictSame(user, { name: 'jane', groups: ['g:a', 'g:'] });
   });
 
+  await t.test('a rule may compute with a whole number as an int or as a double', async (t) => {
+    for (const expression of ['claims.n[0] + 1 > 5', 'claims.n[0] / 2.0 > 2.0']) {
+      const issuers = issuersWith({ claimValidationRules: [{ expression }] });
+      t.ok(await issuers.authenticateToken(await token({ n: [5] })), expression);
+      await t.rejects(issuers.authenticateToken(await token({ n: [4] })), /validation expression/, expression);
+    }
+  });
+
   await t.test('invalid tokens are refused', async (t) => {
     const issuers = issuersWith({ claimValidationRules: [{ claim: 'hd', requiredValue: 'example.com' }] });
     const good = { hd: 'example.com' };
