@@ -7,3 +7,10 @@ void t.test('an absent label is empty, even if all JavaScript objects have a pro
     fieldValue(`metadata.labels['${name}']`, pod, { name: 'n', ips: [], allocatable: {} }, []);
   t.strictSame(['app', 'tier', 'constructor', 'toString'].map(label), ['web', '', '', '']);
 });
+
+void t.test('the downward API quotes annotations as Go does, and sorts them by key', (t) => {
+  const pod = { metadata: { annotations: { b: 'x\u0001\u00a0é', a: '"q"\n' } } };
+  const lines = fieldValue('metadata.annotations', pod, { name: 'n', ips: [], allocatable: {} }, []).split('\n');
+  t.strictSame(lines, [String.raw`a="\"q\"\n"`, String.raw`b="x\x01\u00a0é"`]);
+  t.end();
+});

@@ -1,4 +1,5 @@
 import { lookupTable } from '../../../base/lookup-table.ts';
+import { goQuote } from '../../../api/meta/go-text.ts';
 import { formatQuantity, parseQuantity } from '../../../api/meta/quantity.ts';
 import type { Container, Pod, ResourceFieldSelector } from '../../../api/types/core-v1.ts';
 
@@ -11,7 +12,7 @@ export interface NodeFacts {
 const mapLines = (map: Record<string, string> | undefined): string =>
   Object.entries(map ?? {})
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
+    .map(([key, value]) => `${key}=${goQuote(value)}`)
     .join('\n');
 
 /** Returns a field of the downward API as text. Throws for an unknown field. */
