@@ -85,11 +85,10 @@ function makeHousekeeping(parts: ServiceParts, usage: UsageReader, history: Usag
     history,
     pods,
     usage: (maxAgeMs) => usage.summary(maxAgeMs),
-    evict(pod, message, graceMs, signal) {
-      const failure = { reason: 'Evicted', message, disruption: { graceMs } };
+    evict(pod, failure, signal) {
       if (!workers.disrupt(pod.metadata?.uid ?? '', failure)) return;
       activity.evicted(signal);
-      recorder.event(podResource, pod, 'Warning', 'Evicted', message);
+      recorder.event(podResource, pod, 'Warning', failure.reason, failure.message);
     },
     end: (pod, failure) => void workers.disrupt(pod.metadata?.uid ?? '', failure),
     hasEnded: (pod) => workers.hasEnded(pod.metadata?.uid ?? ''),

@@ -3,6 +3,7 @@ import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { keyOf } from '../../../client/types.ts';
 import type { KubeletSettings } from '../configuration/fields.ts';
+import type { Failure } from '../plan/pod-record.ts';
 import type { Summary } from '../stats/summary-types.ts';
 import { evictionMessage, limitsStorage, storageExcess } from './eviction-messages.ts';
 import { observationsOf } from './observations.ts';
@@ -22,7 +23,7 @@ export interface EvictionManagerOptions {
   readonly usage: (maxAgeMs?: number) => Promise<Summary>;
   /** returns this node's pods that have not terminated */
   readonly pods: () => readonly Pod[];
-  readonly evict: (pod: Pod, message: string, graceMs: number, signal: string) => void;
+  readonly evict: (pod: Pod, failure: Required<Failure>, signal: string) => void;
   readonly warn: (reason: string, message: string) => void;
   /** frees disk space by deleting unused data, and resolves when done */
   readonly freeDisk: () => Promise<void>;
@@ -98,7 +99,8 @@ export class EvictionManager {
     for (const candidate of candidates) {
       const message = storageExcess(candidate);
       if (message === undefined) continue;
-      this.#options.evict(candidate.pod, message, hardEvictionGraceMs, 'ephemeral-storage');
+      const failure = { reason: 'Evicted', message, graceMs: hardEvictionGraceMs, isDisruption: false };
+      this.#options.evict(candidate.pod, failure, 'ephemeral-storage');
       evicted = true;
     }
     return evicted;
@@ -128,6 +130,7 @@ export class EvictionManager {
     const graceMs = threshold.isSoft ? settings.evictionMaxPodGracePeriod * 1000 : hardEvictionGraceMs;
     log.warn({ pod: keyOf(first.pod), resource }, 'evicting a pod');
     this.#evicted = { pod: first.pod, atMs: this.#options.clock.monotonicMs() };
-    evict(first.pod, evictionMessage(first, threshold, observations), graceMs, threshold.signal);
+    const message = evictionMessage(first, threshold, observations);
+    evict(first.pod, { reason: 'Evicted', message, graceMs, isDisruption: true }, threshold.signal);
   }
 }

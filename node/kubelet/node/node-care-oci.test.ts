@@ -105,7 +105,10 @@ else {
     });
     const evictedAt = (name: string): string | undefined =>
       node.get(name)?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget')?.lastTransitionTime;
-    t.ok((evictedAt('hungry') ?? '') < (evictedAt('modest') ?? 'never'), 'the other pod is evicted later, if at all');
+    t.ok(
+      (evictedAt('hungry') ?? 'never') < (evictedAt('modest') ?? 'never'),
+      'the other pod is evicted later, if at all',
+    );
     const { status } = await node.client.resource(nodes).get('n1');
     t.hasStrict(
       status?.conditions?.find(({ type }) => type === 'MemoryPressure'),

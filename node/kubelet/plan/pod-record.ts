@@ -26,11 +26,10 @@ export interface Waiting {
 export interface Failure {
   readonly reason: string;
   readonly message: string;
-  /**
-   * set if the node ended the pod. Its containers get this grace period, and the pod gets the condition
-   * DisruptionTarget
-   */
-  readonly disruption?: { readonly graceMs: number };
+  /** set if the node ended the pod: the longest grace period of its containers */
+  readonly graceMs?: number;
+  /** true if the pod is not at fault. It gets the condition DisruptionTarget, which a Job may ignore */
+  readonly isDisruption?: boolean;
 }
 
 export interface ProbeResults {

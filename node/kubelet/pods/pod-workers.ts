@@ -202,7 +202,7 @@ export class PodWorkers {
       (error: unknown) => error,
     );
     if (isEnding || isFinal(status)) {
-      const graceMs = Math.min(graceMsOf(pod), record.failure?.disruption?.graceMs ?? Infinity);
+      const graceMs = Math.min(graceMsOf(pod), record.failure?.graceMs ?? Infinity);
       await this.#end(record, observed, graceMs, unreported);
       if (unreported !== undefined) throw unreported;
       return;

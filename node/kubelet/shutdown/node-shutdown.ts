@@ -66,7 +66,7 @@ export class NodeShutdown {
     clock.soon(changed);
     for (const { pods: group, graceMs } of steps) {
       const endMs = clock.monotonicMs() + graceMs + reportMs;
-      for (const pod of group) end(pod, { ...termination, disruption: { graceMs } });
+      for (const pod of group) end(pod, { ...termination, graceMs, isDisruption: true });
       while (!group.every(hasEnded) && clock.monotonicMs() < endMs) await sleep(pollMs, clock);
     }
   }

@@ -42,7 +42,7 @@ void t.test('NodeShutdown stops pods one priority group at a time, and refuses n
     log: silentLog,
     settings: twoPeriods,
     pods: () => [dns, pod('web')],
-    end: ({ metadata }, { reason, disruption }) => ended.push(`${metadata?.name} ${reason} ${disruption.graceMs}`),
+    end: ({ metadata }, { reason, graceMs }) => ended.push(`${metadata?.name} ${reason} ${graceMs}`),
     hasEnded: () => true,
     changed: () => {},
   });
@@ -62,7 +62,7 @@ void t.test(
       log: silentLog,
       settings: settings({ shutdownGracePeriod: 1000 }),
       pods: () => [stubborn],
-      end: (_, { disruption }) => (endedAtMs = systemClock.monotonicMs() + disruption.graceMs + 300),
+      end: (_, { graceMs }) => (endedAtMs = systemClock.monotonicMs() + graceMs + 300),
       hasEnded: () => systemClock.monotonicMs() >= endedAtMs,
       changed: () => {},
     });

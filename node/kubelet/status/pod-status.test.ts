@@ -172,7 +172,7 @@ void t.test('a pod without pod-level resources reports the sum of its containers
 
 void t.test('a final phase never changes, whatever the containers and the node report', async (t) => {
   const common = { probes: () => passingProbes, runtimeName: 'test', hostIps: ['127.0.0.1'], nowMs };
-  const evicted = record({ failure: { reason: 'Evicted', message: 'm', disruption: { graceMs: 0 } } });
+  const evicted = record({ failure: { reason: 'Evicted', message: 'm', graceMs: 0, isDisruption: true } });
   for (const [name, spec, state, ending] of phases) {
     const statusOf = (phase: string, own = record()) =>
       podStatus({ ...common, pod: { ...pod(spec), status: { phase } }, observed: state, record: own, ending });

@@ -150,7 +150,7 @@ function conditionsOf(input: StatusInput, statuses: ContainerStatuses, phase: st
     ours.push({ ...resize, lastTransitionTime, observedGeneration });
   }
   const { failure } = input.record;
-  if (failure?.disruption) {
+  if (failure?.isDisruption) {
     const since = before.find(({ type }) => type === 'DisruptionTarget')?.lastTransitionTime ?? rfc3339(input.nowMs);
     const why = { reason: 'TerminationByKubelet', message: failure.message };
     ours.push({ type: 'DisruptionTarget', status: 'True', ...why, lastTransitionTime: since, observedGeneration });
@@ -209,7 +209,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const always = { startTime, qosClass: qosClassOf(pod), observedGeneration: pod.metadata?.generation };
   const isGivenUp = phase === 'Failed' && Boolean(reason);
   // A rejected pod gets no container statuses, because kubectl would show their state instead of the pod's reason.
-  if (isGivenUp && !failure?.disruption && observed.sandboxes.length === 0 && !pod.status?.containerStatuses?.length)
+  if (isGivenUp && !failure?.isDisruption && observed.sandboxes.length === 0 && !pod.status?.containerStatuses?.length)
     return { ...pod.status, phase, reason, message, ...always };
   const { init, containers } = isGivenUp ? withoutWaiting(statuses) : statuses;
   return {

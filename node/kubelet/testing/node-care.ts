@@ -73,7 +73,7 @@ export async function testNodeHousekeeping(t: Test, endpoint: `unix://${string}`
       message: 'Usage of EmptyDir volume "small" exceeds the limit "1Mi". ',
     });
     const target = get('greedy')?.status?.conditions?.find(({ type }) => type === 'DisruptionTarget');
-    t.hasStrict(target, { status: 'True', reason: 'TerminationByKubelet' });
+    t.equal(target, undefined, 'the pod is at fault, so a Job must count the failure');
     t.ok(reasons().includes('Evicted'));
     await remove('greedy', 'besteffort');
   });
