@@ -7,6 +7,7 @@ import { passingProbes, container, found, nowMs, observed, pod, record } from '.
 
 const { created, running, exited } = containerState;
 const inits = { initContainers: [container('i1'), container('i2')] };
+const side = container('side', { restartPolicy: 'Always' });
 const debugged = { ephemeralContainers: [container('debug')] };
 const phases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, ending: boolean, phase: string][] = [
   ['nothing yet', {}, observed([], []), false, 'Pending'],
@@ -35,6 +36,13 @@ const phases: [name: string, spec: Partial<PodSpec>, observed: ObservedPod, endi
     observed([found('i1', exited, { exitCode: 1 })]),
     false,
     'Failed',
+  ],
+  [
+    'an init container failed, and a sidecar still runs',
+    { initContainers: [side, container('i1')], restartPolicy: 'Never' },
+    observed([found('side', running), found('i1', exited, { exitCode: 1 })]),
+    false,
+    'Pending',
   ],
   ['terminating, still running', {}, observed([found('c', running)]), true, 'Running'],
   ['terminated with exit code 0', {}, observed([found('c', exited)]), true, 'Succeeded'],

@@ -188,17 +188,20 @@ function withoutWaiting({ init, containers }: ContainerStatuses): Pick<Container
   };
 }
 
+const isFinal = (phase: string): boolean => phase === 'Succeeded' || phase === 'Failed';
+
 /** Derives the pod's status from its state in the runtime. */
 export function podStatus(input: StatusInput): PodStatus {
   const { pod, observed, hostIps, nowMs, ending } = input;
   const statuses = containerStatuses(input);
-  const before = pod.status?.phase;
-  const isFinal = before === 'Succeeded' || before === 'Failed';
+  const before = pod.status?.phase ?? 'Pending';
   // Succeeded is final, so ignore a failure that the kubelet recorded while that status update was in flight
   const record = before === 'Succeeded' ? { ...input.record, failure: undefined } : input.record;
-  // controllers replace a Failed pod at once, so report Failed only after all its containers have exited
-  const failure = observed.containers.some(isRunning) ? undefined : record.failure;
-  const phase = failure ? 'Failed' : isFinal ? before : phaseOf(pod, statuses, ending);
+  const runs = observed.containers.some(isRunning);
+  const failure = runs ? undefined : record.failure;
+  const derived = failure ? 'Failed' : isFinal(before) ? before : phaseOf(pod, statuses, ending);
+  // controllers replace a finished pod at once, so report a final phase only after all its containers have exited
+  const phase = runs && isFinal(derived) ? before : derived;
   const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);
   const podIps = ips.length > 0 ? ips : reportedIps(pod);
   const resources =
@@ -214,7 +217,7 @@ export function podStatus(input: StatusInput): PodStatus {
   const { init, containers } = isGivenUp ? withoutWaiting(statuses) : statuses;
   return {
     phase,
-    conditions: conditionsOf({ ...input, record }, statuses, record.failure ? 'Failed' : phase),
+    conditions: conditionsOf({ ...input, record }, statuses, record.failure ? 'Failed' : derived),
     ...(reason ? { reason } : {}),
     ...(message ? { message } : {}),
     hostIP: hostIps[0],
