@@ -200,3 +200,19 @@ void t.test('the Initialized condition lists the init containers that have not f
   const condition = status.conditions?.find(({ type }) => type === 'Initialized');
   t.equal(condition?.message, 'containers with incomplete status: [i1 i2]');
 });
+
+void t.test('the Initialized condition stays True while the init containers run again', async (t) => {
+  const common = { probes: () => passingProbes, runtimeName: 'test', hostIps: [], nowMs, ending: false };
+  const condition = { type: 'Initialized', status: 'True', lastTransitionTime: '2025-12-31T00:00:00Z' };
+  const again = { ...pod(inits), status: { conditions: [condition] } };
+  const { conditions } = podStatus({
+    ...common,
+    pod: again,
+    observed: observed([found('i1', running)]),
+    record: record(),
+  });
+  t.hasStrict(
+    conditions?.find(({ type }) => type === 'Initialized'),
+    condition,
+  );
+});

@@ -69,9 +69,13 @@ function containersReady(pod: Pod, { containers, init }: ContainerStatuses, phas
   return unready.length === 0 ? yes : no('ContainersNotReady', `containers with unready status: ${names(unready)}`);
 }
 
+/** A pod stays initialized while its init containers run again, in a new sandbox or after RestartAllContainers. */
+const hasInitialized = (pod: Pod, { initialized }: ContainerStatuses): boolean =>
+  initialized || (pod.status?.conditions ?? []).some(({ type, status }) => type === 'Initialized' && status === 'True');
+
 function initialized(pod: Pod, statuses: ContainerStatuses, phase: string): Verdict {
   if (phase === 'Succeeded') return { status: 'True', reason: 'PodCompleted' };
-  if (statuses.initialized) return yes;
+  if (hasInitialized(pod, statuses)) return yes;
   const incomplete = statuses.init.filter(({ name, ready, started }) => !(hasSidecar(pod, name) ? started : ready));
   return no('ContainersNotInitialized', `containers with incomplete status: ${names(incomplete)}`);
 }
