@@ -216,3 +216,33 @@ void t.test('the Initialized condition stays True while the init containers run 
     condition,
   );
 });
+
+void t.test('the final status terminates containers that never started, if it was their turn', async (t) => {
+  const common = { probes: () => passingProbes, runtimeName: 'test', hostIps: [], nowMs, ending: true };
+  const unknown = 'ContainerStatusUnknown';
+  const killed = (name: string) => found(name, exited, { exitCode: 137 });
+  const cases: Record<string, [Partial<PodSpec>, ObservedContainer[], reasons: string[]]> = {
+    'no init containers': [{}, [], [unknown]],
+    'before the first init container': [inits, [], [unknown, 'waiting', 'waiting']],
+    'in the first init container': [inits, [killed('i1')], ['Error', 'waiting', 'waiting']],
+    'in the last init container': [inits, [found('i1', exited), killed('i2')], ['Completed', 'Error', 'waiting']],
+    'after the init containers': [
+      inits,
+      [found('i1', exited), found('i2', exited)],
+      ['Completed', 'Completed', unknown],
+    ],
+  };
+  for (const [name, [spec, containers, reasons]] of Object.entries(cases)) {
+    for (const failure of [undefined, { reason: 'DeadlineExceeded', message: 'm' }]) {
+      const status = podStatus({
+        ...common,
+        pod: pod(spec),
+        observed: observed(containers),
+        record: record({ failure }),
+      });
+      const all = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+      const actual = all.map(({ state }) => state?.terminated?.reason ?? 'waiting');
+      t.strictSame(actual, reasons, `${failure?.reason ?? 'deleted'}: ${name}`);
+    }
+  }
+});

@@ -181,14 +181,17 @@ const neverStarted = {
   exitCode: 137,
 };
 
-/** For a pod that the kubelet has failed: marks the containers that were next to start as terminated, like upstream. */
-function withoutWaiting({ init, containers }: ContainerStatuses): Pick<ContainerStatuses, 'init' | 'containers'> {
+/**
+ * For a pod that has failed: marks waiting containers as terminated, because a Job's failure policy reads their exit
+ * codes. If the pod has not initialized, only its first init container counts as attempted.
+ */
+function withoutWaiting(pod: Pod, statuses: ContainerStatuses): Pick<ContainerStatuses, 'init' | 'containers'> {
+  const { init, containers } = statuses;
   const ended = (each: ContainerStatus): ContainerStatus =>
     each.state?.waiting ? { ...each, state: { terminated: neverStarted } } : each;
-  const next = init.find(({ state }) => state?.waiting);
   return {
-    init: init.map((each) => (each === next ? ended(each) : each)),
-    containers: next ? containers : containers.map(ended),
+    init: init.map((each, i) => (i === 0 ? ended(each) : each)),
+    containers: hasInitialized(pod, statuses) ? containers.map(ended) : containers,
   };
 }
 
@@ -218,7 +221,7 @@ export function podStatus(input: StatusInput): PodStatus {
   // A rejected pod gets no container statuses, because kubectl would show their state instead of the pod's reason.
   if (isGivenUp && !failure?.isDisruption && observed.sandboxes.length === 0 && !pod.status?.containerStatuses?.length)
     return { ...pod.status, phase, reason, message, ...always };
-  const { init, containers } = isGivenUp ? withoutWaiting(statuses) : statuses;
+  const { init, containers } = ending && phase === 'Failed' ? withoutWaiting(pod, statuses) : statuses;
   return {
     phase,
     conditions: conditionsOf({ ...input, record }, statuses, record.failure ? 'Failed' : derived),
