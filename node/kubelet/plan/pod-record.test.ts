@@ -21,3 +21,17 @@ void t.test('noteEdits notices new labels, and resets the pull back-off if an im
   noteEdits(record, podOf('app', { new: 'label' }));
   t.strictSame([record.isEdited, [...record.pulls.keys()]], [true, ['b']]);
 });
+
+void t.test('noteEdits resets only the crash back-off of a resized container', async (t) => {
+  const sized = (memory: string): Pod => ({
+    spec: { containers: [{ name: 'a', resources: { limits: { memory } } }, { name: 'b' }] },
+  });
+  const record = { ...newRecord('u'), pod: sized('40Mi') };
+  for (const name of ['a', 'b']) {
+    for (const known of [record.restarts, record.pulls]) known.set(name, nextBackoff(undefined, 0));
+  }
+  noteEdits(record, sized('40Mi'));
+  t.equal(record.restarts.size, 2);
+  noteEdits(record, sized('80Mi'));
+  t.strictSame([[...record.restarts.keys()], record.pulls.size], [['b'], 2]);
+});

@@ -139,15 +139,17 @@ export const newRecord = (uid: string): PodRecord => ({
 
 /**
  * Sets `isEdited` if the pod's labels, annotations or generation differ from its last version. Also ends the back-off
- * of each container whose image has changed.
+ * of each container whose image has changed, and the crash back-off of each resized container.
  */
 export function noteEdits(record: PodRecord, pod: Pod): void {
   if (record.pod === undefined) return;
   const edits = ({ metadata }: Pod) => [metadata?.labels, metadata?.annotations, metadata?.generation];
   record.isEdited ||= !isDeepStrictEqual(edits(record.pod), edits(pod));
   const before = allContainers(record.pod);
-  for (const { name, image } of allContainers(pod)) {
-    if (before.some((each) => each.name === name && each.image === image)) continue;
+  for (const { name, image, resources } of allContainers(pod)) {
+    const old = before.find((each) => each.name === name);
+    if (!isDeepStrictEqual(old?.resources, resources)) record.restarts.delete(name);
+    if (old?.image === image) continue;
     for (const known of [record.waiting, record.pulls, record.restarts]) known.delete(name);
   }
 }
