@@ -66,7 +66,11 @@ function makeStaticPods({ options, surroundings, apiPods, node, workers }: Servi
 }
 
 function makeServer(parts: ServiceParts, usage: UsageReader, history?: UsageHistory): KubeletServer | undefined {
-  const { surroundings, podNamed, pods } = parts;
+  const { surroundings, workers, pods } = parts;
+  const podNamed: ServiceParts['podNamed'] = (namespace, name) => {
+    const pod = parts.podNamed(namespace, name);
+    return pod && workers.withLatestStatus(pod);
+  };
   const { client, nodeName, server } = parts.options;
   if (server === undefined) return undefined;
   const { cri } = surroundings.runtime;

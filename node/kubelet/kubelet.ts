@@ -313,8 +313,7 @@ class NodeKubelet implements Kubelet {
       pods: () => this.#podList(),
       podNamed: (namespace, name) => {
         const found = this.#pods.lister.get(name, namespace);
-        const pod = found && isMirror(found) ? this.#services.staticPods.named(namespace, name) : found;
-        return pod && this.#workers.withLatestStatus(pod);
+        return found && isMirror(found) ? this.#services.staticPods.named(namespace, name) : found;
       },
       apiPods: this.#pods.lister,
       node: () => this.#agent.node,

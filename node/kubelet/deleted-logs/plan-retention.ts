@@ -8,7 +8,7 @@ export const keptMs = 60 * 60_000;
 /** the limit for the logs of all deleted pods of a node */
 export const keptBytesMax = 64 * 1024 * 1024;
 
-/** Returns the folders to remove: those that are too old or too large, then the oldest until the rest fit in `keptBytesMax`. */
+/** Returns the folders to remove: those that are too old or too large, then the oldest until the rest fit. */
 export function planRetention(kept: readonly KeptLogs[], nowMs: number): string[] {
   const newestFirst = kept.toSorted((a, b) => b.deletedAtMs - a.deletedAtMs);
   let total = 0;

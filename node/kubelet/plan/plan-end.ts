@@ -1,3 +1,5 @@
+import { parseTime } from '../../../api/meta/time.ts';
+import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { isSidecar } from '../../../api/pods/restart-policy.ts';
 import type { Pod } from '../../../api/types/core-v1.ts';
 import { containerState, sandboxState } from '../../cri/types.ts';
@@ -56,4 +58,11 @@ export function planEnd({ pod, observed, record }: EndInput, graceMs: number, re
   }
   const finished = observed.sandboxes.every(({ id, state }) => isStopped(id, state));
   return { actions, wakeAtMs: Infinity, finished };
+}
+
+/** Returns when the pod's `activeDeadlineSeconds` end; Infinity if it has none or has not started. */
+export function deadlineMsOf(pod: Pod | undefined, correct: CorrectTime): number {
+  const { spec, status } = pod ?? {};
+  if (spec?.activeDeadlineSeconds === undefined || !status?.startTime) return Infinity;
+  return correct('start', parseTime(status.startTime).seconds * 1000) + spec.activeDeadlineSeconds * 1000;
 }

@@ -1,11 +1,9 @@
-import { parseTime } from '../../../api/meta/time.ts';
 import { recordBackoffEvents } from '../status/backoff-events.ts';
 import type { Pod, PodStatus } from '../../../api/types/core-v1.ts';
 import { elapsedMs, rfc3339 } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
 import { asElapsed, StoredTimes } from '../../../base/time/stored-times.ts';
-import type { CorrectTime } from '../../../base/time/stored-times.ts';
 import { isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import type { EventRecorder } from '../../../client/events.ts';
 import { pods } from '../../../client/resources.ts';
@@ -19,7 +17,7 @@ import { isExited, isRunning, observePod, readySandbox, withEndTimes } from '../
 import type { ObservedPod } from '../plan/observed-pod.ts';
 import type { Action, Plan } from '../plan/actions.ts';
 import { graceMsOf, plan } from '../plan/plan.ts';
-import { planEnd } from '../plan/plan-end.ts';
+import { deadlineMsOf, planEnd } from '../plan/plan-end.ts';
 import type { KubeletActivity } from '../metrics/activity.ts';
 import type { PodActions } from './pod-actions.ts';
 import type { PodFiles } from '../pod-files.ts';
@@ -393,10 +391,4 @@ export class PodWorkers {
     if (record.returned) this.set(record.returned);
     log.debug({ pod: record.pod && keyOf(record.pod), uid: record.uid }, 'cleaned up after the pod');
   }
-}
-
-function deadlineMsOf(pod: Pod | undefined, correct: CorrectTime): number {
-  const { spec, status } = pod ?? {};
-  if (spec?.activeDeadlineSeconds === undefined || !status?.startTime) return Infinity;
-  return correct('start', parseTime(status.startTime).seconds * 1000) + spec.activeDeadlineSeconds * 1000;
 }
