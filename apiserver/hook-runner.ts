@@ -1,4 +1,4 @@
-import { sleep, systemClock } from '../base/clock.ts';
+import { nextRound, sleep, systemClock } from '../base/clock.ts';
 import type { Log } from '../base/log.ts';
 import type { HealthCheck } from './health/health-check.ts';
 import type { ObjectStore } from './objects/object-store.ts';
@@ -7,6 +7,7 @@ import { EtcdError } from './storage/etcd-client.ts';
 
 const retryDelayMs = 100;
 const fullStoreDelayMs = 5_000;
+const recheckMs = 10_000;
 
 /**
  * Runs the first hook, then all others concurrently. Retries each until it succeeds, and reports their state as health
@@ -36,6 +37,19 @@ export class HookRunner {
     const [first, ...others] = this.#hooks;
     if (first) await this.#run(first, store);
     await Promise.all(others.map((hook) => this.#run(hook, store)));
+    void this.#redoUntilStopped(store);
+  }
+
+  async #redoUntilStopped(store: ObjectStore): Promise<void> {
+    const { signal } = this.#abort;
+    while (!signal.aborted) {
+      await nextRound(recheckMs, systemClock, signal);
+      try {
+        for (const hook of this.#hooks) if (!signal.aborted && hook.isUndone?.(store)) await hook.run(store, signal);
+      } catch (error) {
+        this.#log.debug({ err: error }, 'could not restore a deleted system object; trying again');
+      }
+    }
   }
 
   async #run(hook: PostStartHook, store: ObjectStore): Promise<void> {

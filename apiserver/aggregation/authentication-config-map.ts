@@ -38,4 +38,6 @@ export const authenticationConfigMapHook = (
     const changed: KubeObject = { ...structuredClone(present), data: { ...known, ...data } };
     await store.update('', 'configmaps', changed);
   },
+  isUndone: (store) =>
+    store.getCached('', 'configmaps', namespace, name) === undefined && Object.keys(dataOf(options)).length > 0,
 });

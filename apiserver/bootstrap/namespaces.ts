@@ -11,4 +11,5 @@ export const namespacesHook: PostStartHook = {
       await store.ensure('', 'namespaces', { kind: 'Namespace', apiVersion: 'v1', metadata: { name } });
     }
   },
+  isUndone: (store) => names.some((name) => store.getCached('', 'namespaces', '', name) === undefined),
 };
