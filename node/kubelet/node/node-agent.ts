@@ -3,7 +3,7 @@ import type { Node, NodeStatus } from '../../../api/types/core-v1.ts';
 import { rfc3339Micro, sleep } from '../../../base/clock.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/log.ts';
-import { isAlreadyExists, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
+import { ifFound, isConflict, isNotFound, messageOf } from '../../../client/api-errors.ts';
 import { leases, nodes, resourcePath } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import {
@@ -152,8 +152,9 @@ export class NodeAgent {
       this.#node = await client.resource(nodes).create(nodeObject(input));
       log.info({ node: input.name }, 'registered the node');
     } catch (error) {
-      if (!isAlreadyExists(error)) throw error;
-      this.#node = await client.resource(nodes).get(input.name);
+      // a policy or webhook may refuse the create even if the node exists
+      this.#node = await ifFound(client.resource(nodes).get(input.name));
+      if (this.#node === undefined) throw error;
       await this.#reconcileMetadata(input);
     }
     observed(this.#node);
@@ -188,6 +189,13 @@ export class NodeAgent {
       await this.#register();
       return;
     }
+    // DaemonSets and most charts select nodes by these labels
+    const labels = {
+      'kubernetes.io/os': input.machine.operatingSystem,
+      'kubernetes.io/arch': input.machine.architecture,
+    };
+    if (Object.keys(labels).some((key) => this.#node?.metadata?.labels?.[key] === undefined))
+      this.#node = await client.resource(nodes).patch(input.name, 'strategic', { metadata: { labels } }, '', 'status');
     observed(this.#node);
     const status = nodeStatus(input, this.#node.status);
     const isStale = clock.monotonicMs() - this.#reportedMs >= statusReportMs;
