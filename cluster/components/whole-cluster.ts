@@ -1,4 +1,4 @@
-import { createLog } from '../../base/log.ts';
+import { createLog, type Log } from '../../base/log.ts';
 import type { Layout } from '../state/layout/layout.ts';
 import { writeKubeconfig } from '../state/pki/kubeconfig-file.ts';
 import { adminClient } from '../state/pki/admin-client.ts';
@@ -21,10 +21,10 @@ function withoutBalancer(layout: Layout): Layout {
   };
 }
 
-async function makeFirstObjects(layout: Layout): Promise<void> {
+async function makeFirstObjects(layout: Layout, log: Log): Promise<void> {
   const client = adminClient(layout, [layout.balancerUrl], 'kuorum-up');
   try {
-    await ensureFirstObjects(client, layout, true);
+    await ensureFirstObjects(client, layout, true, (line) => log.warn({}, line));
   } finally {
     await client.close();
   }
@@ -43,7 +43,7 @@ export async function runWholeCluster(
   await ensurePki(layout, false);
   writeKubeconfig(layout, false);
   const [replica] = layout.replicas;
-  const beforeControllers = (): Promise<void> => makeFirstObjects(layout);
+  const beforeControllers = (): Promise<void> => makeFirstObjects(layout, log);
   const { parts } = await startReplica(layout, replica!, log, { ...options, isDurable: false, beforeControllers });
   for (const { name, failed } of parts) {
     void failed?.then((error) => {

@@ -1,9 +1,9 @@
 import type { StorageClass } from '../../../api/types/storage-v1.ts';
 import { defaultStorageClassAnnotation } from '../../../api/volumes/default-storage-class.ts';
 import { localProvisioner } from '../../../api/volumes/local-volumes.ts';
-import { isAlreadyExists } from '../../../client/api-errors.ts';
 import { storageClasses } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
+import { createIfMissing } from './create-if-missing.ts';
 
 /** Our default storage class. Its name and behaviour are the same as in a `kind` (Kubernetes in Docker) cluster. */
 const standard: StorageClass = {
@@ -25,10 +25,5 @@ export async function ensureDefaultStorageClass(client: KubeClient): Promise<voi
     // older versions created the class without volume expansion
     await classes.patch('standard', 'merge', { allowVolumeExpansion: true });
   }
-  if (items.length > 0) return;
-  try {
-    await classes.create(standard);
-  } catch (error) {
-    if (!isAlreadyExists(error)) throw error;
-  }
+  if (items.length === 0) await createIfMissing(classes, standard);
 }

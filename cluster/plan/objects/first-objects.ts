@@ -1,17 +1,24 @@
 import { sleep, systemClock } from '../../../base/clock.ts';
+import { serviceAccounts } from '../../../client/resources.ts';
 import { ApiError, type KubeClient } from '../../../client/types.ts';
+import type { ReportProgress } from '../../members/set-aside.ts';
 import type { Layout } from '../../state/layout/layout.ts';
 import { hasNodeNetwork } from '../../state/layout/node-network.ts';
+import { createIfMissing } from './create-if-missing.ts';
 import { ensureDefaultStorageClass } from './default-storage-class.ts';
 import { ensureDnsService } from './dns-service.ts';
-import { ensureFirstServiceAccount } from './first-service-account.ts';
 import { ensureMonitoringService } from './monitoring-service.ts';
 import { ensureServiceProxyRights } from './service-proxy-rights.ts';
 
 const timeoutMs = 120_000;
 const pauseMs = 1_000;
 
-const mayWorkLater = (error: unknown): boolean => error instanceof ApiError && (error.code === 0 || error.code >= 500);
+/** True if a quota, a policy or a webhook refused a write. A webhook that is down gives a 500. */
+const isRefusal = (error: unknown): error is ApiError =>
+  error instanceof ApiError && ([400, 403, 422].includes(error.code) || error.message.includes('webhook "'));
+
+const mayWorkLater = (error: unknown): boolean =>
+  error instanceof ApiError && (error.code === 0 || error.code >= 500) && !isRefusal(error);
 
 /**
  * Retries a step while the API server is unreachable or answers 5xx: a slow machine can be overloaded in a cluster's
@@ -30,8 +37,30 @@ export async function untilAnswered(step: () => Promise<void>, clock = systemClo
   }
 }
 
+/**
+ * Runs a step that writes objects, and only warns if admission refuses it. The user needs a running cluster to remove
+ * the cause.
+ */
+export const unlessRefused = (step: () => Promise<void>, say: ReportProgress): Promise<void> =>
+  untilAnswered(step).catch((error: unknown) => {
+    if (!isRefusal(error)) throw error;
+    say(
+      `Warning: ${error.message}. The cluster runs without this change. Remove the cause, then run \`kuorum up\` again`,
+    );
+  });
+
+/** Pods in the namespace `default` are refused until this account exists, so we do not wait for its controller. */
+async function ensureFirstServiceAccount(client: KubeClient): Promise<void> {
+  await createIfMissing(client.resource(serviceAccounts), { metadata: { name: 'default', namespace: 'default' } });
+}
+
 /** Creates the objects that every cluster begins with, unless they exist already. */
-export async function ensureFirstObjects(client: KubeClient, layout: Layout, isNew: boolean): Promise<void> {
+export async function ensureFirstObjects(
+  client: KubeClient,
+  layout: Layout,
+  isNew: boolean,
+  say: ReportProgress,
+): Promise<void> {
   const steps = [
     ...(layout.nodes.length > 0 ? [() => ensureDefaultStorageClass(client)] : []),
     ...(isNew ? [() => ensureFirstServiceAccount(client)] : []),
@@ -40,5 +69,5 @@ export async function ensureFirstObjects(client: KubeClient, layout: Layout, isN
       ? [() => ensureServiceProxyRights(client), () => ensureMonitoringService(client, layout)]
       : []),
   ];
-  await Promise.all(steps.map((step) => untilAnswered(step)));
+  await Promise.all(steps.map((step) => unlessRefused(step, say)));
 }

@@ -1,20 +1,15 @@
-import { isAlreadyExists } from '../../../client/api-errors.ts';
 import { services } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
 import { hasOwnStore } from '../../state/config/external-store.ts';
 import { type Layout, allReplicas } from '../../state/layout/layout.ts';
 import { monitoredParts, monitoredPorts } from '../../state/layout/monitored-ports.ts';
+import { createIfMissing } from './create-if-missing.ts';
 import { ensureEndpoints } from './ensure-endpoints.ts';
 
 const metadata = {
   name: 'kuorum-replicas',
   namespace: 'kube-system',
   labels: { 'app.kubernetes.io/name': 'kuorum-replicas' },
-};
-
-const unlessExists = (error: unknown): undefined => {
-  if (!isAlreadyExists(error)) throw error;
-  return undefined;
 };
 
 /** Creates the Service through which Prometheus discovers all replicas, and updates its Endpoints. */
@@ -26,6 +21,6 @@ export async function ensureMonitoringService(client: KubeClient, layout: Layout
   const addresses = replicas.flatMap(({ addresses: own }) => own.slice(0, 1)).map((ip) => ({ ip }));
   if (addresses.length === 0) return;
   const spec = { clusterIP: 'None', ports };
-  await client.resource(services).create({ metadata, spec }).catch(unlessExists);
+  await createIfMissing(client.resource(services), { metadata, spec });
   await ensureEndpoints(client, { metadata, subsets: [{ addresses, ports }] });
 }

@@ -10,7 +10,7 @@ import { keepSchedulerFile } from '../../state/layout/scheduler-configuration.ts
 import { findState, loadState, saveState } from '../../state/layout/state.ts';
 import { everStarted, lossText } from '../../members/lost-replicas.ts';
 import { drainNodes, nodesText } from '../objects/drain-nodes.ts';
-import { ensureFirstObjects, untilAnswered } from '../objects/first-objects.ts';
+import { ensureFirstObjects, unlessRefused, untilAnswered } from '../objects/first-objects.ts';
 import { checkRestoredRanges } from '../objects/restored-ranges.ts';
 import { copyRestoredVolumes } from '../objects/restored-volumes.ts';
 import { ensureWantedNodes } from '../objects/wanted-nodes.ts';
@@ -135,12 +135,12 @@ export const wait: StepKind<{ components: readonly { component: string; was: Run
 
 export const objects: StepKind = {
   text: () => "create the cluster's own objects where they are missing",
-  perform: (_, { layout, client, isNew }) => ensureFirstObjects(client(), loadState(layout.dataDir), isNew),
+  perform: (_, { layout, client, isNew, say }) => ensureFirstObjects(client(), loadState(layout.dataDir), isNew, say),
 };
 
 export const nodes: StepKind = {
   text: () => 'make the Node objects match nodes.count and nodes.groups',
-  perform: (_, { layout, client }) => untilAnswered(() => ensureWantedNodes(client(), layout.config)),
+  perform: (_, { layout, client, say }) => unlessRefused(() => ensureWantedNodes(client(), layout.config), say),
 };
 
 export const copyVolumes: StepKind = {

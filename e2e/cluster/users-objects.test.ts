@@ -1,0 +1,72 @@
+/** No object that a user stores or deletes may keep a cluster from starting, because kubectl could not undo it then. */
+import t from 'tap';
+import { RestClient } from '../../client/rest-client.ts';
+import { eventually } from '../../testing/eventually.ts';
+import { startCluster } from '../../testing/local-cluster.ts';
+
+t.setTimeout(600_000); // only catches a hang; busy machines are slow
+
+const admission = '/apis/admissionregistration.k8s.io/v1';
+const dns = '/api/v1/namespaces/kube-system/services/kube-dns';
+const metadata = { name: 'mistake' };
+const rules = [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] }];
+const webhook = {
+  name: 'gone.example.com',
+  admissionReviewVersions: ['v1'],
+  sideEffects: 'None',
+  clientConfig: { service: { name: 'gone', namespace: 'default' } },
+  rules,
+};
+
+/** for each mistake, its objects by the path of their collection */
+const mistakes: Record<string, Record<string, object>> = {
+  'a quota': { '/api/v1/namespaces/kube-system/resourcequotas': { spec: { hard: { services: '0' } } } },
+  'a policy that refuses every write': {
+    [`${admission}/validatingadmissionpolicies`]: {
+      spec: { matchConstraints: { resourceRules: rules }, validations: [{ expression: 'false' }] },
+    },
+    [`${admission}/validatingadmissionpolicybindings`]: {
+      spec: { policyName: 'mistake', validationActions: ['Deny'] },
+    },
+  },
+  'a webhook whose Service is gone': { [`${admission}/validatingwebhookconfigurations`]: { webhooks: [webhook] } },
+};
+
+const cluster = await startCluster({ replicas: 1, nodes: 1 });
+t.teardown(() => cluster.destroy());
+
+async function ask(...request: Parameters<RestClient['request']>) {
+  const rest = RestClient.of(cluster.kubeconfig);
+  return rest.request(...request).finally(() => rest.close());
+}
+const exists = async (path: string) => (await ask('GET', path)).status === 200;
+
+for (const [name, objects] of Object.entries(mistakes)) {
+  void t.test(`a cluster starts despite ${name}, and up names what it cannot create`, async (t) => {
+    t.equal((await ask('DELETE', dns)).status, 200);
+    for (const [path, object] of Object.entries(objects))
+      t.equal((await ask('POST', path, { body: { metadata, ...object } })).status, 201);
+    await cluster.run('down');
+    const { code, stdout, stderr } = await cluster.tryRun('up', '--detach');
+    t.equal(code, 0, stderr);
+    t.match(stdout + stderr, /Warning: .*(mistake|gone\.example\.com)/);
+    for (const path of Object.keys(objects)) t.equal((await ask('DELETE', `${path}/mistake`)).status, 200);
+    await eventually('up creates the Service', () => cluster.run('up', '--detach').then(() => exists(dns)), 120_000);
+  });
+}
+
+void t.test('a running cluster restores deleted system objects and node labels', async (t) => {
+  const trust = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
+  const uidOf = async (path: string) => (await ask('GET', path)).json.metadata?.uid;
+  const deleted = new Map<string, string | undefined>();
+  for (const path of ['/api/v1/namespaces/kube-node-lease', trust]) {
+    deleted.set(path, await uidOf(path));
+    t.equal((await ask('DELETE', path)).status, 200);
+  }
+  const patch = { body: { metadata: { labels: null } }, contentType: 'application/merge-patch+json' };
+  t.equal((await ask('PATCH', '/api/v1/nodes/node-1', patch)).status, 200);
+  for (const [path, uid] of deleted)
+    await eventually(`${path} is back`, async () => ![uid, undefined].includes(await uidOf(path)), 120_000);
+  const labels = async () => (await ask('GET', '/api/v1/nodes/node-1')).json.metadata?.labels;
+  await eventually('the labels are back', async () => (await labels())?.['kubernetes.io/os'] !== undefined, 120_000);
+});
