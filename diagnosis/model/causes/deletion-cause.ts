@@ -1,6 +1,6 @@
 import type { PersistentVolumeClaim, Pod } from '../../../api/types/core-v1.ts';
 import { ageText } from '../age.ts';
-import { groupOf } from '../object.ts';
+import { conditionOf, groupOf } from '../object.ts';
 import type { AnyObject } from '../object.ts';
 import { bad, guess, suspicion, warning } from './cause.ts';
 import type { Cause } from './cause.ts';
@@ -22,6 +22,19 @@ function podCause(pod: Pod, lateMs: number, cluster: ClusterView): Cause {
   return (
     nodeDownCause(pod, cluster) ??
     bad('does not end', `It should have ended ${ageText(lateMs)} ago.`, `Check the kubelet on ${pod.spec?.nodeName}.`)
+  );
+}
+
+/** Returns a cause if the controller reports that Services still have addresses from a deleted ServiceCIDR. */
+function serviceCidrCause(range: AnyObject): Cause | undefined {
+  const ready = conditionOf(range, 'Ready');
+  if (ready?.reason !== 'Terminating') return undefined;
+  const { apiVersion, kind, spec } = range;
+  const copy = JSON.stringify({ apiVersion, kind, metadata: { generateName: `${nameOf(range)}-` }, spec });
+  return bad(
+    `${effect}: Services still have addresses from it`,
+    `${ready.message}.`,
+    `A deletion cannot be undone. To keep the range, create a copy: \`echo '${copy}' | kubectl create -f -\`.`,
   );
 }
 
@@ -50,6 +63,8 @@ function finalizerCause(object: AnyObject, finalizers: readonly string[], cluste
       'Look at those objects.',
       { ...more, follows: [] },
     );
+  const inUse = finalizers.includes('networking.k8s.io/service-cidr-finalizer') ? serviceCidrCause(object) : undefined;
+  if (inUse !== undefined) return inUse;
   const deletedMs = msSince(object.metadata?.deletionTimestamp, cluster);
   const what = `${effect}: the finalizer ${abbreviatedList(finalizers)} keeps it`;
   const why = 'It is marked for deletion, but the responsible controller has not removed the finalizer.';

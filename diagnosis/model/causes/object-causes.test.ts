@@ -249,3 +249,20 @@ void t.test('causeOf reports mismatches between objects, and nothing for correct
     );
   }
 });
+
+void t.test(
+  'a deleted ServiceCIDR that is in use gets its condition as the cause, and a copy as the cure',
+  async (t) => {
+    const message = 'There are still IPAddresses referencing the ServiceCIDR';
+    for (const seconds of [20, 600]) {
+      const range = objectOf('networking.k8s.io/v1/ServiceCIDR', 'kubernetes', {
+        metadata: { deletionTimestamp: ago(seconds), finalizers: ['networking.k8s.io/service-cidr-finalizer'] },
+        spec: { cidrs: ['10.96.0.0/16'] },
+        status: condition('Ready', 'False', { reason: 'Terminating', message }),
+      });
+      const [problem] = await problemsIn([range]);
+      t.hasStrict(problem?.cause, { level: 'bad', why: `${message}.` });
+      t.match(problem?.cause.advice, /"cidrs":\["10.96.0.0\/16"\].*kubectl create -f -/);
+    }
+  },
+);
