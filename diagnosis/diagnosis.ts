@@ -11,8 +11,8 @@ import { excerptOfLog, readLinesMax } from './model/mistakes/log-excerpt.ts';
 import type { ObjectLink } from './model/object.ts';
 import { isFault } from './model/problems.ts';
 import type { Problem } from './model/problems.ts';
-import { haltedNodeProblems } from './model/replica-problems.ts';
-import type { HaltedNodes } from './model/replicas.ts';
+import { haltedNodeProblems, withStalls } from './model/replica-problems.ts';
+import type { HaltedNodes, Stall } from './model/replicas.ts';
 import { inspectContainer } from './inspect-container.ts';
 import { ProblemFinder } from './problem-finder.ts';
 import type { ClusterRecord } from './record/cluster-record.ts';
@@ -73,6 +73,7 @@ export interface Scope {
   readonly more?: readonly Problem[];
   /** nodes whose process does not run */
   readonly halted?: readonly HaltedNodes[];
+  readonly stalled?: readonly Stall[];
 }
 
 /** Returns the last lines of a container's log; none if it cannot be read. */
@@ -162,9 +163,9 @@ export async function diagnose(
   scope: Scope,
   nowMs: number,
 ): Promise<Diagnosis> {
-  const { namespace, uid, more = [], halted = [] } = scope;
+  const { namespace, uid, more = [], halted = [], stalled = [] } = scope;
   const { problems, objects } = await new ProblemFinder(record, knows).find(namespace, nowMs);
-  const here = [...more, ...haltedNodeProblems(halted, record, problems), ...problems];
+  const here = [...more, ...haltedNodeProblems(halted, record, problems), ...withStalls(stalled, problems)];
   const chosen =
     uid === undefined ? here : here.filter(({ broken }) => broken.some((link) => concerns(record, uid, link)));
   const findings = await pLimit(logsAtOnceMax).map(chosen, (problem) =>

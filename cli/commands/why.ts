@@ -6,7 +6,14 @@ import { UserError, messageOf } from '../../base/user-error.ts';
 import { createKubeClient } from '../../client/kube-client.ts';
 import { ApiError } from '../../client/types.ts';
 import type { KubeClient } from '../../client/types.ts';
-import { awaitedMachines, awaitedText, missingMajority, ownComponents, stateOf } from '../../cluster/cluster.ts';
+import {
+  Cluster,
+  awaitedMachines,
+  awaitedText,
+  missingMajority,
+  ownComponents,
+  stateOf,
+} from '../../cluster/cluster.ts';
 import { routerName } from '../../cluster/files.ts';
 import { abbreviatedList } from '../../diagnosis/model/causes/cluster-view.ts';
 import { kindId } from '../../diagnosis/model/kinds.ts';
@@ -22,7 +29,7 @@ import { folderCluster } from '../choice/folder-cluster.ts';
 import { clusterOf } from '../choice/kube-access.ts';
 import type { KubeAccess } from '../choice/kube-access.ts';
 import { colors } from '../colors.ts';
-import { clusterReplicas } from '../dashboard/cluster-replicas.ts';
+import { replicasOf } from '../dashboard/cluster-replicas.ts';
 import { balancerOutage } from './balancer-outage.ts';
 
 export interface WhyFlags extends KubeAccess {
@@ -90,7 +97,10 @@ function summary(
 }
 
 /** Returns the problems of the replicas, nodes and router if `kuorum up` runs this cluster locally; otherwise none. */
-async function ownProblems(flags: WhyFlags, server: string | undefined): Promise<Pick<Scope, 'more' | 'halted'>> {
+async function ownProblems(
+  flags: WhyFlags,
+  server: string | undefined,
+): Promise<Pick<Scope, 'more' | 'halted' | 'stalled'>> {
   const own = folderCluster(flags);
   if (own === undefined || own.balancerUrl !== server) return {};
   const awaited = awaitedMachines(own);
@@ -98,13 +108,19 @@ async function ownProblems(flags: WhyFlags, server: string | undefined): Promise
   const balancer = stateOf(own, 'front').state;
   const outage = balancerOutage(own, balancer);
   if (outage !== undefined) throw new UserError(failureText(outage));
-  const { replicas, halted } = await clusterReplicas(own.dataDir, false).read();
+  const cluster = Cluster.open(own.dataDir);
+  const status = await cluster.status();
+  const { replicas, halted } = replicasOf(status, [], (name) => cluster.isCutOff(name));
   const problems = replicaProblems(replicas);
   // without a majority, the remaining API servers let the list of each kind wait until it times out
   if (balancer === 'running' && missingMajority(own) !== undefined)
     throw new UserError(failureText('too few replicas are running', problems));
   const needsRouter = balancer === 'running' && ownComponents(own).includes(routerName);
-  return { more: needsRouter ? [...problems, ...routerProblems(stateOf(own, routerName).state)] : problems, halted };
+  return {
+    more: needsRouter ? [...problems, ...routerProblems(stateOf(own, routerName).state)] : problems,
+    halted,
+    stalled: status.stalled,
+  };
 }
 
 /** Returns the error's message, with the replicas' problems as hints unless authentication or authorization failed. */
@@ -142,7 +158,7 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
   const namespace = flags.namespace ?? defaultNamespace;
   const client = createKubeClient(config);
   try {
-    const { more, halted } = await ownProblems(flags, config.servers[0]);
+    const { more, halted, stalled } = await ownProblems(flags, config.servers[0]);
     const reading = await readCluster(client, namespace).catch((error: unknown) => {
       throw new UserError(failureText(error, more));
     });
@@ -164,7 +180,7 @@ async function report(target: string | undefined, flags: WhyFlags): Promise<numb
           ? { namespace: link.name }
           : { namespace: link.namespace, uid: link.uid, halted };
     const nowMs = systemClock.nowMs();
-    const diagnosis = await diagnose(client, reading, scope, nowMs);
+    const diagnosis = await diagnose(client, reading, { ...scope, stalled }, nowMs);
     const texts = [...diagnosis.problems, ...diagnosis.notes].map((finding) =>
       findingText(finding, nowMs, paints[finding.severity]),
     );

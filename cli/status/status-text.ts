@@ -176,6 +176,9 @@ export function statusText(status: ClusterStatus): string {
     ...stopLines(status),
     'Leaders of the controllers:',
     ...(status.leaders === null ? ['  unknown: no API server answers'] : leaders),
+    ...(status.stalled ?? []).map(({ name, why, repair }) =>
+      pc.yellow(`  ${name} is blocked: ${why}. Run \`${repair}\``),
+    ),
     ...(status.externalStore ? [] : [`Last leader change: ${change ? changeText(change) : 'unknown'}`]),
   ].join('\n');
 }

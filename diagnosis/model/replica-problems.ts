@@ -1,11 +1,11 @@
 import { fullStoreAdvice, fullStoreText, isFullStore } from '../../client/full-store.ts';
-import { bad } from './causes/cause.ts';
+import { bad, unknownId } from './causes/cause.ts';
 import type { Cause } from './causes/cause.ts';
 import type { ObjectLink } from './object.ts';
 import { isFault } from './problems.ts';
 import type { Problem } from './problems.ts';
 import { failuresLeft } from './replicas.ts';
-import type { HaltedNodes, ReplicaView } from './replicas.ts';
+import type { HaltedNodes, ReplicaView, Stall } from './replicas.ts';
 
 /** The `kind` of an ObjectLink that points to a replica. Replicas are not API objects, so they have no real kind. */
 export const replicaKind = 'replicas';
@@ -95,4 +95,28 @@ export function routerProblems(state: 'running' | 'paused' | 'stopped'): Problem
   if (state === 'running') return [];
   const why = 'Pods cannot reach the API, DNS or outside networks.';
   return [problemOf('components', 'router', haltCause('router', state, why))];
+}
+
+/** True if a problem rests on a status or event that the stalled component would have to update. */
+function waitsFor({ name }: Stall, problem: Problem): boolean {
+  const { cause, broken } = problem;
+  if (!isFault(problem)) return false;
+  if (name === 'kube-scheduler') return cause.id === 'waits for the scheduler';
+  const isWorkload = /\.(apps|batch)$|^replicationcontrollers$/.test(broken[0]?.kind ?? '');
+  return isWorkload && (cause.id === unknownId || cause.id.startsWith('cannot create '));
+}
+
+/** Adds a problem for each stall. It replaces the problems that wait for that component, and lists their objects. */
+export function withStalls(stalls: readonly Stall[], problems: readonly Problem[]): Problem[] {
+  const own = stalls.map((stall) => {
+    const cause = bad(
+      'is blocked',
+      `${stall.why.replace(/^./, (first) => first.toUpperCase())}.`,
+      `Run \`${stall.repair}\`.`,
+    );
+    const problem = problemOf('components', stall.name, cause);
+    const broken = [problem, ...problems.filter((each) => waitsFor(stall, each))].flatMap((each) => each.broken);
+    return { ...problem, broken, count: broken.length, pods: broken.filter(({ kind }) => kind === 'pods').length };
+  });
+  return [...own, ...problems.filter((problem) => !stalls.some((stall) => waitsFor(stall, problem)))];
 }

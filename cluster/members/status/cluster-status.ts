@@ -11,7 +11,9 @@ import { serviceUrlOf } from '../../balancer/names/names-port.ts';
 import { apiReadiness, askTimeoutMs } from './api-readiness.ts';
 import { describeMember } from './describe.ts';
 import { fleetNodeState } from '../../processes/fleet.ts';
-import { routerName, fleetName } from '../../state/layout/layout.ts';
+import { abandonedLease } from './stalled-loops.ts';
+import type { StalledLoop } from './stalled-loops.ts';
+import { everyPlace, routerName, fleetName } from '../../state/layout/layout.ts';
 import type { Layout, NodePlace, ReplicaPlace } from '../../state/layout/layout.ts';
 import { residentBytesOf } from '../../../base/system/process-table.ts';
 import { imagesFolder } from '../../../node/images/images-folder.ts';
@@ -51,6 +53,8 @@ export interface ClusterStatus {
   readonly fleet?: ProcessStatus;
   /** the holder of each controller's Lease, or '' if there is none; null if the API does not answer */
   readonly leaders: Readonly<Record<string, string>> | null;
+  /** the controllers' Leases that block the replicas; absent if there are none */
+  readonly stalled?: readonly StalledLoop[];
   readonly lastLeaderChange: LeaderChange | null;
   /** the image pulls in progress for this user's clusters */
   readonly pulls: readonly PullProgress[];
@@ -224,9 +228,10 @@ const leaderElections = ['kube-controller-manager', 'kube-scheduler'];
 interface ApiView {
   readonly nodes: readonly Node[];
   readonly leaders: Record<string, string>;
+  readonly stalled: readonly StalledLoop[];
 }
 
-async function askApi(client: KubeClient): Promise<ApiView> {
+async function askApi(client: KubeClient, layout: Layout): Promise<ApiView> {
   const signal = timeoutSignal(askTimeoutMs);
   const [nodeList, leaseList] = await Promise.all([
     client.resource<Node>(nodes).list({ signal, resourceVersion: '0' }),
@@ -234,8 +239,12 @@ async function askApi(client: KubeClient): Promise<ApiView> {
   ]);
   const holderOf = (name: string): string =>
     leaseList.items.find((lease) => lease.metadata?.name === name)?.spec?.holderIdentity ?? '';
+  const replicas = everyPlace(layout).map(({ name }) => name);
   return {
     nodes: nodeList.items,
+    stalled: leaseList.items
+      .filter(({ metadata }) => leaderElections.includes(metadata?.name ?? ''))
+      .flatMap((lease) => abandonedLease(lease, replicas, systemClock.nowMs())),
     leaders: Object.fromEntries(leaderElections.map((name) => [name, holderOf(name)])),
   };
 }
@@ -246,7 +255,7 @@ export async function apiView(layout: Layout): Promise<ApiView | undefined> {
   if (!existsSync(layout.kubeconfig)) return undefined;
   const client = createKubeClient({ ...loadKubeconfig(layout.kubeconfig), userAgent: 'kuorum-status' });
   try {
-    return await askApi(client);
+    return await askApi(client, layout);
   } catch {
     return undefined;
   } finally {
@@ -328,6 +337,7 @@ export async function clusterStatus(layout: Layout, viewing = apiView(layout)): 
             ),
           ),
     leaders: view?.leaders ?? null,
+    ...(view !== undefined && view.stalled.length > 0 && { stalled: view.stalled }),
     lastLeaderChange: lastChangeOf(replicas),
     pulls,
   };

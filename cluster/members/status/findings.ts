@@ -137,7 +137,9 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     }
   }
   if (isStarted) {
-    const { replicas } = await clusterStatus(layout);
+    const { replicas, stalled = [] } = await clusterStatus(layout);
+    for (const { name, why, repair } of stalled)
+      findings.push(fault('controllers', `${name} is blocked: ${why}`, repair));
     findings.push(...outageOf(layout, replicas));
     if (replicas.some(({ problems }) => problems.some(isFullStore)))
       findings.push(fault('data', fullStoreText, fullStoreAdvice));

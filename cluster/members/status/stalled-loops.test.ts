@@ -1,0 +1,16 @@
+import t from 'tap';
+import { abandonedLease } from './stalled-loops.ts';
+
+void t.test('abandonedLease reports only a long Lease that a stranger holds and does not renew', (t) => {
+  const repairs = (holderIdentity: string, leaseDurationSeconds: number, ageSeconds: number): string[] => {
+    const spec = { holderIdentity, leaseDurationSeconds, renewTime: new Date(0).toISOString() };
+    const lease = { metadata: { name: 'kube-scheduler' }, spec };
+    return abandonedLease(lease, ['replica-1'], ageSeconds * 1000).map(({ repair }) => repair);
+  };
+  t.strictSame(repairs('me', 3600, 40), ['kubectl -n kube-system delete lease kube-scheduler']);
+  t.strictSame(repairs('host_1', 3600, 2), [], 'another scheduler renews it');
+  t.strictSame(repairs('me', 60, 40), [], 'it expires soon');
+  t.strictSame(repairs('replica-1_a', 3600, 40), [], 'a replica holds it');
+  t.strictSame(repairs('', 3600, 40), [], 'it is released');
+  t.end();
+});
