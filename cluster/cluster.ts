@@ -76,3 +76,4 @@ export {
   mayAnswer,
   requireLocalComponent,
 } from './processes/other-machines.ts';
+export { stalledLoops } from './members/status/stalled-loops.ts';

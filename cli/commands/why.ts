@@ -12,6 +12,7 @@ import {
   awaitedText,
   missingMajority,
   ownComponents,
+  stalledLoops,
   stateOf,
 } from '../../cluster/cluster.ts';
 import { routerName } from '../../cluster/files.ts';
@@ -119,7 +120,7 @@ async function ownProblems(
   return {
     more: needsRouter ? [...problems, ...routerProblems(stateOf(own, routerName).state)] : problems,
     halted,
-    stalled: status.stalled,
+    stalled: await stalledLoops(own, status),
   };
 }
 

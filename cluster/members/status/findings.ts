@@ -2,6 +2,7 @@ import { checkDataVersion } from '../../../store/etcd/state-machine/data-version
 import { messageOf } from '../../../base/user-error.ts';
 import { clusterStatus } from './cluster-status.ts';
 import type { ReplicaStatus } from './cluster-status.ts';
+import { stalledLoops } from './stalled-loops.ts';
 import { linkName } from '../../state/config/machine-table.ts';
 import { plainName, resumeCommand } from '../../state/layout/component-names.ts';
 import type { Layout } from '../../state/layout/layout.ts';
@@ -137,8 +138,9 @@ export async function checkProcesses(layout: Layout): Promise<Finding[]> {
     }
   }
   if (isStarted) {
-    const { replicas, stalled = [] } = await clusterStatus(layout);
-    for (const { name, why, repair } of stalled)
+    const status = await clusterStatus(layout);
+    const { replicas } = status;
+    for (const { name, why, repair } of await stalledLoops(layout, status))
       findings.push(fault('controllers', `${name} is blocked: ${why}`, repair));
     findings.push(...outageOf(layout, replicas));
     if (replicas.some(({ problems }) => problems.some(isFullStore)))

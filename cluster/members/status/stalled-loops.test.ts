@@ -1,5 +1,5 @@
 import t from 'tap';
-import { abandonedLease } from './stalled-loops.ts';
+import { abandonedLease, deniedLoops } from './stalled-loops.ts';
 
 void t.test('abandonedLease reports only a long Lease that a stranger holds and does not renew', (t) => {
   const repairs = (holderIdentity: string, leaseDurationSeconds: number, ageSeconds: number): string[] => {
@@ -13,4 +13,18 @@ void t.test('abandonedLease reports only a long Lease that a stranger holds and 
   t.strictSame(repairs('replica-1_a', 3600, 40), [], 'a replica holds it');
   t.strictSame(repairs('', 3600, 40), [], 'it is released');
   t.end();
+});
+
+void t.test('deniedLoops reports the loops of replicas that no role allows to work', async (t) => {
+  const denied = async (status: object | undefined, scheduler = 'replica-1_a'): Promise<string[]> => {
+    const request = <T>(): Promise<T> =>
+      status ? Promise.resolve({ status } as T) : Promise.reject(new Error('down'));
+    const loops = await deniedLoops({ request }, { 'kube-scheduler': scheduler }, ['replica-1']);
+    return loops.map(({ name }) => name);
+  };
+  t.strictSame(await denied({ allowed: false }), ['kube-controller-manager', 'kube-scheduler']);
+  t.strictSame(await denied({ allowed: false }, 'host_1'), ['kube-controller-manager'], 'another scheduler leads');
+  t.strictSame(await denied({ allowed: true }), []);
+  t.strictSame(await denied({ allowed: false, denied: true }), [], 'a webhook denies');
+  t.strictSame(await denied(undefined), [], 'no answer');
 });

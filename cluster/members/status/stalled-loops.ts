@@ -1,4 +1,12 @@
+import type { SubjectAccessReview } from '../../../api/types/authorization-v1.ts';
 import type { Lease } from '../../../api/types/coordination-v1.ts';
+import { timeoutSignal } from '../../../base/time/timeout.ts';
+import { createKubeClient } from '../../../client/kube-client.ts';
+import { loadKubeconfig } from '../../../client/kubeconfig.ts';
+import type { KubeClient } from '../../../client/types.ts';
+import { everyPlace } from '../../state/layout/layout.ts';
+import type { Layout } from '../../state/layout/layout.ts';
+import { askTimeoutMs } from './api-readiness.ts';
 
 /** Why the controllers or the scheduler cannot work, although their replicas are healthy. */
 export interface StalledLoop {
@@ -27,4 +35,48 @@ export function abandonedLease({ metadata, spec }: Lease, replicas: readonly str
   const age = `was last renewed ${Math.round(unrenewedMs / 1000)} s ago`;
   const why = `its Lease lasts ${seconds} s, is held by "${holder}", which is no replica, and ${age}`;
   return [{ name, why, repair: `kubectl -n kube-system delete lease ${name}` }];
+}
+
+type Leaders = Readonly<Record<string, string>>;
+
+/** For each control loop, one request that it cannot work without. */
+const vitalRequests = [
+  { name: 'kube-controller-manager', verb: 'create', resource: 'pods', subresource: '', text: 'create pods' },
+  { name: 'kube-scheduler', verb: 'create', resource: 'pods', subresource: 'binding', text: 'bind pods to nodes' },
+] as const;
+
+/** Reports the control loops that the API server denies their work. Skips those that another program has taken over. */
+export async function deniedLoops(
+  client: Pick<KubeClient, 'request'>,
+  leaders: Leaders,
+  replicas: readonly string[],
+): Promise<StalledLoop[]> {
+  const path = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
+  const own = vitalRequests.filter(({ name }) => !leaders[name] || isReplica(leaders[name], replicas));
+  const answers = own.map(async ({ name, text, ...resourceAttributes }) => {
+    const spec = { user: `system:${name}`, groups: ['system:authenticated'], resourceAttributes };
+    const review = await client
+      .request<SubjectAccessReview>('POST', path, { spec }, timeoutSignal(askTimeoutMs))
+      .catch(() => undefined);
+    // RBAC never sets `denied`; a restart would not change the verdict of a webhook
+    if (review?.status === undefined || review.status.allowed || review.status.denied === true) return [];
+    const why = `no role allows ${spec.user} to ${text}. A restart restores the default roles and bindings`;
+    return [{ name, why, repair: 'kuorum down && kuorum up' }];
+  });
+  return (await Promise.all(answers)).flat();
+}
+
+/** Adds the denied loops to those of a status. `status` itself omits them, because programs poll it. */
+export async function stalledLoops(
+  layout: Layout,
+  { leaders, stalled = [] }: { readonly leaders: Leaders | null; readonly stalled?: readonly StalledLoop[] },
+): Promise<StalledLoop[]> {
+  if (leaders === null) return [];
+  const client = createKubeClient({ ...loadKubeconfig(layout.kubeconfig), userAgent: 'kuorum-status' });
+  const replicas = everyPlace(layout).map(({ name }) => name);
+  try {
+    return [...stalled, ...(await deniedLoops(client, leaders, replicas))];
+  } finally {
+    await client.close();
+  }
 }
