@@ -230,6 +230,12 @@ const cases: Record<string, [observed: Partial<Observed>, steps: string[], wante
   ],
 };
 
+void t.test('a restored cluster is not new, so a node that fails to start does not stop it', (t) => {
+  t.equal(plan({ config }, { ...stopped, hasStarted: false }).isNew, true);
+  t.equal(plan({ config }, { ...stopped, hasStarted: false, isRestored: true }).isNew, false);
+  t.end();
+});
+
 for (const [name, [observed, steps, wanted = { config }]] of Object.entries(cases)) {
   void t.test(`plan for ${name}`, (t) => {
     t.strictSame(plan(wanted, { ...stopped, ...observed }).steps.map(stepText), steps);

@@ -152,6 +152,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
   const stopped = componentsOf(layout).filter((name) => stateIn(found, name) === 'stopped');
   const drained = nodesToDrain(config, found);
   const isServing = hasMajority(layout, observed);
+  const isRestored = found.isRestored || snapshot !== undefined;
   const facts = {
     wanted,
     notes: notesOn(found, config, isServing ? [] : drained),
@@ -161,12 +162,11 @@ export function plan(wanted: Wanted, found: Observed): Plan {
       ...(staysLearner(layout) ? [] : replicasThat(layout, observed, undefined, 'lost')),
       ...votersElsewhere(layout),
     ],
-    isNew: !found.hasStarted && config.machines === undefined,
+    isNew: !found.hasStarted && !isRestored && config.machines === undefined,
   };
   if (unfinished !== undefined) return { ...facts, steps: [{ do: 'finish', work: unfinished.kind }] };
   if (!staysLearner(layout)) checkMajorityLeft(layout, replicasThat(layout, observed, 'lost'), facts.voters);
   if (resize.leaving.length > 0 || replicasThat(layout, observed, 'joins').length > 1) checkCanResize(found);
-  const isRestored = found.isRestored || snapshot !== undefined;
   const steps: Step[] = [
     ...when(isServing && drained.length > 0, { do: 'drain', nodes: drained }),
     ...when(surplus.length > 0, { do: 'stop', components: surplus }),
@@ -179,7 +179,7 @@ export function plan(wanted: Wanted, found: Observed): Plan {
     ...processSteps(layout, observed),
     ...memberSteps(layout, observed, resize),
     { do: 'objects' },
-    ...when(!facts.isNew || isRestored || config.nodes.groups.length > 0, { do: 'nodes' }),
+    ...when(!facts.isNew || config.nodes.groups.length > 0, { do: 'nodes' }),
     ...when(isRestored, { do: 'copy-volumes' }),
   ];
   return { ...facts, steps };
