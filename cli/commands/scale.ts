@@ -5,6 +5,7 @@ import type { Plan } from '../../cluster/cluster.ts';
 import { loadState, refuseOnMachines } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
+import { checkFlags } from '../components/check-flags.ts';
 import { printProgress, printSteps, sizeText } from './plan-text.ts';
 
 export interface ScaleOptions {
@@ -19,10 +20,13 @@ export interface ScaleOptions {
 export async function scale(dataDir: string, { replicas, nodes, drainTimeout, dryRun }: ScaleOptions): Promise<void> {
   if (replicas === undefined && nodes === undefined)
     throw new UserError('name the new size: --replicas, --nodes or both');
-  const planFor = ({ config, replicas: own }: Layout): Promise<Plan> => {
+  const planFor = async (layout: Layout): Promise<Plan> => {
+    const { config, replicas: own } = layout;
     // on several machines, `config.replicas` keeps the number that the cluster began with, so the plan sees no change
     if (replicas !== undefined && replicas !== own.length)
       refuseOnMachines(config, 'a change of replicas', 'Use `kuorum invite --replica` and `kuorum machine remove`');
+    // new replicas read the files that the flags name, which may have changed since the others started
+    if (replicas !== undefined && replicas > own.length) await checkFlags(layout);
     return Cluster.plan({ config: withChoices(config, { replicas, nodes }, 'flags', false) }, print);
   };
   if (dryRun === true) return printSteps(await planFor(loadState(dataDir)));

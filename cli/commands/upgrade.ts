@@ -4,6 +4,7 @@ import { Cluster, keptExportVariables, replicaRoles, runningComponents } from '.
 import { loadState } from '../../cluster/files.ts';
 import type { Layout } from '../../cluster/files.ts';
 import { changeCluster } from '../choice/change-cluster.ts';
+import { checkFlags } from '../components/check-flags.ts';
 import { keptVariablesLines } from './greeting.ts';
 import { printProgress, printSteps } from './plan-text.ts';
 
@@ -19,6 +20,8 @@ export async function upgrade(dataDir: string, { allowOutage = false, dryRun = f
     if (runningComponents(layout).length === 0)
       return print(`${name} is stopped; \`kuorum up\` starts it with kuorum ${version}`);
     for (const line of keptVariablesLines(keptExportVariables(layout))) print(line);
+    // a replica that is stopped for the upgrade must be able to start again
+    if (layout.replicas.length > 0) await checkFlags(layout);
     const cluster = new Cluster(layout);
     const isCurrent = (): void => print(`${name} already runs this installation of kuorum ${version}`);
     if (dryRun) {

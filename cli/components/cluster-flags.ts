@@ -2,10 +2,12 @@ import { Command, CommanderError } from 'commander';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { TokenFile } from '../../apiserver/authentication/token-file.ts';
 import type { ApiServerOptions } from '../../apiserver/server.ts';
 import { silentLog } from '../../base/log.ts';
 import type { Log } from '../../base/log.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withErrorPrefix } from '../../base/with-error-prefix.ts';
 import { readSchedulerFile } from '../../cluster/state/layout/scheduler-configuration.ts';
 import type { Layout } from '../../cluster/files.ts';
 import type { AdmitKeys, ComponentOptions, ComponentSettings, Flags } from '../../cluster/process.ts';
@@ -157,7 +159,8 @@ export async function checkClusterFlags(layout: Layout, options: ComponentOption
   const skipped = existsSync(layout.pkiDir) ? /^--kubelet-client-/ : /^--(service-account|kubelet)-/;
   const userArgs = argsOf(flags).filter((arg) => !skipped.test(arg));
   const log: Log = { ...silentLog, warn: (fields, text) => void notes.push(noteOf({ fields, text })) };
-  serverSettings(readApiserverFlags([...own, ...userArgs]), log);
+  const { tokenFile } = serverSettings(readApiserverFlags([...own, ...userArgs]), log);
+  if (tokenFile) withErrorPrefix('--token-auth-file', () => new TokenFile(tokenFile.text, tokenFile.name, log));
   return notes;
 }
 

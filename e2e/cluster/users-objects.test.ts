@@ -37,7 +37,11 @@ t.teardown(() => cluster.destroy());
 
 async function ask(...request: Parameters<RestClient['request']>) {
   const rest = RestClient.of(cluster.kubeconfig);
-  return rest.request(...request).finally(() => rest.close());
+  try {
+    return await rest.request(...request);
+  } finally {
+    await rest.close();
+  }
 }
 const exists = async (path: string) => (await ask('GET', path)).status === 200;
 
