@@ -24,7 +24,7 @@ import type { PodFiles } from '../pod-files.ts';
 import { podIpsOf } from '../status/pod-ips.ts';
 import { newRecord, noteEdits } from '../plan/pod-record.ts';
 import type { Failure, PodRecord } from '../plan/pod-record.ts';
-import { podStatus } from '../status/pod-status.ts';
+import { isFinal, podStatus } from '../status/pod-status.ts';
 import type { StatusInput } from '../status/pod-status.ts';
 import { heldBy, othersAfterEarlierResizes } from '../plan/resize-order.ts';
 import type { Holder } from '../plan/resize-order.ts';
@@ -59,8 +59,6 @@ const workers = 64;
 const orphanGraceMs = 2000;
 /** How often to retry a pending resize, because other pods may have freed resources. */
 const resizeRetryMs = 10_000;
-
-const isFinal = (status: PodStatus | undefined): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /**
  * Brings each pod to its desired state step by step: it observes the runtime, reports the status, plans, and acts.

@@ -195,7 +195,7 @@ function withoutWaiting(pod: Pod, statuses: ContainerStatuses): Pick<ContainerSt
   };
 }
 
-const isFinal = (phase: string): boolean => phase === 'Succeeded' || phase === 'Failed';
+export const isFinal = ({ phase }: PodStatus = {}): boolean => phase === 'Succeeded' || phase === 'Failed';
 
 /** Derives the pod's status from its state in the runtime. */
 export function podStatus(input: StatusInput): PodStatus {
@@ -206,9 +206,9 @@ export function podStatus(input: StatusInput): PodStatus {
   const record = before === 'Succeeded' ? { ...input.record, failure: undefined } : input.record;
   const runs = observed.containers.some(isRunning);
   const failure = runs ? undefined : record.failure;
-  const derived = failure ? 'Failed' : isFinal(before) ? before : phaseOf(pod, statuses, ending);
+  const derived = failure ? 'Failed' : isFinal(pod.status) ? before : phaseOf(pod, statuses, ending);
   // controllers replace a finished pod at once, so report a final phase only after all its containers have exited
-  const phase = runs && isFinal(derived) ? before : derived;
+  const phase = runs && isFinal({ phase: derived }) ? before : derived;
   const ips = podIpsOf(pod, observed.sandboxes[0], hostIps);
   const podIps = ips.length > 0 ? ips : reportedIps(pod);
   const resources =
