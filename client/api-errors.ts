@@ -21,6 +21,14 @@ export const isExpired = (error: unknown): error is ApiError => isCode(error, 41
 export const isForbidden = (error: unknown): error is ApiError => isCode(error, 403);
 export const isInvalid = (error: unknown): error is ApiError => isCode(error, 422);
 
+/** True if the API server could not call a webhook. Only the message tells this 500 from others. */
+export const isWebhookDown = (error: unknown): error is ApiError =>
+  isCode(error, 500) && error.message.includes('failed calling webhook "');
+
+/** True if a quota, a policy or a webhook refused a valid write. A webhook may choose any code. */
+export const isRefusedWrite = (error: unknown): error is ApiError =>
+  error instanceof ApiError && ([400, 403, 422].includes(error.code) || error.message.includes('webhook "'));
+
 /** Resolves with the response to a request, or with undefined if the object does not exist. */
 export async function ifFound<T>(request: Promise<T>): Promise<T | undefined> {
   try {

@@ -1,6 +1,6 @@
 import { UserError, messageOf } from '../../base/user-error.ts';
 import { pausedText, plainName } from '../state/layout/component-names.ts';
-import { FullStoreError } from './start/readiness.ts';
+import { BlockedNodeError } from './start/readiness.ts';
 
 /** Called when a component is ready, with its name, a status such as "ready", and its startup time. */
 export type Progress = (component: string, what: string, ms: number) => void;
@@ -35,7 +35,7 @@ export class StartOutcome {
     try {
       this.#options.progress(component, what, await ready);
     } catch (error) {
-      const advice = error instanceof FullStoreError ? '' : `\n    ${this.#whatToDo(component)}`;
+      const advice = error instanceof BlockedNodeError ? '' : `\n    ${this.#whatToDo(component)}`;
       this.faults.set(component, messageOf(error) + advice);
       if (!this.#worksWithout()) throw error;
     }

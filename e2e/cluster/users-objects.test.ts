@@ -59,6 +59,27 @@ for (const [name, objects] of Object.entries(mistakes)) {
   });
 }
 
+void t.test('up, why and doctor name a policy that refuses the writes of nodes and controllers', async (t) => {
+  const resourceRules = [{ ...rules[0], resources: ['nodes/status', 'leases'] }];
+  const objects = {
+    validatingadmissionpolicies: { matchConstraints: { resourceRules }, validations: [{ expression: 'false' }] },
+    validatingadmissionpolicybindings: { policyName: 'mistake', validationActions: ['Deny'] },
+  };
+  await cluster.run('stop', 'node-1');
+  const unready = { body: { status: { conditions: null } }, contentType: 'application/merge-patch+json' };
+  t.equal((await ask('PATCH', '/api/v1/nodes/node-1/status', unready)).status, 200);
+  for (const [kind, spec] of Object.entries(objects))
+    t.equal((await ask('POST', `${admission}/${kind}`, { body: { metadata, spec } })).status, 201);
+  await cluster.run('down');
+  const said = async (...words: string[]) => Object.values(await cluster.tryRun(...words)).join();
+  t.match(await said('up', '--detach'), /node-1 cannot start, because writes of its Node are refused: .*'mistake'/);
+  const blocked = /kube-scheduler[^]*rites of its Lease are refused \(.*'mistake'/;
+  await eventually('why names the policy', async () => blocked.test(await said('why')), 120_000);
+  t.match(await said('doctor'), blocked);
+  for (const kind of Object.keys(objects)) t.equal((await ask('DELETE', `${admission}/${kind}/mistake`)).status, 200);
+  await eventually('the cluster heals', async () => (await cluster.tryRun('why')).code === 0, 120_000);
+});
+
 void t.test('a running cluster restores deleted system objects and node labels', async (t) => {
   const trust = '/api/v1/namespaces/kube-system/configmaps/extension-apiserver-authentication';
   const uidOf = async (path: string) => (await ask('GET', path)).json.metadata?.uid;

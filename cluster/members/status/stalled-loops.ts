@@ -1,6 +1,8 @@
 import type { SubjectAccessReview } from '../../../api/types/authorization-v1.ts';
 import type { Lease } from '../../../api/types/coordination-v1.ts';
+import { systemClock } from '../../../base/clock.ts';
 import { timeoutSignal } from '../../../base/time/timeout.ts';
+import { isNotFound, isRefusedWrite } from '../../../client/api-errors.ts';
 import { createKubeClient } from '../../../client/kube-client.ts';
 import { loadKubeconfig } from '../../../client/kubeconfig.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -13,7 +15,7 @@ export interface StalledLoop {
   /** `kube-controller-manager` or `kube-scheduler` */
   readonly name: string;
   readonly why: string;
-  /** the command that cures it */
+  /** the command that cures it, or that shows what to change */
   readonly repair: string;
 }
 
@@ -66,7 +68,34 @@ export async function deniedLoops(
   return (await Promise.all(answers)).flat();
 }
 
-/** Adds the denied loops to those of a status. `status` itself omits them, because programs poll it. */
+const leasesPath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases';
+const listAdmission =
+  'kubectl get -A quota,validatingadmissionpolicybindings,validatingwebhookconfigurations,mutatingwebhookconfigurations';
+
+const isHeld = ({ spec }: Lease, nowMs: number): boolean =>
+  Boolean(spec?.holderIdentity) && Date.parse(spec?.renewTime ?? '') + (spec?.leaseDurationSeconds ?? 0) * 1000 > nowMs;
+
+/** Reports the control loops whose Lease is free, but cannot be taken because admission refuses the write. */
+export async function refusedLoops(client: Pick<KubeClient, 'request'>, nowMs: number): Promise<StalledLoop[]> {
+  const request = (method: string, path: string, lease?: Lease): Promise<Lease> =>
+    client.request(method, leasesPath + path, lease, timeoutSignal(askTimeoutMs));
+  const answers = vitalRequests.map(async ({ name }) => {
+    try {
+      await request('GET', `/${name}`).then(
+        (lease) => isHeld(lease, nowMs) || request('PUT', `/${name}?dryRun=All`, lease),
+        (error: unknown) => isNotFound(error) && request('POST', '?dryRun=All', { metadata: { name } }),
+      );
+      return [];
+    } catch (error) {
+      if (!isRefusedWrite(error)) return [];
+      const why = `writes of its Lease are refused (${error.message}). Change or delete the object that refuses them`;
+      return [{ name, why, repair: listAdmission }];
+    }
+  });
+  return (await Promise.all(answers)).flat();
+}
+
+/** Adds the denied and refused loops to those of a status. `status` itself omits them, because programs poll it. */
 export async function stalledLoops(
   layout: Layout,
   { leaders, stalled = [] }: { readonly leaders: Leaders | null; readonly stalled?: readonly StalledLoop[] },
@@ -75,7 +104,8 @@ export async function stalledLoops(
   const client = createKubeClient({ ...loadKubeconfig(layout.kubeconfig), userAgent: 'kuorum-status' });
   const replicas = everyPlace(layout).map(({ name }) => name);
   try {
-    return [...stalled, ...(await deniedLoops(client, leaders, replicas))];
+    const more = await Promise.all([deniedLoops(client, leaders, replicas), refusedLoops(client, systemClock.nowMs())]);
+    return [...stalled, ...more.flat()];
   } finally {
     await client.close();
   }

@@ -1,4 +1,5 @@
 import { sleep, systemClock } from '../../../base/clock.ts';
+import { isRefusedWrite } from '../../../client/api-errors.ts';
 import { serviceAccounts } from '../../../client/resources.ts';
 import { ApiError, type KubeClient } from '../../../client/types.ts';
 import type { ReportProgress } from '../../members/set-aside.ts';
@@ -13,12 +14,8 @@ import { ensureServiceProxyRights } from './service-proxy-rights.ts';
 const timeoutMs = 120_000;
 const pauseMs = 1_000;
 
-/** True if a quota, a policy or a webhook refused a write. A webhook that is down gives a 500. */
-const isRefusal = (error: unknown): error is ApiError =>
-  error instanceof ApiError && ([400, 403, 422].includes(error.code) || error.message.includes('webhook "'));
-
 const mayWorkLater = (error: unknown): boolean =>
-  error instanceof ApiError && (error.code === 0 || error.code >= 500) && !isRefusal(error);
+  error instanceof ApiError && (error.code === 0 || error.code >= 500) && !isRefusedWrite(error);
 
 /**
  * Retries a step while the API server is unreachable or answers 5xx: a slow machine can be overloaded in a cluster's
@@ -43,7 +40,7 @@ export async function untilAnswered(step: () => Promise<void>, clock = systemClo
  */
 export const unlessRefused = (step: () => Promise<void>, say: ReportProgress): Promise<void> =>
   untilAnswered(step).catch((error: unknown) => {
-    if (!isRefusal(error)) throw error;
+    if (!isRefusedWrite(error)) throw error;
     say(
       `Warning: ${error.message}. The cluster runs without this change. Remove the cause, then run \`kuorum up\` again`,
     );

@@ -1,20 +1,23 @@
 import t from 'tap';
-import type { KubeClient } from '../../../client/types.ts';
+import { ApiError, type KubeClient } from '../../../client/types.ts';
 import { parseClusterConfig } from '../../state/config/cluster-config.ts';
 import { layoutOf } from '../../state/layout/layout.ts';
 import { StartOutcome } from '../start-outcome.ts';
 import { readinessChecks } from './readiness.ts';
 
-/** Returns the fault of a node that never gets ready, while every write fails with `refusal`. */
-async function faultWith(refusal: string): Promise<string | undefined> {
-  const resource = { get: async () => ({}), create: () => Promise.reject(new Error(refusal)) };
-  const client = { resource: () => resource } as unknown as KubeClient;
+/** Returns the fault of a node that is not ready in `rounds` checks, while every write fails with `refusal`. */
+async function faultWith(refusal: string, code = 500, rounds = 100): Promise<string | undefined> {
+  const write = () => Promise.reject(new ApiError(code, '', refusal));
+  const client = {
+    resource: () => ({ get: async () => ({}), create: write }),
+    request: write,
+  } as unknown as KubeClient;
   const layout = layoutOf(parseClusterConfig('', 'c'));
   // with several machines, the check does not wait for an API server of this machine
   const check = readinessChecks({ ...layout, config: { ...layout.config, machines: {} as never } }, client);
   const outcome = new StartOutcome({ members: [], quorum: 0, isNew: false, progress: () => {} });
   const poll = async (): Promise<number> => {
-    for (let round = 0; round < 100; round++) await check('node-1');
+    for (let round = 0; round < rounds; round++) await check('node-1');
     return 0;
   };
   await outcome.add('node-1', 'ready', poll());
@@ -25,5 +28,14 @@ void t.test('a start stops waiting for a node if the store is full, and says wha
   const fault = await faultWith('etcdserver: mvcc: database space exceeded');
   t.match(fault, /^node-1 cannot start, because the store has reached its quota.*\n +Delete large/);
   t.notMatch(fault, /kuorum start/);
-  t.equal(await faultWith('namespaces "default" already exists'), undefined);
+  t.equal(await faultWith('namespaces "default" already exists', 409), undefined);
+});
+
+void t.test('a start stops waiting for a node whose writes are refused, but lets a webhook start first', async (t) => {
+  const refused = /^node-1 cannot start, because writes of its Node are refused: .*gate.*\n +Change or delete [^\n]*$/;
+  t.match(await faultWith("ValidatingAdmissionPolicy 'gate' denied request", 422), refused);
+  t.match(await faultWith('admission webhook "gate" denied the request', 500), refused);
+  t.equal(await faultWith('failed calling webhook "gate"'), undefined);
+  t.match(await faultWith('failed calling webhook "gate"', 500, 300), refused);
+  t.equal(await faultWith('etcdserver: request timed out', 500, 300), undefined);
 });

@@ -1,7 +1,7 @@
 import { isReady } from '../../../api/meta/conditions.ts';
 import type { Node } from '../../../api/types/core-v1.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { messageOf } from '../../../client/api-errors.ts';
+import { ifFound, isRefusedWrite, isWebhookDown, messageOf } from '../../../client/api-errors.ts';
 import { fullStoreAdvice, fullStoreText } from '../../../client/full-store.ts';
 import { namespaces, nodes } from '../../../client/resources.ts';
 import type { KubeClient } from '../../../client/types.ts';
@@ -16,17 +16,35 @@ import { apiReadiness } from '../../members/status/api-readiness.ts';
 /** A node that stays unready makes us try a write after this many checks, which take about 5 s. */
 const checksPerWrite = 50;
 
-/** A node cannot register while the store is full. Its kubelet keeps trying, so it needs no restart. */
-export class FullStoreError extends UserError {}
+/** A webhook may run in a pod that is still starting, so it may be down for about 30 s. */
+const checksForWebhook = 300;
 
-/** Tries to create the namespace `default`, which exists. A full store refuses the write before it notices that. */
-async function refuseFullStore(client: KubeClient, node: string): Promise<void> {
+/** A full store or admission refuses a node's writes. Its kubelet keeps trying, so it needs no restart. */
+export class BlockedNodeError extends UserError {}
+
+/** Repeats a kubelet's first write as a dry run. */
+async function tryNodeWrite(client: KubeClient, name: string): Promise<void> {
+  const node = await ifFound(client.resource(nodes).get(name));
+  if (node === undefined) await client.request('POST', '/api/v1/nodes?dryRun=All', { metadata: { name } });
+  else await client.request('PUT', `/api/v1/nodes/${name}/status?dryRun=All`, node);
+}
+
+/** Throws if waiting cannot make the node ready. */
+async function refuseBlocked(client: KubeClient, node: string, checks: number): Promise<void> {
+  // the namespace exists, but a full store refuses the write before it notices that
   const answer = await client
     .resource(namespaces)
     .create({ metadata: { name: 'default' } })
     .catch(messageOf);
   if (typeof answer === 'string' && answer.includes('database space exceeded'))
-    throw new FullStoreError(`${node} cannot start, because ${fullStoreText}\n    ${fullStoreAdvice}`);
+    throw new BlockedNodeError(`${node} cannot start, because ${fullStoreText}\n    ${fullStoreAdvice}`);
+  await tryNodeWrite(client, node).catch((error: unknown) => {
+    if (!isRefusedWrite(error) || (isWebhookDown(error) && checks < checksForWebhook)) return;
+    throw new BlockedNodeError(
+      `${node} cannot start, because writes of its Node are refused: ${error.message}\n` +
+        '    Change or delete that webhook or policy with kubectl. The node then starts by itself',
+    );
+  });
 }
 
 /**
@@ -85,10 +103,11 @@ export function readinessChecks(layout: Layout, client: KubeClient): (name: stri
     // do not check the balancer and the nodes before an API server is ready, because that slows the server's start
     if (!isServed) return 'no API server is ready';
     if (name === 'front') return apiReadiness(layout, layout.config.port);
-    if (name === fleetName) return fleetReadiness(layout, client);
-    const problem = await nodeReadiness(client, name);
-    checks.set(name, (checks.get(name) ?? 0) + 1);
-    if (problem !== undefined && checks.get(name)! % checksPerWrite === 0) await refuseFullStore(client, name);
+    const problem = name === fleetName ? await fleetReadiness(layout, client) : await nodeReadiness(client, name);
+    const count = (checks.get(name) ?? 0) + 1;
+    checks.set(name, count);
+    if (problem !== undefined && count % checksPerWrite === 0)
+      await refuseBlocked(client, name === fleetName ? layout.fleet.at(-1)!.name : name, count);
     return problem;
   };
 }
